@@ -46,7 +46,7 @@ const NOTICES = [
   "carol has left",
   "bob has gone without a goodbye",
   "bob is back",
-  "The others have gone on without you; asking them to let you in again",
+  "You were removed from the chat; trying to rejoin",
   "You are back in the chat with bob",
 ];
 

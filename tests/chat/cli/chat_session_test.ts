@@ -157,7 +157,7 @@ Deno.test("a witness does commands, and says and shows nothing", () => {
   assert.deepEqual(stage.events.map(({ event }) => event), ["who"]);
   assert.equal(
     stage.streams.err,
-    "m: warning: a witness says nothing; not sent\nm: warning: a witness says nothing\n",
+    "m: warning: a witness can't send lines; not sent\nm: warning: a witness can't send lines\n",
   );
 });
 

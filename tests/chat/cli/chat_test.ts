@@ -83,7 +83,8 @@ ioTest("members start in any sequence, and say for whom they wait", async () => 
 ioTest("Ctrl-C is a goodbye too", async () => {
   await using chats = Chats.of("alice", "bob", "carol");
   const alice = chats.startProcess("alice");
-  const [bob, carol] = [chats.start("bob"), chats.start("carol")];
+  const bob = chats.start("bob");
+  const carol = chats.start("carol");
   await begun(alice, bob, carol);
   await alice.type("last words\n");
   await delivered(alice, "alice", "last words");
@@ -100,7 +101,8 @@ ioTest("Ctrl-C is a goodbye too", async () => {
 
 ioTest("who left may come back", async () => {
   await using chats = Chats.of("alice", "bob");
-  const [alice, bob] = [chats.start("alice"), chats.start("bob")];
+  const alice = chats.start("alice");
+  const bob = chats.start("bob");
   await begun(alice, bob);
   await bob.type("/quit\n");
   assert.equal((await bob.end()).code, 0);
@@ -113,7 +115,8 @@ ioTest("who left may come back", async () => {
 
 ioTest("who is stopped is left out, and has missed nothing when she is back", async () => {
   await using chats = Chats.of("alice", "bob", "carol");
-  const [alice, bob] = [chats.start("alice"), chats.start("bob")];
+  const alice = chats.start("alice");
+  const bob = chats.start("bob");
   const carol = chats.startProcess("carol");
   await begun(alice, bob, carol);
   carol.kill("SIGSTOP");
@@ -169,7 +172,8 @@ ioTest("a chat of two with a witness goes on without one who is stopped", async 
 
 ioTest("a second one of a living member's name is told so, and ends", async () => {
   await using chats = Chats.of("alice", "bob");
-  const [alice, bob] = [chats.start("alice"), chats.start("bob")];
+  const alice = chats.start("alice");
+  const bob = chats.start("bob");
   await begun(alice, bob);
   const second = chats.start("bob", "--listen", "127.0.0.1:0");
   await second.type("I am bob, too\n");
@@ -290,7 +294,10 @@ ioTest("what is wrong with the options is said in one line", async () => {
   await refused(
     2,
     `mpcomm chat: --name: there is no carol in ${file}, only alice and bob`,
-    ...["--peers", file, "--name", "carol"],
+    "--peers",
+    file,
+    "--name",
+    "carol",
   );
   const alice = ["--peers", file, "--name", "alice"];
   await refused(2, /^mpcomm chat: .*--manager/, ...alice, "--manager", "127.0.0.1:1");
@@ -298,7 +305,10 @@ ioTest("what is wrong with the options is said in one line", async () => {
   await refused(
     1,
     "mpcomm chat: No manager at 127.0.0.1:1 (connection refused: is it running on this machine?)",
-    ...["--manager", "127.0.0.1:1", "--name", "a"],
+    "--manager",
+    "127.0.0.1:1",
+    "--name",
+    "a",
   );
   const port = Number(chats.addresses[0]!.split(":")[1]);
   const taken = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port });
@@ -309,7 +319,8 @@ ioTest("what is wrong with the options is said in one line", async () => {
 
 ioTest("who is killed is missed at once, comes back, and sees the last lines", async () => {
   await using chats = Chats.of("alice", "bob", "carol");
-  const [alice, bob] = [chats.start("alice"), chats.startProcess("bob")];
+  const alice = chats.start("alice");
+  const bob = chats.startProcess("bob");
   const carol = chats.start("carol");
   await begun(alice, bob, carol);
   await bob.type("I was here\n");

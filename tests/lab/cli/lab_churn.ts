@@ -56,9 +56,22 @@ function say(line: string): void {
 
 const [command, ...words] = mpcommWords();
 const args = [
-  ...["lab", "--json", "--peers", `${PEERS}`, "--order", ORDERS.join(","), "--topology", "lan"],
-  ...["--interval", "20-40ms", "--crash", planned(0), "--restart", planned(AGAIN_MS)],
-  ...["--timeout", "30m"],
+  "lab",
+  "--json",
+  "--peers",
+  `${PEERS}`,
+  "--order",
+  ORDERS.join(","),
+  "--topology",
+  "lan",
+  "--interval",
+  "20-40ms",
+  "--crash",
+  planned(0),
+  "--restart",
+  planned(AGAIN_MS),
+  "--timeout",
+  "30m",
 ];
 const { code, stdout } = await new Deno.Command(command, {
   args: [...words, ...args],

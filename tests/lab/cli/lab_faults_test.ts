@@ -18,7 +18,10 @@ ioTest(
     await inFolder(async (out) => {
       const ending = await runToEnd([
         ...[...LAB, "--peers", "3", "--order", "lamport,fifo", "--out", out],
-        ...["--crash", "2@200ms", "--restart", "2@400ms"],
+        "--crash",
+        "2@200ms",
+        "--restart",
+        "2@400ms",
       ]);
       assert.equal(ending.code, 0, ending.stderr);
       const runs = runsOf(ending);
@@ -41,7 +44,10 @@ ioTest(
   async () => {
     const ending = await runToEnd([
       ...[...LAB, "--peers", "3", "--order", "lamport"],
-      ...["--cut", "0/1,2@200ms-3s", "--patience", "300ms"],
+      "--cut",
+      "0/1,2@200ms-3s",
+      "--patience",
+      "300ms",
     ]);
     assert.equal(ending.code, 0, ending.stderr);
     const [run] = runsOf(ending);
@@ -56,7 +62,10 @@ ioTest("a group of which nobody is left has failed", async () => {
   await inFolder(async (out) => {
     const ending = await runToEnd([
       ...[...LAB, "--peers", "2", "--order", "fifo", "--out", out],
-      ...["--crash", "0@100ms", "--crash", "1@100ms"],
+      "--crash",
+      "0@100ms",
+      "--crash",
+      "1@100ms",
     ]);
     assert.equal(ending.code, 1, ending.stderr);
     assert.deepEqual(newsOf(ending, "lost").map(({ processes }) => processes), [[]]);

@@ -40,7 +40,8 @@ test(
   REGIONS,
   async (hosts, t) => {
     await t.step("the first time the executable is copied", async () => {
-      const [out, report] = [`${hosts.folder}/logs`, `${hosts.folder}/report.html`];
+      const out = `${hosts.folder}/logs`;
+      const report = `${hosts.folder}/report.html`;
       const words = [...hosts.words, ...SHORT, "--seed", "7"];
       const ending = await runToEnd([...words, "--out", out, "--report", report], {
         env: hosts.env,
@@ -248,7 +249,8 @@ test(
   "files that can't be written are named, and nothing is said to be there that isn't",
   ["eu"],
   async (hosts) => {
-    const [out, report] = [`${hosts.folder}/logs`, `${hosts.folder}/report.html`];
+    const out = `${hosts.folder}/logs`;
+    const report = `${hosts.folder}/report.html`;
     await Deno.mkdir(out);
     await Deno.writeTextFile(`${out}/lamport`, "");
     const words = [...hosts.words, "--messages", "5", "--order", "lamport", "--out", out];
@@ -373,7 +375,7 @@ test(
     const { inventory, folder } = hosts;
     using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
     const cases: [string[], string][] = [
-      [[...on, "--peers", "2"], "--peers: the inventory already says how many processes there are"],
+      [[...on, "--peers", "2"], "--peers: the inventory already sets the number of processes"],
       [[...on, "--senders", "3"], "--senders: there are only 2 processes, got 3"],
       [
         [...on, "--topology", "lan"],

@@ -5,7 +5,15 @@ import { ioTest } from "../../permissions.ts";
 
 /** A run that goes on until somebody ends it. */
 const LONG = [
-  ...["lab", "--peers", "1", "--messages", "100000", "--order", "lamport", "--topology", "lan"],
+  "lab",
+  "--peers",
+  "1",
+  "--messages",
+  "100000",
+  "--order",
+  "lamport",
+  "--topology",
+  "lan",
   "--json",
 ];
 /** The lab, its manager, its comparison server and the peer. */

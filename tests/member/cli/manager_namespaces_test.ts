@@ -66,7 +66,8 @@ siteTest(
   "a restarted manager lets no second group start beside one it can't hear",
   async (site) => {
     const manager = await site.manager();
-    const [a, b] = [site.member(0, "a"), site.member(0, "b")];
+    const a = site.member(0, "a");
+    const b = site.member(0, "b");
     for (const member of [a, b]) await untilView(member, "a", "b");
     await site.machines.part(1);
     await kill(manager);
@@ -74,7 +75,7 @@ siteTest(
     await restarted.complaint(/may still be alive: 2/);
 
     const list = site.start(site.machines.all[1]!, "manager", "list", "--manager", site.address);
-    await list.complaint(/g\/a \(198\.18\.0\.1:\d+\) isn't heard, but may still be alive/);
+    await list.complaint(/g\/a \(198\.18\.0\.1:\d+\) is silent, but may still be alive/);
 
     const c = site.member(1, "c");
     await c.event("waiting", (event) => `${(event.for as string[]).toSorted()}` === "a,b");
@@ -89,11 +90,13 @@ siteTest(
 
 siteTest("after kill -9 of everything, a group starts again without an operator", async (site) => {
   const manager = await site.manager();
-  const [a, b] = [site.member(0, "a"), site.member(0, "b")];
+  const a = site.member(0, "a");
+  const b = site.member(0, "b");
   for (const member of [a, b]) await untilView(member, "a", "b");
   await kill(manager, a, b);
   await site.manager();
-  const [again, c] = [site.member(0, "a"), site.member(0, "c")];
+  const again = site.member(0, "a");
+  const c = site.member(0, "c");
   for (const member of [again, c]) await untilView(member, "a", "c");
 });
 

@@ -44,9 +44,11 @@ ioTest(`a rejecting firewall doesn't split a group${skipped}`, NEEDS_NAMESPACES,
   await using members = new Members(["--members", `${folder}/members.txt`]);
   const group = all.map((machine, i) => members.start(names[i]!, ["--patience", "3s"], machine));
   await Promise.all(group.map((member) => untilView(member, "abcde")));
-  const [a, d] = [group[0]!, group[3]!];
+  const a = group[0]!;
+  const d = group[3]!;
 
-  const [three, two] = [all.slice(0, 3), all.slice(3)];
+  const three = all.slice(0, 3);
+  const two = all.slice(3);
   for (const machine of three) await reject(machine, two);
   for (const machine of two) await reject(machine, three);
   await untilView(a, "abc");
@@ -68,7 +70,8 @@ ioTest(
   NEEDS_NAMESPACES,
   async () => {
     await using machines = await Machines.create(2);
-    const [first, second] = [machines.all[0]!, machines.all[1]!];
+    const first = machines.all[0]!;
+    const second = machines.all[1]!;
     await using members = new Members();
     await members.startManager(first.address, first);
     const a = members.start("a", [], isolatedOn(first));
@@ -92,7 +95,8 @@ ioTest(
   NEEDS_NAMESPACES,
   async () => {
     await using machines = await Machines.create(2);
-    const [first, second] = [machines.all[0]!, machines.all[1]!];
+    const first = machines.all[0]!;
+    const second = machines.all[1]!;
     const at = `${first.address}:5678`;
     await using manager = RunningProcess.start(["manager", "--listen", at, "--json"], first);
     await manager.event("listening");

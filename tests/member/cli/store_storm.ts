@@ -185,7 +185,9 @@ if (import.meta.main) {
   });
   const say = (line: string) => Deno.stdout.writeSync(new TextEncoder().encode(`${line}\n`));
   const seed = Number(values.seed ?? Date.now() % 1_000_000);
-  let [runs, requests, violated] = [0, 0, 0];
+  let runs = 0;
+  let requests = 0;
+  let violated = 0;
   say(`${values.runs} runs, --seed ${seed}`);
   for await (const { seed: own, plan, history, violations } of storm(seed, Number(values.runs))) {
     runs++;

@@ -134,7 +134,10 @@ ioTest("who leaves has first sent everything, and nothing afterwards", async () 
   );
   assert.equal(deliveries(events).map(({ text }) => text).join(), [...sent.keys()].join());
   assert.deepEqual(events.at(-1), {
-    ...{ type: "view", number: 3, members: ["ada"], joined: [] },
+    type: "view",
+    number: 3,
+    members: ["ada"],
+    joined: [],
     departed: [{ name: "ben", why: "left" }],
   });
 });
@@ -146,7 +149,8 @@ ioTest("who comes late gets a snapshot instead of a long past", async () => {
     const state = { count: 0, restored: 0 };
     const group = owned.use(
       await joinGroup({
-        ...{ manager, group: "g" },
+        manager,
+        group: "g",
         snapshot: () => Promise.resolve(state.count),
         restore: (saved) => state.count = state.restored = saved,
       }),
@@ -180,7 +184,8 @@ ioTest("a state that couldn't be saved or restored is the next loop's first task
     const isSaved = () => state.count > 0;
     const group = owned.use(
       await joinGroup<number>({
-        ...{ manager, group: "g" },
+        manager,
+        group: "g",
         snapshot: () => isSaved() ? act("save", () => state.count) : 0,
         restore: (saved) => act("restore", () => state.count = saved),
       }),
@@ -219,7 +224,7 @@ ioTest("what can't be is said in one line", async () => {
   const forgetful: GroupOptions<unknown> = { manager };
   await refuses(forgetful, "joinGroup needs snapshot and restore, or fromNowOn: true");
   const state = { snapshot: () => {}, restore: () => {} };
-  await refuses({ ...state }, "snapshot must return something that JSON can say");
+  await refuses({ ...state }, "snapshot must return a value that JSON can represent");
   await refuses(
     { ...state, snapshot: () => ({ jobs: new Map() }) },
     "snapshot must return a JSON value, but state.jobs is an instance of Map",

@@ -65,7 +65,7 @@ Deno.test("only what isn't UTF-8 is refused, wherever the pieces of a line end",
 Deno.test("a line with two requests is refused", () => {
   const requests = new TestRequests();
   new JsonChannel(requests).receive(encoder.encode('{"multicast":"a","leave":true}\n'));
-  assert.deepEqual(requests.refused, ["line 1: only one request goes into a line"]);
+  assert.deepEqual(requests.refused, ["line 1: a line may have only one request"]);
 });
 
 Deno.test("what a line that can't be understood was meant to be shows where it begins", () => {

@@ -127,7 +127,7 @@ ioTest("what a program says by mistake is answered with what would be right", as
     await a.until(() => a.of("error").length === 6);
     const reasons = a.of("error").map(({ reason }) => String(reason));
     assert.match(reasons[0]!, /^line 1: this isn't a JSON object.*\{"multicast":"TEXT"\}/);
-    assert.match(reasons[1]!, /^line 2: multicast takes a text/);
+    assert.match(reasons[1]!, /^line 2: multicast takes a string/);
     assert.equal(reasons[2], "no snapshot was wanted");
     assert.match(reasons[3]!, /^line 4: one of these is expected/);
     assert.match(reasons[5]!, /^message 2 has 1000001 bytes/);
@@ -203,10 +203,10 @@ ioTest("everybody waits for a program that doesn't read, until it does", async (
     const text = "x".repeat(500_000);
     for (let i = 0; i < 100; i++) a.say({ multicast: `${i} ${text}` });
     await a.until(() => a.of("pause").length > 0 && a.texts.length >= 30);
-    const { length: before } = a.texts;
+    const before = a.texts.length;
     assert.ok(before < 100, "it waits");
     await a.until(() => a.of("warning").length > 0);
-    assert.match(String(a.of("warning")[0]!.reason), /^the program of b doesn't read fast enough/);
+    assert.match(String(a.of("warning")[0]!.reason), /^the program of b isn't reading fast enough/);
     assert.ok(b.member.figures.unreadBytes > 16 * 2 ** 20);
     b.output.resume();
     for (const program of [a, b]) await program.until(() => program.texts.length === 100);
@@ -223,7 +223,9 @@ ioTest("who has left says nothing more, whatever its program goes on to say", as
       },
     });
     const { input, member } = await TestProgram.start({
-      ...{ name: "a", group, output },
+      name: "a",
+      group,
+      output,
       onNews({ event }) {
         told.push(event);
         news.tell();

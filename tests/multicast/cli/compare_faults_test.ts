@@ -24,7 +24,12 @@ ioTest("a peer that is registered but gone is named, and nothing waits for ever"
   await using group = await Group.start(...plain(2));
   await group.registerDead("p2");
   const ending = await group.compare(
-    ...["--messages", "100000", "--timeout", "60s", "--order", "none,lamport"],
+    "--messages",
+    "100000",
+    "--timeout",
+    "60s",
+    "--order",
+    "none,lamport",
   );
   assert.equal(ending.code, 1);
   for (const order of ["none", "lamport"]) {

@@ -50,7 +50,7 @@ ioTest("deliveries alone are enough for the properties that --check names", asyn
   assert.equal(all.code, 1, "lamport promises more than deliveries show");
   assert.match(
     all.stderr,
-    /These logs have only deliveries\. --check agreement,fifo,total judges /,
+    /These logs have only deliveries\. Use --check agreement,fifo,total to check /,
   );
 });
 
@@ -61,7 +61,7 @@ ioTest("logs that say nothing are not judged, and that is an error", async () =>
   assert.equal(strange.code, 1);
   assert.match(
     strange.stderr,
-    /nothing can be judged: the events are called "Deliver" \(1\), but only/,
+    /nothing can be checked: the events are called "Deliver" \(1\), but only/,
   );
   const [run] = runsOf(strange);
   assert.deepEqual(new Set(Object.values(run!.properties)), new Set(["inconclusive"]));
@@ -69,7 +69,7 @@ ioTest("logs that say nothing are not judged, and that is an error", async () =>
   const facts = '{"processes":1,"incomplete":[],"latencyOf":"own-delivery","messagesPerPeer":9}';
   const empty = await judge({ "0.jsonl": "", "run.json": facts }, "--check", "total");
   assert.equal(empty.code, 1);
-  assert.match(empty.stderr, /nothing can be judged: the logs in \S+ have no events$/m);
+  assert.match(empty.stderr, /nothing can be checked: the logs in \S+ have no events$/m);
   assertRefused(
     await judge({ "a.csv": "a;b\n1;2\n" }),
     2,
@@ -87,7 +87,7 @@ ioTest("the same fault in many lines and files takes a few lines to tell", async
   assert.match(stderr, /warning: 110 more problems\n/);
   assert.match(
     stderr,
-    /^lamport: agreement and total can't be judged: process 1's log is damaged/m,
+    /^lamport: agreement and total can't be checked: process 1's log is damaged/m,
   );
   // Whatever the names of the files.
   for (const name of ["1.log", "peer.log"]) {
@@ -117,13 +117,13 @@ ioTest("a report on logs that say nothing claims nothing", () =>
     const { story, orders: [order] } = await readReport(`${dir}/report.html`);
     assert.match(
       story[0]!,
-      /^lamport: nothing can be judged: the events are called "Deliver" \(2\)/,
+      /^lamport: nothing can be checked: the events are called "Deliver" \(2\)/,
     );
     assert.deepEqual(story.slice(1), [
-      "There are no events of these runs, so there are no pictures.",
+      "There are no events of these runs, so there are no diagrams.",
     ]);
     const reasons = order!.verdicts.map(({ outcome, reason }) => `${outcome}: ${reason}`);
-    assert.deepEqual(new Set(reasons), new Set(["inconclusive: nothing can be judged"]));
+    assert.deepEqual(new Set(reasons), new Set(["inconclusive: nothing can be checked"]));
   }));
 
 ioTest("runs that a folder's own logs hide are named", () =>
@@ -132,7 +132,7 @@ ioTest("runs that a folder's own logs hide are named", () =>
     for (const name of ["lamport", "round-2", "notes"]) await Deno.mkdir(`${dir}/${name}`);
     const { stderr } = await runHere(["compare", "--logs", dir, "--check", "total"]);
     assert.deepEqual(
-      stderr.match(/[^/]+: Not judged, because .* has logs of its own/g)?.map((line) =>
+      stderr.match(/[^/]+: Not checked, because .* has logs of its own/g)?.map((line) =>
         line.split(":")[0]
       ),
       ["lamport", "round-2"],
@@ -145,7 +145,7 @@ ioTest("of several runs in the same logs, the one without events is meant", asyn
     `{"event":"end","run":"${run}","process":0,"complete":${events !== ""}}\n`;
   const event = '{"event":"deliver","process":0,"sender":0,"seq":1}\n';
   const { stderr } = await judge({ "a.jsonl": marks("1", event) + marks("2") });
-  assert.match(stderr, /fifo \(2\): nothing can be judged: .* have no events of this run$/m);
+  assert.match(stderr, /fifo \(2\): nothing can be checked: .* have no events of this run$/m);
 });
 
 /** The log of a healthy group of one, as `peer --log` writes it. */
@@ -190,7 +190,7 @@ ioTest("a broken link in place of a log isn't passed over", () =>
     await Deno.symlink(`${dir}/nowhere`, `${dir}/1.jsonl`);
     const { code, stderr } = await runHere(["compare", "--logs", dir]);
     assert.equal(code, 1);
-    assert.match(stderr, /1\.jsonl: Not judged: it is a broken link/);
+    assert.match(stderr, /1\.jsonl: Not checked: it is a broken link/);
   }));
 
 ioTest("the folder of an order is judged whatever its logs end in", () =>
@@ -292,6 +292,6 @@ ioTest(
       for (const order of ["fifo", "causal"]) await Deno.mkdir(`${dir}/${order}`);
       await Deno.writeTextFile(`${dir}/fifo/0.jsonl`, PLAIN);
       await Deno.writeTextFile(`${dir}/causal/0.json`, JSON.stringify(DELIVERIES));
-      assertRefused(await runHere(["compare", "--logs", dir]), 2, /causal\/0\.json: Not judged/);
+      assertRefused(await runHere(["compare", "--logs", dir]), 2, /causal\/0\.json: Not checked/);
     }),
 );

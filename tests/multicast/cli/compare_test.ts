@@ -71,7 +71,10 @@ ioTest("a round without results leaves its place to the next", () =>
     await group.registerDead("gone");
     const away = ["compare", "--manager", group.address, "--out", dir, ...FAST];
     const { code, stdout } = await runHere(away, "1\n1\n");
-    assert.equal(stdout.match(/nothing can be judged: no process handed over its log/g)?.length, 2);
+    assert.equal(
+      stdout.match(/nothing can be checked: no process handed over its log/g)?.length,
+      2,
+    );
     assert.deepEqual([...Deno.readDirSync(dir)].map(({ name }) => name), ["lamport"]);
     assert.equal(code, 1);
     const { stderr } = await runHere(["compare", "--manager", `127.0.0.1:${freePort()}`], "1\n2\n");
@@ -110,7 +113,7 @@ ioTest(
     await using group = await Group.start();
     const compare = group.startCompareHere("--messages", "1", ...FAST);
     await compare.complaint(
-      /^Waiting for processes to register: the run begins 5 s after the last/,
+      /^Waiting for processes to register: the run starts 5 s after the last/,
     );
     for (const name of ["ada", "ben"]) await group.join("--name", name).event("listening");
     const ending = await compare.end();
@@ -135,7 +138,7 @@ ioTest("compare takes those that it is told, and says whom it leaves out", async
   const { code, stderr, events } = await group.compare("--names", "p2,p0", ...few);
   assertClean(runsOf({ events })[0], 4);
   assert.equal(code, 0);
-  assert.match(stderr, /^Registered, but left out: p1$/m);
+  assert.match(stderr, /^Registered, but excluded: p1$/m);
   const joined = group.peers.map((peer) => peer.events("started").map(({ process }) => process));
   assert.deepEqual(joined, [[1], [], [0]], "they are numbered in the sequence that was told");
   const missing = await group.compare("--names", "p1,p7", "--timeout", "1ms", ...few);
@@ -147,7 +150,7 @@ ioTest("compare takes those that it is told, and says whom it leaves out", async
   for (const ended of [0, 2]) await group.peers[ended]!.end();
   assert.deepEqual(group.manager.members().map(({ name }) => name), ["p1"]);
   const both = await group.compare("--names", "a", "--peers", "1");
-  assertRefused(both, 2, /--peers: --names already says how many processes there are/);
+  assertRefused(both, 2, /--peers: --names already sets the number of processes/);
 });
 
 ioTest("answers that are no number of messages are refused in one line each", async () => {
@@ -190,7 +193,12 @@ ioTest(
   async () => {
     await using group = await Group.start(...plain(1));
     const { code, events, stderr } = await group.compare(
-      ...["--peers", "3", "--messages", "5", "--timeout", "300ms"],
+      "--peers",
+      "3",
+      "--messages",
+      "5",
+      "--timeout",
+      "300ms",
     );
     assert.deepEqual(events, []);
     assert.equal(
@@ -254,7 +262,15 @@ ioTest(
       const lan = ["--topology", "lan"];
       await using group = await Group.start(lan, lan, lan);
       const { code, events } = await group.compare(
-        ...["--messages", "40", "--order", "none,lamport", "--out", dir, "--peers", "3", ...FAST],
+        "--messages",
+        "40",
+        "--order",
+        "none,lamport",
+        "--out",
+        dir,
+        "--peers",
+        "3",
+        ...FAST,
       );
       assert.equal(code, 0);
       const again = await judgeLogs(dir);
@@ -322,7 +338,7 @@ ioTest(
       await Deno.remove(`${dir}/a.jsonl`);
       const alone = await judgeLogs(dir);
       assert.equal(runsOf(alone)[0]?.properties.agreement, "inconclusive");
-      assert.equal(alone.code, 1, "what was promised can't be judged");
+      assert.equal(alone.code, 1, "what was promised can't be checked");
 
       const both = [
         multicast(0),
@@ -359,7 +375,8 @@ async function swapDeliveries(file: string): Promise<void> {
     return event === "deliver" ? [{ i, sender }] : [];
   });
   for (let d = deliveries.length - 1; d > 0; d--) {
-    const [before, after] = [deliveries[d - 1]!, deliveries[d]!];
+    const before = deliveries[d - 1]!;
+    const after = deliveries[d]!;
     if (before.sender + after.sender !== 1) continue;
     [lines[before.i], lines[after.i]] = [lines[after.i]!, lines[before.i]!];
     await Deno.writeTextFile(file, lines.join("\n"));

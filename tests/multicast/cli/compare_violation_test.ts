@@ -38,7 +38,8 @@ ioTest("an order that isn't kept ends compare with code 3", () =>
   withForgedPeers(async (group) => {
     const broken = await group.startCompare(...COMPARE, "--order", "lamport,fifo").end();
     assert.deepEqual(runsOf(broken).map(({ properties }) => properties.total), [
-      ...["violated", "violated"],
+      "violated",
+      "violated",
     ]);
     assert.match(broken.stderr, /lamport/);
     assert.equal(broken.code, 3);

@@ -39,10 +39,10 @@ ioTest("a plan that can't be played is refused before anything starts", async ()
     "--crash 6@3s": /--crash: there is no process 6, only 0 to 5/,
     "--crash 2@3s --order lamport,none": /--crash: with the order none, members never change/,
     "--restart 2@3s": /--restart: process 2 is alive at 3s/,
-    "--stop 2@3s-5s --crash 2@4s": /--crash: process 2 stands still at 4s: crash it before/,
+    "--stop 2@3s-5s --crash 2@4s": /--crash: process 2 is paused at 4s: crash it before/,
     "--stop 2@3s-5s --log none": /--stop: with --log none, nothing would be known/,
-    "--cut 0/1@3s-5s --interval 0ms": /--cut: with --interval 0ms, say how many --messages/,
-    "--crash 2@3m": /--timeout: after 2m the run is over, .*: allow more than 182s/,
+    "--cut 0/1@3s-5s --interval 0ms": /--cut: with --interval 0ms, --messages is required/,
+    "--crash 2@3m": /--timeout: the run would stop after 2m, .*: allow more than 182s/,
     "--failure-timeout 1ms": /--failure-timeout: .*50ms/,
   };
   for (const [words, message] of Object.entries(refusals)) {

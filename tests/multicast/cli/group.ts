@@ -139,9 +139,22 @@ function peerWords({ address }: ManagerServer): string[] {
 
 /** What a run is told with, in this order; others rely on it. */
 export const RUN_KEYS = [
-  ...["event", "order", "peers", "messagesPerPeer", "messages", "rounds", "roundsOutOfOrder"],
-  ...["lost", "duplicated", "properties", "promised", "latencyMs", "latencyOf"],
-  ...["ownLatencyMs", "datagrams", "bytes"],
+  "event",
+  "order",
+  "peers",
+  "messagesPerPeer",
+  "messages",
+  "rounds",
+  "roundsOutOfOrder",
+  "lost",
+  "duplicated",
+  "properties",
+  "promised",
+  "latencyMs",
+  "latencyOf",
+  "ownLatencyMs",
+  "datagrams",
+  "bytes",
   "witness",
 ];
 
@@ -168,7 +181,7 @@ export function cleanRuns(
   return Object.fromEntries(runs.map((run) => [run.order, run])) as Record<Order, RunEvent>;
 }
 
-/** Asserts that a run which was cut short broke nothing, whatever can't be judged. */
+/** Asserts that a run which was cut short broke nothing, whatever can't be checked. */
 export function assertNothingViolated(run: RunEvent | undefined): asserts run is RunEvent {
   assert.ok(run !== undefined, "there is no such run");
   assert.ok(!Object.values(run.properties).includes("violated"), JSON.stringify(run));

@@ -26,10 +26,10 @@ Deno.test("a crash and a return are told in order", () => {
     ),
     [
       "process 2 (c) is killed",
-      "view 2: the group goes on without process 2 (c), which has ended; the change took 12 ms",
-      "process 2 (c) was started again by an older version of mpcomm, which can't join a run",
-      "process 2 (c) is started again, as process 3",
-      "view 3: the group goes on with process 3 (c)",
+      "view 2: the group continues without process 2 (c), which has exited; the change took 12 ms",
+      "process 2 (c) was restarted with an older version of mpcomm, which can't join a run",
+      "process 2 (c) is restarted, as process 3",
+      "view 3: the group continues with process 3 (c)",
     ],
   );
 });
@@ -42,9 +42,9 @@ Deno.test("several are told together, by how they went", () => {
   ] as const;
   const view = { type: "view", number: 2, members: [4], joined: [], pauseMs: null } as const;
   assert.deepEqual(linesOf({ ...view, left }, { ...view, left: [] }), [
-    "view 2: the group goes on without process 2 (c), which has left, and without processes 0 and 1, " +
+    "view 2: the group continues without process 2 (c), which has left, and without processes 0 and 1, " +
     "which were silent",
-    "view 2: the group goes on with the same members",
+    "view 2: the group continues with the same members",
   ]);
 });
 
@@ -59,8 +59,8 @@ Deno.test("those who stand still are told, and for whom", () => {
     ),
     [
       "the network is cut for 3s: 0, 1 | 2",
-      "processes 0 and 1 stand still: too few are left without process 2 (c)",
-      "processes 0 and 1 stand still: too few reach each other",
+      "processes 0 and 1 are blocked: too few are left without process 2 (c)",
+      "processes 0 and 1 are blocked: too few reach each other",
     ],
   );
   assert.deepEqual(

@@ -67,7 +67,7 @@ Deno.test("a slow receiver has to be kept busy, but not flooded", () => {
   assert.deepEqual(judge({ busyMs: 1 }, { ...slow, busy: 0.9 }), []);
   assert.equal(judge({ busyMs: 1 }, { ...slow, busy: 0.8 }).length, 2);
   assert.deepEqual(judge({ busyMs: 1 }, { ...slow, busy: 0.9, dropped: 0.05 }), [
-    "receiver: 5% of what came found no room at the second process, not 1%",
+    "receiver: 5% of the datagrams were dropped at the second process, not 1%",
   ]);
 });
 
@@ -100,7 +100,7 @@ Deno.test("two flows get a third each at least, where TCP can hold its own", () 
 
 Deno.test("repeats and a slow recovery are noticed", () => {
   assert.deepEqual(judge({}, { repeated: 0.031 }), [
-    "repeats: 3.1% of what came had come before, not 2%",
+    "repeats: 3.1% of the datagrams were duplicates, not 2%",
   ]);
   assert.deepEqual(judge({ cutMs: 10_000 }, { recoveredMs: 4000 }), [
     "recovery: the speed was as before the cut after 4s, not within 3s",
@@ -117,7 +117,7 @@ Deno.test("what a group says about its path has to be so", () => {
   ];
   for (const [wrong, words] of cases) {
     assert.deepEqual(judge({}, told(wrong)), [
-      `status: the group says of its path: ${words}`,
+      `status: the group misreports its path: ${words}`,
     ]);
   }
 });

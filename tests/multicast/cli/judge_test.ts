@@ -45,8 +45,16 @@ ioTest("with --json there is one object, which has the operations as they were n
   const { code, stdout, stderr } = await judge([ONE + TWO + STALE], "--json", "--quiet");
   assert.deepEqual([code, stderr], [3, ""]);
   assert.deepEqual(JSON.parse(stdout), {
-    ...{ event: "judgement", operations: 3, clients: 2, keys: 1, unanswered: 0, failed: 0 },
-    ...{ outcome: "violated", reason: null, violatedKeys: 1, undecidedKeys: 0 },
+    event: "judgement",
+    operations: 3,
+    clients: 2,
+    keys: 1,
+    unanswered: 0,
+    failed: 0,
+    outcome: "violated",
+    reason: null,
+    violatedKeys: 1,
+    undecidedKeys: 0,
     violations: [{
       key: "x",
       sentence: SENTENCE,
@@ -74,7 +82,7 @@ ioTest("what can't be read may explain everything, so nothing is certain", async
 });
 
 ioTest("a file that isn't there, or none at all, is wrong usage", async () => {
-  await refuses(["judge"], "mpcomm judge: FILE is missing: what the clients noted");
+  await refuses(["judge"], "mpcomm judge: FILE is missing: the clients' operation log");
   await refuses(["judge", "none.jsonl"], "mpcomm judge: none.jsonl: no such file or folder");
 });
 
@@ -110,7 +118,7 @@ ioTest("a history without an answer doesn't pass", async () => {
   ) {
     const { code, stdout } = await judge([text]);
     assert.equal(code, 1, text);
-    assert.match(stdout, /\nInconclusive: there is no answer to judge/);
+    assert.match(stdout, /\nInconclusive: there is no answer to check/);
   }
   const misnamed = await judge([ONE + TWO + STALE.replace('"end"', '"finish"')]);
   assert.equal(misnamed.code, 1);

@@ -80,7 +80,10 @@ ioTest("viewers are told how far each process is, at once and then now and then"
   assert.deepEqual(told[0], { type: "progress", multicast: [1, 3], delivered: [2, 4] });
   assert.ok(told.every(({ multicast }) => multicast[0] !== 99), "not each time");
   assert.deepEqual(told.at(-1), {
-    ...{ type: "progress", multicast: [5], delivered: [6], slowest: 0 },
+    type: "progress",
+    multicast: [5],
+    delivered: [6],
+    slowest: 0,
   });
 });
 

@@ -28,7 +28,13 @@ ioTest("a comparison that nobody looks at runs as any other", async () => {
 ioTest("who looks on sees all from the first registration to the report", async () => {
   await using group = await Group.start();
   const compare = startHere([
-    ...["compare", "--json", "--manager", group.address, "--peers", "2", ...RUNS],
+    "compare",
+    "--json",
+    "--manager",
+    group.address,
+    "--peers",
+    "2",
+    ...RUNS,
   ]);
   const url = await urlOf(compare);
   assert.match(await (await fetch(url)).text(), /<script type="application\/json" id="live">/);
@@ -80,7 +86,13 @@ ioTest(
       const topology = join(folder, "topology");
       await Deno.writeTextFile(topology, "here here delay=1ms\n");
       await using lab = RunningProcess.start([
-        ...["lab", "--peers", "3", "--live", "--json", "--topology", topology],
+        "lab",
+        "--peers",
+        "3",
+        "--live",
+        "--json",
+        "--topology",
+        topology,
       ]);
       await urlOf(lab);
       // A process that is started now complains.
@@ -107,7 +119,8 @@ ioTest("a comparison that comes to nothing says so to who looks on", async () =>
       "1",
       "--live",
     ],
-    ...["--timeout", "300ms"],
+    "--timeout",
+    "300ms",
   ]);
   const messages = await look(await urlOf(compare));
   const reason = "too few processes registered";
@@ -119,7 +132,12 @@ ioTest("an address that can't be had, or that has no page, is refused", async ()
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = listener.addr;
   const taken = await runHere([
-    ...["compare", "--manager", "127.0.0.1:1", "--live", "--live-listen", `127.0.0.1:${port}`],
+    "compare",
+    "--manager",
+    "127.0.0.1:1",
+    "--live",
+    "--live-listen",
+    `127.0.0.1:${port}`,
   ]);
   assertRefused(taken, 1, `mpcomm compare: Port ${port} on 127.0.0.1 is already in use`);
   listener.close();

@@ -12,8 +12,14 @@ const FAST = ["--interval", "1-3ms"];
 ioTest("without logs all orders are judged, and what can't be is said", async () => {
   await using group = await Group.start(...Array(3).fill(["--link", "loss=5%"]));
   const { code, events, stderr } = await group.compare(
-    ...["--order", "none,fifo,causal,lamport,sequencer", "--messages", "300", "--interval", "0ms"],
-    ...["--log", "none"],
+    "--order",
+    "none,fifo,causal,lamport,sequencer",
+    "--messages",
+    "300",
+    "--interval",
+    "0ms",
+    "--log",
+    "none",
   );
   const runs = runsOf({ events });
   assert.deepEqual(runs.map(({ log }) => log), Array(5).fill("none"));
@@ -37,15 +43,22 @@ ioTest("without logs all orders are judged, and what can't be is said", async ()
     if (!run.promised.includes("total")) continue;
     assert.equal(run.properties.total, "holds");
     assert.equal(run.roundsOutOfOrder, 0);
-    assert.match(stderr, new RegExp(`${run.order}: causal can't be judged: no logs were kept\\.`));
+    assert.match(stderr, new RegExp(`${run.order}: causal can't be checked: no logs were kept\\.`));
   }
-  assert.equal(code, 0, "what can't be judged is no failure");
+  assert.equal(code, 0, "what can't be checked is no failure");
 });
 
 ioTest("without logs people get the same table, with dashes for what is not known", async () => {
   await using group = await Group.start(...plain(3));
   const { code, stdout } = await runHere([
-    ...["compare", "--manager", group.address, "--log", "none", "--messages", "20", ...FAST],
+    "compare",
+    "--manager",
+    group.address,
+    "--log",
+    "none",
+    "--messages",
+    "20",
+    ...FAST,
   ]);
   assert.match(stdout, /^rounds +60$/m);
   assert.match(stdout, /^rounds out of order +0$/m);
@@ -144,7 +157,7 @@ for (
     const ending = await group.compare("--messages", "1", "--log", "none", "--timeout", "5s");
     const trouble = `(strange) sent malformed data (In message end: ${complaint})`;
     assert.ok(ending.stderr.includes(trouble), ending.stderr);
-    assert.match(ending.stderr, /nothing can be judged/);
+    assert.match(ending.stderr, /nothing can be checked/);
     assert.equal(ending.code, 1);
   });
 }

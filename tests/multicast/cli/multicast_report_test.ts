@@ -28,13 +28,22 @@ async function reportOn(
 ): Promise<[OrderReport, string[]]> {
   const judgement = judge(run);
   const event = runEvent({
-    ...{ order: "lamport", peers: run.processes, messagesPerPeer: 1 },
-    ...{ latencyOf: "last-delivery", measuresRate: false },
+    order: "lamport",
+    peers: run.processes,
+    messagesPerPeer: 1,
+    latencyOf: "last-delivery",
+    measuresRate: false,
   }, judgement);
   const names = Array.from({ length: run.processes }, (_, process) => `p${process}`);
   const order = await reportRun({
-    ...{ event, judgement, run, names, problems },
-    ...{ regions: [], delays: null, trace },
+    event,
+    judgement,
+    run,
+    names,
+    problems,
+    regions: [],
+    delays: null,
+    trace,
   });
   return [order, [...multicastReport([order], MADE).story]];
 }
@@ -119,7 +128,9 @@ Deno.test("of crashes, only those are told alone after which the group didn't go
   run.journals.get(1)!.view({ ...view, after: 0, number: 1, members: [0, 1], left: [] });
   run.journals.get(1)!.view({ ...view, after: 2, number: 2, members: [1], left });
   const [, story] = await reportOn(run, [], {
-    ...{ flights: [], left: 0, healedAt: null },
+    flights: [],
+    left: 0,
+    healedAt: null,
     faults: [0, 1].map((process) => {
       return { kind: "crash", process, links: [], at: 5 + 6 * process, end: null };
     }),
@@ -135,7 +146,9 @@ Deno.test("a crash that kept all from the end is told, and what is missing is no
   const run = runOf(["m1+10 d0:1+20 m2+30", "r0:1+15", "r0:1+15 d0:1+25"], [0, 1, 2]);
   const links = { process: 1, links: [], end: null };
   const trace = (at: number): NetworkTrace => ({
-    ...{ flights: [], left: 0, healedAt: null },
+    flights: [],
+    left: 0,
+    healedAt: null,
     faults: [{ kind: "crash", at, ...links }],
   });
   const [{ event }, story] = await reportOn(run, [], trace(17));
@@ -146,7 +159,7 @@ Deno.test("a crash that kept all from the end is told, and what is missing is no
     "0:2 is message 2 of process 0.",
   ]);
   const [, nothing] = await reportOn(runOf(["m1+10", ""], [0, 1]), [], trace(2));
-  assert.equal(nothing[0], "lamport: p1 crashed at once.");
+  assert.equal(nothing[0], "lamport: p1 crashed at the start.");
   assert.equal(nothing.at(-2), "lamport: nothing was delivered.");
   // Disorder is no matter of time.
   const disorder = runOf(["m1+1 d0:1+2 d1:1+3", "m1+1 d1:1+2 d0:1+3"], [0, 1]);

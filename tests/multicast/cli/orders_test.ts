@@ -72,8 +72,16 @@ ioTest(
     inFolder(async (folder) => {
       await using group = await Group.start(...plain(3));
       const ending = await group.compare(
-        ...["--peers", "3", "--messages", "30", "--order", ALL, "--interval", "1-3ms"],
-        ...["--out", folder],
+        "--peers",
+        "3",
+        "--messages",
+        "30",
+        "--order",
+        ALL,
+        "--interval",
+        "1-3ms",
+        "--out",
+        folder,
       );
       const runs = cleanRuns(ending, 90);
       assert.equal(ending.code, 0);
@@ -139,7 +147,15 @@ for (
     async () => {
       const simulate = async (...more: string[]) =>
         await runHere([
-          ...["simulate", "order", "--order", order, "--swarm", "--seed", "1", "--runs", "3"],
+          "simulate",
+          "order",
+          "--order",
+          order,
+          "--swarm",
+          "--seed",
+          "1",
+          "--runs",
+          "3",
           ...[...more, "--json"],
         ]);
       const clean = await simulate();
@@ -155,7 +171,12 @@ for (
 
 ioTest("a mistake in another order than the one that is simulated is refused", async () => {
   const { code, stderr } = await runHere([
-    ...["simulate", "order", "--order", "causal", "--bug", "numbering-twice"],
+    "simulate",
+    "order",
+    "--order",
+    "causal",
+    "--bug",
+    "numbering-twice",
   ]);
   assert.match(stderr, /numbering-twice is a mistake in sequencer, not in causal/);
   assert.equal(code, 2);

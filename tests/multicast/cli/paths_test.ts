@@ -37,15 +37,24 @@ const PATHS: Readonly<Record<string, Partial<PathOptions>>> = {
   "TCP with a very long queue": { ...BESIDE_TCP, queueBytes: 400_000 },
   "TCP next door": { ...BESIDE_TCP, bytesPerSecond: 1_500_000, delayMs: 2 },
   "another group on a lossy path": {
-    ...{ beside: "group", bytesPerSecond: 3_125_000, delayMs: 6 },
+    beside: "group",
+    bytesPerSecond: 3_125_000,
+    delayMs: 6,
     faults: { ...LOSSY, lossRate: 0.007 },
   },
   "a fast path next door, and three processes": {
-    ...{ processes: 3, bytesPerSecond: 7_500_000, delayMs: 2, lastsMs: 10_000 },
+    processes: 3,
+    bytesPerSecond: 7_500_000,
+    delayMs: 2,
+    lastsMs: 10_000,
   },
   "a slow receiver next door": { bytesPerSecond: 3_375_000, delayMs: 1, busyMs: 1.8 },
   "a cut of 10 s on a long path, and three processes": {
-    ...{ processes: 3, bytesPerSecond: 7_500_000, delayMs: 63, lastsMs: 10_000, cutMs: 10_000 },
+    processes: 3,
+    bytesPerSecond: 7_500_000,
+    delayMs: 63,
+    lastsMs: 10_000,
+    cutMs: 10_000,
   },
 };
 

@@ -41,8 +41,16 @@ ioTest(
   "only the first processes multicast where it is told so, one message at a time",
   async () => {
     const ending = await run(4, [
-      ...["--messages", "30", "--order", "none,lamport"],
-      ...["--interval", "0ms", "--outstanding", "1", "--senders", "2"],
+      "--messages",
+      "30",
+      "--order",
+      "none,lamport",
+      "--interval",
+      "0ms",
+      "--outstanding",
+      "1",
+      "--senders",
+      "2",
     ]);
     const runs = runsOf(ending);
     for (const run of runs) {
@@ -60,8 +68,16 @@ ioTest(
 
 ioTest("an order that delivers at once sends one message after the other too", async () => {
   const ending = await run(2, [
-    ...["--messages", "6", "--order", "none,fifo,sequencer", "--senders", "1"],
-    ...["--interval", "0ms", "--outstanding", "1"],
+    "--messages",
+    "6",
+    "--order",
+    "none,fifo,sequencer",
+    "--senders",
+    "1",
+    "--interval",
+    "0ms",
+    "--outstanding",
+    "1",
   ], "delay=20ms");
   for (const { order, deliveredPerSecond } of runsOf(ending)) {
     // Each message but the last waits for a round trip.
@@ -73,7 +89,14 @@ ioTest("an order that delivers at once sends one message after the other too", a
 ioTest("runs to warm up come before those that count", async () => {
   await using group = await Group.start([], []);
   const ending = await group.compare(
-    ...["--messages", "10", "--order", "fifo,lamport", "--interval", "0ms", "--warm-up", "2"],
+    "--messages",
+    "10",
+    "--order",
+    "fifo,lamport",
+    "--interval",
+    "0ms",
+    "--warm-up",
+    "2",
   );
   const runs = runsOf(ending);
   assert.deepEqual(runs.map(({ order }) => order), ["fifo", "lamport"]);
@@ -119,7 +142,14 @@ for (const [peers, messages, more] of SIZES) {
 
 ioTest("with no interval the rate is told, and thousands of messages hold", async () => {
   const ending = await run(3, [
-    ...["--messages", "3000", "--payload", "64", "--interval", "0ms", "--order", "lamport"],
+    "--messages",
+    "3000",
+    "--payload",
+    "64",
+    "--interval",
+    "0ms",
+    "--order",
+    "lamport",
   ]);
   const [event] = runsOf(ending);
   assertClean(event, 9000);
@@ -134,7 +164,7 @@ ioTest("of a run that ended before it began, nothing is said to hold", async () 
   const [event] = runsOf(ending);
   assert.equal(event!.messages, 0);
   assert.deepEqual([...new Set(Object.values(event!.properties))], ["inconclusive"]);
-  assert.match(ending.stderr, /causal: nothing can be judged: the run ended before anything was /);
+  assert.match(ending.stderr, /causal: nothing can be checked: the run ended before anything was /);
   assert.equal(ending.code, 1);
 });
 
@@ -165,7 +195,13 @@ ioTest("the tenth comparison server has as clean a run as the first", async () =
   for (let i = 0; i < 10; i++) {
     const order = i % 2 === 0 ? "lamport" : "none";
     const ending = await group.compare(
-      ...["--order", order, "--messages", `${MESSAGES}`, "--peers", "3", ...FAST],
+      "--order",
+      order,
+      "--messages",
+      `${MESSAGES}`,
+      "--peers",
+      "3",
+      ...FAST,
     );
     assertAsClean(runsOf(ending)[0]!, order);
     assert.doesNotMatch(ending.stderr, /warning|malformed/);

@@ -9,8 +9,16 @@ import { judgeLogged } from "../../../src/multicast/cli/judge_run.ts";
 import { ioTest } from "../../permissions.ts";
 
 const EXPERIMENT: Experiment = {
-  ...{ peers: 3, messages: 1, order: ["fifo"], interval: { minMs: 0, maxMs: 0 } },
-  ...{ payloadBytes: 100, timeoutMs: 1000, log: "full", outstanding: 4, senders: 2, seed: 7 },
+  peers: 3,
+  messages: 1,
+  order: ["fifo"],
+  interval: { minMs: 0, maxMs: 0 },
+  payloadBytes: 100,
+  timeoutMs: 1000,
+  log: "full",
+  outstanding: 4,
+  senders: 2,
+  seed: 7,
   warmUp: 0,
 };
 
@@ -30,7 +38,12 @@ const COMPARED: ComparedRun = {
   clockJumpMs: 3_600_250,
   overflowed: 9,
   paths: [{
-    ...{ from: 0, to: 1, roundTripMs: 3, bytesPerSecond: 1e6, lostRate: 0, datagramBytes: 1400 },
+    from: 0,
+    to: 1,
+    roundTripMs: 3,
+    bytesPerSecond: 1e6,
+    lostRate: 0,
+    datagramBytes: 1400,
     limitedBy: "path",
   }],
   busyRates: [0.5, null, null],
@@ -38,7 +51,9 @@ const COMPARED: ComparedRun = {
   retransmitted: 0,
   ended: new Set([1]),
   trace: {
-    ...{ flights: [], left: 0, healedAt: null },
+    flights: [],
+    left: 0,
+    healedAt: null,
     faults: [
       { kind: "crash", process: 1, links: [], at: 3, end: null },
       { kind: "partition", process: null, links: [{ from: 0, to: 2 }], at: 4, end: 5.5 },
@@ -57,9 +72,18 @@ async function keepAndRead(experiment: Experiment, compared: ComparedRun) {
     const manager = { host: "127.0.0.1", port: 7400 };
     const saved = new SavedRuns({ experiment, manager, out, report: undefined });
     const { judgement, event } = judgeLogged({
-      ...{ order: "fifo", directory: out, run: compared.run, damaged: new Set() },
-      ...{ latencyOf: compared.latencyOf, metadata: {}, problems: [], unreadable: 0 },
-      ...{ number: null, logNames: null, unseen: null, nothing: null },
+      order: "fifo",
+      directory: out,
+      run: compared.run,
+      damaged: new Set(),
+      latencyOf: compared.latencyOf,
+      metadata: {},
+      problems: [],
+      unreadable: 0,
+      number: null,
+      logNames: null,
+      unseen: null,
+      nothing: null,
       ignored: new Map(),
       notes: { corrupted: [], ended: [] } as never,
     });
@@ -103,7 +127,9 @@ ioTest(
     const experiment = { ...EXPERIMENT, senders: undefined, interval: { minMs: 1, maxMs: 5 } };
     const { metadata, notes } = await keepAndRead(experiment, {
       ...COMPARED,
-      ...{ clockJumpMs: 0, corrupted: new Map(), problems: [] },
+      clockJumpMs: 0,
+      corrupted: new Map(),
+      problems: [],
     });
     assert.ok(
       !("senders" in metadata) && !("corrupted" in metadata) && !("clockJumpMs" in metadata),

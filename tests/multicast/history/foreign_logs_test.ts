@@ -74,7 +74,8 @@ for (const [way, write] of Object.entries(WAYS)) {
       fc.asyncProperty(wholes, async (run) => {
         const [plain] = await readTexts(textsOf(run));
         const [other] = await readTexts(new Map([write(rowsOf(run))]));
-        const [expected, event] = [judgeLogged(plain!).event, judgeLogged(other!).event];
+        const expected = judgeLogged(plain!).event;
+        const event = judgeLogged(other!).event;
         assert.deepEqual(event.properties, expected.properties);
         assert.equal(event.roundsOutOfOrder, expected.roundsOutOfOrder);
       }),

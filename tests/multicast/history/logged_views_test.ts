@@ -12,8 +12,12 @@ import { readTexts } from "./log_texts.ts";
 function factsOf({ processes, incomplete, returns, journals }: Run): string {
   const events = [...journals.values()].map(({ length }) => length);
   return formatRunFacts({
-    ...{ processes, incomplete, returns, events },
-    ...{ latencyOf: "last-delivery", metadata: { order: "lamport" } },
+    processes,
+    incomplete,
+    returns,
+    events,
+    latencyOf: "last-delivery",
+    metadata: { order: "lamport" },
   });
 }
 

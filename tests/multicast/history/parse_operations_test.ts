@@ -52,7 +52,13 @@ Deno.test("of a last line that breaks off, what is there counts as asked", async
   const known = await read(`${GET}\n{"client":"c1","op":"put","key":"x","value":1,"start":1,"en`);
   assert.deepEqual([known.unreadable, explaining(known)], [0, 0]);
   assert.deepEqual(plain(known.operations[1]), {
-    ...{ client: "c1", op: "put", key: "x", value: 1, start: 1, end: null, failed: false },
+    client: "c1",
+    op: "put",
+    key: "x",
+    value: 1,
+    start: 1,
+    end: null,
+    failed: false,
   });
   const early = await read(`${GET}\n{"client":"c1","op":"put","key":"x","value":1,"sta`);
   assert.equal(early.operations[1]!.start, -Infinity, "at any time");
@@ -173,7 +179,7 @@ Deno.test("an operation with an answer but no end is refused", async () => {
 Deno.test("a field that comes twice is refused", async () => {
   for (const name of ['"value"', '"v\\u0061lue" ']) {
     const { problems } = await read(GET.replace("}", `,${name}:2}\n`));
-    assert.deepEqual(problems.map(({ reason }) => reason), ['"value" comes twice: write it once']);
+    assert.deepEqual(problems.map(({ reason }) => reason), ['"value" occurs twice: write it once']);
   }
   const nested = GET.replace(":1", String.raw`:[{"key":"\"op\":"},{"key":"}"}],"note":"op"`);
   assert.deepEqual((await read(`12:00:01 ${nested}\n`)).problems, []);

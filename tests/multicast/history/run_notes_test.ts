@@ -115,9 +115,22 @@ Deno.test("what doesn't fit is as if it weren't there", () => {
 
 Deno.test("a command that does more than run this program is none", () => {
   const commands = [
-    ...["rm -rf /", "mpcomm lab; rm -rf /", "mpcomm lab && ls", "mpcomm $(ls)", "mpcomm `ls`"],
-    ...["mpcomm lab > file", "mpcomm lab | sh", 'mpcomm "lab"', "mpcomm lab\nls", "mpcomm  lab"],
-    ...["mpcomm 'lab", "mpcommx lab", "mpcomm lab &", "mpcomm ~/x", "mpcomm a*", "mpcomm lab #"],
+    "rm -rf /",
+    "mpcomm lab; rm -rf /",
+    "mpcomm lab && ls",
+    "mpcomm $(ls)",
+    "mpcomm `ls`",
+    "mpcomm lab > file",
+    "mpcomm lab | sh",
+    'mpcomm "lab"',
+    "mpcomm lab\nls",
+    "mpcomm  lab",
+    "mpcomm 'lab",
+    "mpcommx lab",
+    "mpcomm lab &",
+    "mpcomm ~/x",
+    "mpcomm a*",
+    "mpcomm lab #",
   ];
   for (const command of commands) {
     assert.equal(readRunNotes({ command }, 2).command, null, command);

@@ -70,7 +70,12 @@ Deno.test("paths to nobody are ignored, and numbers have no needless digits", ()
   const told = (to: number, roundTripMs: number | null) =>
     ({ ...path, to, roundTripMs, limitedBy: "sender" }) as const;
   assert.deepEqual(pathsOf([end(0, told(0, 1), told(1, 1 / 3), told(2, null))], 2), [{
-    ...{ from: 0, to: 1, roundTripMs: 0.333, bytesPerSecond: 1235, lostRate: 0.33333 },
-    ...{ datagramBytes: 1400, limitedBy: "sender" },
+    from: 0,
+    to: 1,
+    roundTripMs: 0.333,
+    bytesPerSecond: 1235,
+    lostRate: 0.33333,
+    datagramBytes: 1400,
+    limitedBy: "sender",
   }]);
 });

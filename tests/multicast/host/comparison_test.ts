@@ -124,7 +124,11 @@ async function firstRequest(isWatched: boolean): Promise<Record<string, unknown>
   const member: Member = { name: "p0", udp, control: server.address, region: null, ageMs: 0 };
   const comparison = await Comparison.connect([member], 1, new AbortController().signal);
   const viewer = {
-    ...{ maxEvents: 20_000, onJoined() {}, onReturned() {}, onEvents() {}, onView() {} },
+    maxEvents: 20_000,
+    onJoined() {},
+    onReturned() {},
+    onEvents() {},
+    onView() {},
   };
   const signal = AbortSignal.abort();
   await comparison.run(SPEC, { signal, onProgress, viewer: isWatched ? viewer : null });
@@ -218,14 +222,22 @@ ioTest("a log whose process failed while it handed it over lacks its end", async
 ioTest("who keeps the others from going faster is told while that is so", async () => {
   const found = Promise.withResolvers<void>();
   const slowTo = (to: number, limitedBy: "sender" | "path") => ({
-    ...{ to, roundTripMs: 40, bytesPerSecond: 1e6, lostRate: 0, datagramBytes: 1400 },
+    to,
+    roundTripMs: 40,
+    bytesPerSecond: 1e6,
+    lostRate: 0,
+    datagramBytes: 1400,
     limitedBy,
   });
   const script: PeerScript = async (say, { process }) => {
     await say(ACCEPTED);
     const repeat = setInterval(() =>
       say({
-        ...{ type: "progress", state: "running", multicast: 1, delivered: 0, waitingFor: [] },
+        type: "progress",
+        state: "running",
+        multicast: 1,
+        delivered: 0,
+        waitingFor: [],
         paths: [0, 1, 2].filter((q) => q !== process)
           .map((q) => slowTo(q, q === 1 ? "path" : "sender")),
       }), 20);
@@ -263,7 +275,8 @@ ioTest("what both ends know of a path is put together", async () => {
   };
   const told = await compare(({ process }) => ({
     paths: [{ to: 1 - process, ...path, limitedBy: "path" }],
-    ...{ dropped: process, busyRate: process / 2 },
+    dropped: process,
+    busyRate: process / 2,
   }));
   assert.deepEqual(told, {
     overflowed: 1,

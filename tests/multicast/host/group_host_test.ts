@@ -50,7 +50,11 @@ function startClient(
   const transmit = (bytes: Uint8Array, port: number) => socket.send(bytes, port, ANY.host);
   const seal = secret && new NaiveSeal(secret, transmit);
   const client = new NaiveClient({
-    ...{ order: "lamport", run: RUN, self, size: members.length, deliver() {} },
+    order: "lamport",
+    run: RUN,
+    self,
+    size: members.length,
+    deliver() {},
     send(to, bytes) {
       if (seal) seal.send(bytes, members[to]!.port);
       else transmit(bytes, members[to]!.port);
@@ -86,8 +90,17 @@ async function runWithClient(secret: Uint8Array | null): Promise<void> {
   const members = ports.map((port, id) => ({ id, life: 0, name: `${id}`, host: ANY.host, port }));
   for (const [self, node] of nodes.entries()) {
     node.host = new GroupHost({
-      ...{ run: RUN, self, members, links: null, order: "lamport", log: true, seed: 1 },
-      ...{ messages: MESSAGES, intervalMinMs: 0, intervalMaxMs: 5, outstanding: null },
+      run: RUN,
+      self,
+      members,
+      links: null,
+      order: "lamport",
+      log: true,
+      seed: 1,
+      messages: MESSAGES,
+      intervalMinMs: 0,
+      intervalMaxMs: 5,
+      outstanding: null,
       payloadBytes: PAYLOAD_BYTES,
     }, node.socket);
   }

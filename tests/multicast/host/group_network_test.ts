@@ -6,7 +6,11 @@ import { encodeViewMessage } from "../../../src/multicast/wire/view_messages.ts"
 
 const GROUP = 77;
 const MEMBERS: readonly Member[] = [0, 1, 2].map((id) => ({
-  ...{ id, life: 0, name: `${id}`, host: "10.0.0.1", port: 7000 + id },
+  id,
+  life: 0,
+  name: `${id}`,
+  host: "10.0.0.1",
+  port: 7000 + id,
 }));
 
 /** Processes whose datagrams arrive at once, in the turn after they are sent. */

@@ -10,20 +10,39 @@ import { ACCEPTED, END, FakePeer, handOver, type PeerScript } from "./fake_peer.
 import { ioTest } from "../../permissions.ts";
 
 const SPEC: RunSpec = {
-  ...{ order: "lamport", messages: 1, senders: 3, outstanding: null, payloadBytes: 16, seed: 7 },
-  ...{ intervalMinMs: 2, intervalMaxMs: 10, log: true, timeoutMs: 60_000 },
-  ...{ patienceMs: 50, plan: NO_PLAN },
+  order: "lamport",
+  messages: 1,
+  senders: 3,
+  outstanding: null,
+  payloadBytes: 16,
+  seed: 7,
+  intervalMinMs: 2,
+  intervalMaxMs: 10,
+  log: true,
+  timeoutMs: 60_000,
+  patienceMs: 50,
+  plan: NO_PLAN,
 };
 
 const PLAYS: ControlReply = { ...ACCEPTED, plays: true } as ControlReply;
 const RUNNING: Progress = {
-  ...{ type: "progress", state: "running", multicast: 0, delivered: 0, waitingFor: [] },
+  type: "progress",
+  state: "running",
+  multicast: 0,
+  delivered: 0,
+  waitingFor: [],
 };
 
 /** What a process says about a view that it has begun after its first event. */
 function view(number: number, members: readonly number[], left: readonly number[]): ControlReply {
   return {
-    ...{ type: "view", after: 1, restored: 0, number, members, since: 1000, at: 1007 },
+    type: "view",
+    after: 1,
+    restored: 0,
+    number,
+    members,
+    since: 1000,
+    at: 1007,
     left: left.map((process) => ({ process, why: "ended" as const })),
   };
 }
@@ -45,7 +64,9 @@ async function run(
   const comparison = await Comparison.connect(members, peers.length, signal);
   const registered = () => Promise.resolve([...others.map(({ member }) => member), ...members]);
   const compared = await comparison.run({ ...SPEC, ...change }, {
-    ...{ signal, registered, onProgress: () => {} },
+    signal,
+    registered,
+    onProgress: () => {},
     onNews: (each) => void news.push(each),
   });
   await comparison.close();
@@ -88,7 +109,11 @@ ioTest("a group that can go on does so without a process that ends, whose log co
   assert.deepEqual(news.map(({ type }) => type).sort(), ["gone", "view"]);
   const change = news.find(({ type }) => type === "view");
   assert.deepEqual(change, {
-    ...{ type: "view", number: 2, members: [0, 1], joined: [], pauseMs: 7 },
+    type: "view",
+    number: 2,
+    members: [0, 1],
+    joined: [],
+    pauseMs: 7,
     left: [{ process: 2, why: "ended" }],
   });
   for (const peer of peers.slice(0, 2)) assert.ok(!peer.requests.includes("finish"));

@@ -197,7 +197,7 @@ ioTest("a file that can't be told to be anybody's is reported, and the rest is r
   assert.equal(read!.unreadable, 1);
 });
 
-ioTest("what can't be judged is one line that names the culprit", async () => {
+ioTest("what can't be checked is one line that names the culprit", async () => {
   using dir = new TemporaryFolder();
   const fails = async (path: string, message: string) => {
     await assert.rejects(readRuns(path), { name: "Error", message });
@@ -223,8 +223,8 @@ ioTest("what can't be judged is one line that names the culprit", async () => {
   await Deno.writeTextFile(`${dir}/none/b.jsonl`, LINE(1));
   await fails(
     `${dir}`,
-    `${dir}/none/a.jsonl and ${dir}/none/b.jsonl both belong to process 1: if they are of different ` +
-      "runs, put each run in a folder of its own",
+    `${dir}/none/a.jsonl and ${dir}/none/b.jsonl both belong to process 1: if they are from different ` +
+      "runs, put each run in a separate folder",
   );
 });
 

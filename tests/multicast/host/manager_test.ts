@@ -71,8 +71,11 @@ ioTest("who registers is in the list, who deregisters isn't", async () => {
   const bob = await Registration.open(address, { ...registrant("bob", 2000), lasting: true });
   assert.deepEqual(await listMembers(address), [
     {
-      ...{ ...registrant("ada", 1000), region: "eu-west-1", lasting: false },
-      ...{ ageMs: 1500, silentMs: 1500 },
+      ...registrant("ada", 1000),
+      region: "eu-west-1",
+      lasting: false,
+      ageMs: 1500,
+      silentMs: 1500,
     },
     { ...registrant("bob", 2000), lasting: true, ageMs: 0, silentMs: 0 },
   ]);

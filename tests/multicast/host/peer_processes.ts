@@ -131,8 +131,14 @@ export class PeerGroup implements AsyncDisposable {
         messages: 1000,
         seed: 1,
       },
-      ...{ intervalMinMs: 0, intervalMaxMs: 0, outstanding: null, payloadBytes: 64, log: true },
-      ...{ patienceMs: 1000, stays: true, liveEvents: MAX_LIVE_EVENTS },
+      intervalMinMs: 0,
+      intervalMaxMs: 0,
+      outstanding: null,
+      payloadBytes: 64,
+      log: true,
+      patienceMs: 1000,
+      stays: true,
+      liveEvents: MAX_LIVE_EVENTS,
       ...start,
     };
   }

@@ -22,7 +22,9 @@ async function write(dir: string, processes: number, messages = 2): Promise<stri
     return journal;
   });
   const facts: RunFacts = {
-    ...{ processes, incomplete: new Set(), latencyOf: "last-delivery" },
+    processes,
+    incomplete: new Set(),
+    latencyOf: "last-delivery",
     metadata: { version: "0.1.0" },
   };
   return await writeRun(dir, "fifo", journals, facts);
@@ -90,7 +92,9 @@ ioTest("a run that b6ae84b wrote is replaced, unless its logs have changed", asy
 ioTest("a run without events replaces no other one, unless nothing was to be done", async () => {
   using dir = new TemporaryFolder();
   const facts: RunFacts = {
-    ...{ processes: 2, incomplete: new Set([0, 1]), latencyOf: "last-delivery" },
+    processes: 2,
+    incomplete: new Set([0, 1]),
+    latencyOf: "last-delivery",
     metadata: {},
   };
   const refused = () => writeRun(`${dir}`, "fifo", [new Journal(1)], facts);

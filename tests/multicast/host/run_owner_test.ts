@@ -26,8 +26,17 @@ async function start(connection: TcpConnection, more: object = {}): Promise<unkn
   const other = { name: "absent", udp: { host: "127.0.0.1", port: 9 }, region: null };
   const self = { ...other, name: "p0" };
   void connection.send({
-    ...{ type: "start", run: 5, process: 0, members: [self, other], messages: 1, order: "fifo" },
-    ...{ intervalMinMs: 0, intervalMaxMs: 0, payloadBytes: 0, seed: 1, ...more },
+    type: "start",
+    run: 5,
+    process: 0,
+    members: [self, other],
+    messages: 1,
+    order: "fifo",
+    intervalMinMs: 0,
+    intervalMaxMs: 0,
+    payloadBytes: 0,
+    seed: 1,
+    ...more,
   });
   for await (const message of connection) {
     const { type, reason } = message as Record<string, unknown>;
@@ -91,9 +100,18 @@ ioTest(
     }, 20);
     await comparison.run(
       {
-        ...{ order: "fifo", messages: 0, senders: 2, outstanding: null, payloadBytes: 0, seed: 7 },
-        ...{ intervalMinMs: 0, intervalMaxMs: 0, log: true, timeoutMs: 60_000 },
-        ...{ patienceMs: 1000, plan: NO_PLAN },
+        order: "fifo",
+        messages: 0,
+        senders: 2,
+        outstanding: null,
+        payloadBytes: 0,
+        seed: 7,
+        intervalMinMs: 0,
+        intervalMaxMs: 0,
+        log: true,
+        timeoutMs: 60_000,
+        patienceMs: 1000,
+        plan: NO_PLAN,
       },
       { signal, onProgress: () => {} },
     );

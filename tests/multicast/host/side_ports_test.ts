@@ -7,7 +7,8 @@ import { News } from "../../news.ts";
 import { ioTest } from "../../permissions.ts";
 
 const RUN = 77;
-const [SELF, OTHER] = [0, 1];
+const SELF = 0;
+const OTHER = 1;
 const address = (port: number) => ({ transport: "udp", hostname: "10.0.0.1", port }) as const;
 const MAIN = address(7000);
 const OWN = address(9000);
@@ -19,7 +20,8 @@ class Pair {
   open = [7001, 7002];
   asked: number[] = [];
   readonly ports = new SidePorts({
-    ...{ run: RUN, self: SELF },
+    run: RUN,
+    self: SELF,
     addressOf: (id) => [OWN, MAIN][id],
     roundTripMs: () => this.roundTripMs,
     socket: {
@@ -96,7 +98,12 @@ Deno.test("repairs go to the port where all is received, whatever has happened t
   });
   const ports: number[] = [];
   const links = new MemberLinks({
-    ...{ run: RUN, seed: 1, self: SELF, members, links: null, roundTripMs: () => 40 },
+    run: RUN,
+    seed: 1,
+    self: SELF,
+    members,
+    links: null,
+    roundTripMs: () => 40,
   }, {
     openSidePorts: () => [],
     sendFromAll() {},
@@ -139,7 +146,9 @@ ioTest("a socket receives at its side ports too, until it is closed", async () =
   assert.deepEqual(socket.openSidePorts(), ports);
   for (const port of ports) {
     socket.sendFromAll(new TextEncoder().encode(`${port}`), {
-      ...{ transport: "udp", hostname: "127.0.0.1", port },
+      transport: "udp",
+      hostname: "127.0.0.1",
+      port,
     });
   }
   await news.until("datagrams from all ports to all side ports", () => received.length === 56);

@@ -64,11 +64,19 @@ for (const isClosed of [true, false]) {
       const peers = await Promise.all(doors.map((door) =>
         PeerHost.open({
           listen: { host: "127.0.0.1", port: 0 },
-          ...{ controlPort: 0, topology: null, region: null, link: null, door },
+          controlPort: 0,
+          topology: null,
+          region: null,
+          link: null,
+          door,
         })
       ));
       const members = peers.map(({ udp, control }, p): Member => ({
-        ...{ name: `p${p}`, udp, control, region: null, ageMs: 0 },
+        name: `p${p}`,
+        udp,
+        control,
+        region: null,
+        ageMs: 0,
       }));
       const { signal } = new AbortController();
       const comparison = await Comparison.connect(members, 3, signal, [], open());

@@ -26,7 +26,10 @@ ioTest({
     await using check = startHere([...hosts.words, "--check"], hosts.env);
     const { code, stdout, stderr } = await check.end();
     const [a, b, c, d, ...others] = stdout.trimEnd().split("\n");
-    assert.match(a!, /^a: ready; its clock is \d+ s ahead of this machine's, which changes no /);
+    assert.match(
+      a!,
+      /^a: ready; its clock is \d+ s ahead of this machine's, which doesn't affect /,
+    );
     assert.ok(b!.startsWith(`b: port ${port} is already in use`), b);
     assert.match(c!, /^c: only 7 MB are free in .*\/hosts\/c: an experiment needs up to 200 MB$/);
     assert.equal(d, "d: connect to host d port 22: No route to host");
@@ -48,7 +51,7 @@ ioTest({
     const { stdout } = await site.deploy(1, "check", "--json", "--quiet");
     const { event, text } = JSON.parse(stdout);
     assert.equal(event, "fault");
-    assert.equal(text, "its mpcomm can't try the network: it ended at once");
+    assert.equal(text, "its mpcomm can't probe the network: it exited immediately");
     assert.deepEqual(await site.processes(), before);
   },
 });

@@ -313,7 +313,7 @@ test("what an earlier version has started stays open until it is started anew", 
   }
   const before = await site.processes();
   const open =
-    /^mpcomm deploy: warning: an earlier version has started this group, .* "down" and then "up" close it$/gm;
+    /^mpcomm deploy: warning: an earlier version started this group .* "down" and then "up" to secure it$/gm;
   const { stderr } = await site.deploy(0, "up");
   assert.equal(stderr.match(open)?.length, 1, stderr);
   assert.deepEqual(await site.processes(), before);

@@ -152,7 +152,7 @@ const REFUSED: Readonly<Record<string, string>> = {
     'f:2: put several roles in quotes: "compare,peer"',
   "host,region,roles,port\na,eu,manager,compare,peer,5690":
     'f:2: put several roles in quotes: "manager,compare,peer"',
-  "a eu peer address=h:5690": 'f:1: "h:5690": write the port apart, as port=5690',
+  "a eu peer address=h:5690": 'f:1: "h:5690": give the port separately, as port=5690',
   "a manager,peer": 'f:1: expected HOST REGION ROLES [KEY=VALUE ...], found "a manager,peer"',
   "a eu compare,peer": "f: no host is the manager",
   "a eu manager,peer": "f: no host has the role compare",

@@ -9,9 +9,13 @@ const BYTES = new TextEncoder().encode("{}\n");
 
 ioTest("files that were asked for are written, in place of those of an older run", async () => {
   await inFolder(async (folder) => {
-    const [out, report] = [`${folder}/logs`, `${folder}/report.html`];
+    const out = `${folder}/logs`;
+    const report = `${folder}/report.html`;
     await writeRun(out, "lamport", [new Journal(0), new Journal(7)], {
-      ...{ processes: 8, incomplete: new Set(), latencyOf: "own-delivery", metadata: {} },
+      processes: 8,
+      incomplete: new Set(),
+      latencyOf: "own-delivery",
+      metadata: {},
     });
     await Deno.writeTextFile(`${out}/lamport/notes.txt`, "something that is longer\n");
     using files = new ReceivedFiles({ out, report, order: ["lamport"] });
@@ -32,9 +36,22 @@ ioTest("files that were asked for are written, in place of those of an older run
 
 /** What nobody asked for. */
 const FOREIGN = [
-  ...["", "report", "0.jsonl", "/etc/0.jsonl", "fifo/0.jsonl", "lamport", "lamport/", "lamport/x"],
-  ...["lamport/../0.jsonl", "../0.jsonl", "lamport/../../0.jsonl", "lamport/a/0.jsonl"],
-  ...["lamport/0.jsonl/..", "lamport/network.jsonl", "lamport/-1.jsonl", "lamport\\0.jsonl"],
+  "",
+  "report",
+  "0.jsonl",
+  "/etc/0.jsonl",
+  "fifo/0.jsonl",
+  "lamport",
+  "lamport/",
+  "lamport/x",
+  "lamport/../0.jsonl",
+  "../0.jsonl",
+  "lamport/../../0.jsonl",
+  "lamport/a/0.jsonl",
+  "lamport/0.jsonl/..",
+  "lamport/network.jsonl",
+  "lamport/-1.jsonl",
+  "lamport\\0.jsonl",
 ];
 
 ioTest("files that nobody asked for are not written, and the first is named", async () => {
@@ -45,7 +62,7 @@ ioTest("files that nobody asked for are not written, and the first is named", as
       await files.begin(name);
       files.append(BYTES);
       await files.end();
-      assert.match(files.failure!, /sent ".*", which nobody asked for$/, name);
+      assert.match(files.failure!, /sent ".*", which wasn't requested$/, name);
     }
     using none = new ReceivedFiles({ out: undefined, report: undefined, order: ["lamport"] });
     await none.begin("lamport/0.jsonl");
@@ -56,7 +73,8 @@ ioTest("files that nobody asked for are not written, and the first is named", as
 
 ioTest("a report that can't be written is named, and the logs come all the same", async () => {
   await inFolder(async (folder) => {
-    const [out, report] = [`${folder}/logs`, `${folder}/no/report.html`];
+    const out = `${folder}/logs`;
+    const report = `${folder}/no/report.html`;
     using files = new ReceivedFiles({ out, report, order: ["lamport"] });
     for (const name of ["report", "lamport/0.jsonl", "lamport/run.json"]) {
       await files.begin(name);
@@ -70,7 +88,8 @@ ioTest("a report that can't be written is named, and the logs come all the same"
 
 ioTest("logs and reports take their place when they are complete", async () => {
   await inFolder(async (folder) => {
-    const [out, report] = [folder, `${folder}/report.html`];
+    const out = folder;
+    const report = `${folder}/report.html`;
     await Deno.writeTextFile(report, "old");
     const told: string[] = [];
     {

@@ -83,7 +83,8 @@ async function findAll(secret: string | null): Promise<void> {
     await using twin = new Probe({ self: 3, listen: listenAt(ports[1]!) }, secret);
     const all = listenAt(ports[1]!).map((each) => ({ ...each, answers: false }));
     assert.deepEqual(await twin.next(), { taken: all, sameAs: 1 });
-    const [isServed, to] = [false, 1];
+    const isServed = false;
+    const to = 1;
     first.start(
       { path: 0, transport: "udp", port: ports[1]!, to, isServed },
       { path: 1, transport: "tcp", port: ports[1]!, to, isServed },
