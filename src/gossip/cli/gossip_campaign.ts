@@ -27,10 +27,10 @@ import {
   checkProbes,
   GOSSIP_KNOBS,
   GOSSIP_SIZES,
+  type GossipSwarmOptions,
   plainGossipRun,
   withBounds,
 } from "./gossip_knobs.ts";
-import type { GossipSwarmOptions } from "./simulate_gossip_command.ts";
 
 /** A finished run of a gossip network. */
 type GossipRun = FinishedRun<GossipSimulationOptions, GossipSimulationResult>;

@@ -6,35 +6,23 @@
 
 import { defaulted, toggle } from "../../core/cli/options.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
-import { word } from "../../core/cli/values/words.ts";
-import { GOSSIP_MODES, type MongeringOptions } from "../simulator/epidemic.ts";
+import { createParser } from "../../simulation/cli/knobs.ts";
+import type { MongeringOptions } from "../simulator/epidemic.ts";
+import { GOSSIP_NETWORK_KNOBS } from "../simulator/gossip_simulation_options.ts";
 
-/** How large `k` may be. */
-export const K_MAX = 1000;
+export { K_MAX } from "../simulator/gossip_simulation_options.ts";
 
-/** How `--mode` is read, and what it does. */
-export const MODE = [
-  word({ metavar: "MODE", noun: "mode", known: GOSSIP_MODES }),
-  "Nodes tell the rumors that they know (push), or ask others for rumors (pull), or both " +
-  "(push-pull)",
-] as const;
-
-/** How `--stop` is read, and what it does. */
-export const STOP = [
-  word({ metavar: "RULE", noun: "rule", known: ["counter", "coin"] as const }),
-  "Lose interest after k such contacts in a row (counter), or with a chance of 1 in k at each " +
-  "of them (coin)",
-] as const;
+const { mode, stop } = GOSSIP_NETWORK_KNOBS;
 
 /** All of them except `--k`. */
 export const mongeringOptions = {
-  mode: defaulted("--mode", MODE[0], "push", MODE[1]),
+  mode: defaulted(mode.flag, createParser(mode.kind), mode.default!, mode.help),
   feedback: toggle(
     ["--feedback"],
     "Lose interest in a rumor by telling it to nodes that already know it; this is the default",
   ),
   blind: toggle(["--blind"], "Lose interest in a rumor just by telling it"),
-  stop: defaulted("--stop", STOP[0], "counter", STOP[1]),
+  stop: defaulted(stop.flag, createParser(stop.kind), stop.default!, stop.help),
 };
 
 /** The reaction that `--feedback` and `--blind` choose. */

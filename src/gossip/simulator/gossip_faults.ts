@@ -5,76 +5,150 @@
  */
 
 import {
-  type MachineFaults,
-  NO_MACHINE_FAULTS,
+  DELIVERY_KNOBS,
+  DISORDER_KNOBS,
+  MACHINE_KNOBS,
   noFaultCounts,
+  PARTITION_KNOBS,
+  PROCESS_KNOBS,
 } from "../../simulation/simulator/faults.ts";
+import {
+  count,
+  fault,
+  faultDefaults,
+  type FaultValues,
+  setting,
+  SHARE,
+  TIMES,
+} from "../../simulation/simulator/knob.ts";
 import { type GossipHistory, rumorKey } from "../history/gossip_history.ts";
 
-/** The settings. Everything random is drawn from the seed. Restarted nodes have an empty memory. */
-export interface GossipFaults extends MachineFaults {
-  /** Probability that a datagram is lost after healing. Gossip must cope with that, too. */
-  readonly calmLossRate: number;
-  /** Probability that a connection breaks while a message is under way, at any time. */
-  readonly brokenRate: number;
-  /** How often several nodes crash at once. */
-  readonly outages: number;
-  /** The share of nodes that crash. */
-  readonly outageShare: number;
-  /** How many nodes crash or leave for good, limited to those that no other node joins through. */
-  readonly gone: number;
-  /** The share of crashes in which the machine goes down too, so that nothing says that a process
-   * is missing. */
-  readonly silentRate: number;
-  /** How many nodes are started a second time elsewhere, while the first process may still run. */
-  readonly namesakes: number;
-  /** How many further nodes come and soon go for good. Where few can be remembered, they take the
-   * place of others. */
-  readonly visitors: number;
-  /** The share of restarts at which the clock has been set back by up to an hour. */
-  readonly setBackRate: number;
-  /** The share of restarts at another address, limited to nodes that no other joins through. */
-  readonly moveRate: number;
-  /** The same for nodes that others join through, until healing; the machines file is then updated.
-   * Also the probability that a founder moves once more after healing, without an update. */
-  readonly seedMoveRate: number;
-  /** The share of restarts at which the host name gets a new IP address, until healing. Running
-   * processes send their datagrams to the old one for some seconds. */
-  readonly ipChangeRate: number;
-  /** The share of partitions, cut links and splits that reject connections instead of dropping them. */
-  readonly rejectRate: number;
-  /** How often a firewall stays for long, when the nodes have found one another. */
-  readonly firewalls: number;
-  /** How often the nodes, when they have found one another, are in two parts for so long that each
-   * takes the other for dead. A founder has gone by then, so that no part can ask it for the other. */
-  readonly splits: number;
-  /** How often a node goes and comes back when all is well again. */
-  readonly drills: number;
-}
+export const GOSSIP_FAULT_KNOBS = {
+  ...DELIVERY_KNOBS,
+  calmLossRate: fault(
+    ["--residual-loss", "--calm-loss"],
+    SHARE,
+    0,
+    "Share of datagrams that are still lost after everything has healed; up to 10%, all " +
+      "guarantees must still hold",
+  ),
+  brokenRate: fault(
+    "--broken-connections",
+    SHARE,
+    0,
+    "Share of messages over TCP that are lost because their connection breaks, at any time",
+  ),
+  ...DISORDER_KNOBS,
+  partitions: PARTITION_KNOBS.partitions,
+  partitionModes: PARTITION_KNOBS.partitionModes,
+  linkCuts: MACHINE_KNOBS.linkCuts,
+  partitionMaxMs: { ...PARTITION_KNOBS.partitionMaxMs, default: 20_000 },
+  rejectRate: fault(
+    "--rejects",
+    SHARE,
+    0,
+    "Share of partitions, cuts and splits that reject connections instead of dropping them",
+  ),
+  crashes: { ...PROCESS_KNOBS.crashes, help: "How often a node crashes" },
+  outages: fault("--outages", TIMES, 0, "How often several nodes crash together"),
+  outageShare: fault("--outage-share", SHARE, 0.3, "Share of nodes that crash in an outage"),
+  leaves: MACHINE_KNOBS.leaves,
+  downMaxMs: {
+    ...MACHINE_KNOBS.downMaxMs,
+    default: 10_000,
+    help: "Longest time until a node that crashed or left is restarted, without its former state",
+  },
+  /** Seed nodes, through which others join, are exempt. */
+  gone: fault("--gone", count(0, 200), 0, "Number of nodes that crash or leave permanently"),
+  silentRate: fault(
+    "--silent-crashes",
+    SHARE,
+    0,
+    "Share of crashes that take the whole machine down, so that connections time out instead of being " +
+      "refused",
+  ),
+  namesakes: fault(
+    ["--name-conflicts", "--namesakes"],
+    count(0, 200),
+    0,
+    "Number of nodes that are started a second time elsewhere; only one of the two can stay",
+  ),
+  /** With a small peer table, they evict other nodes from it. */
+  visitors: fault(
+    ["--transient-nodes", "--visitors"],
+    count(0, 200),
+    0,
+    "Number of extra nodes that join at some time, and soon leave permanently",
+  ),
+  setBackRate: fault(
+    "--clock-set-back",
+    SHARE,
+    0,
+    "Share of restarts at which the node's clock has been set back by up to an hour",
+  ),
+  moveRate: fault(
+    "--moves",
+    SHARE,
+    0,
+    "Share of restarts at a new address, for nodes that no other node joins through",
+  ),
+  /** Applies until healing. Also the probability that a founder moves once more after healing, without an
+   * update of the file. */
+  seedMoveRate: fault(
+    "--seed-moves",
+    SHARE,
+    0,
+    "The same for nodes that others join through; the machines file is then updated",
+  ),
+  /** Applies until healing. Running processes keep sending to the old address for a few seconds. */
+  ipChangeRate: fault(
+    "--ip-changes",
+    SHARE,
+    0,
+    "Share of restarts at which a node's host name has a new IP address",
+  ),
+  firewalls: fault(
+    "--firewalls",
+    count(0, 100),
+    0,
+    "After everything has healed: how often a firewall rejects or drops some traffic of one node " +
+      "for a long time, in one direction or both",
+  ),
+  /** The founder leaves first so that neither part can find the other through it. */
+  splits: fault(
+    "--splits",
+    count(0, 100),
+    0,
+    "After everything has healed: how often the network is split in two until each part has declared " +
+      "the other dead; with --founder, the first node leaves permanently before that",
+  ),
+  drills: fault(
+    ["--detection-tests", "--drills"],
+    count(0, 100),
+    0,
+    "After everything has healed: how often a node crashes or leaves and then restarts, which all " +
+      "others must detect in time",
+  ),
+  pauses: { ...PROCESS_KNOBS.pauses, help: "How often a node is paused, as by SIGSTOP" },
+  pauseMaxMs: { ...PROCESS_KNOBS.pauseMaxMs, default: 10_000 },
+  bufferBytes: {
+    ...PROCESS_KNOBS.bufferBytes,
+    help: "Receive buffer of a paused node; datagrams that don't fit are lost",
+  },
+  /** They start at any time during the fault period. */
+  lateNodes: setting(
+    "--late-nodes",
+    count(0, 200),
+    0,
+    "Number of nodes that are started later than the others",
+  ),
+  driftRate: MACHINE_KNOBS.driftRate,
+  lateMaxMs: MACHINE_KNOBS.lateMaxMs,
+};
 
-/** A good network, good machines, good clocks. */
-export const NO_GOSSIP_FAULTS: GossipFaults = Object.freeze({
-  ...NO_MACHINE_FAULTS,
-  calmLossRate: 0,
-  brokenRate: 0,
-  partitionMaxMs: 20_000,
-  pauseMaxMs: 10_000,
-  outages: 0,
-  outageShare: 0.3,
-  downMaxMs: 10_000,
-  gone: 0,
-  silentRate: 0,
-  namesakes: 0,
-  visitors: 0,
-  setBackRate: 0,
-  moveRate: 0,
-  seedMoveRate: 0,
-  ipChangeRate: 0,
-  rejectRate: 0,
-  firewalls: 0,
-  splits: 0,
-  drills: 0,
-});
+export type GossipFaults = FaultValues<typeof GOSSIP_FAULT_KNOBS>;
+
+export const NO_GOSSIP_FAULTS: GossipFaults = faultDefaults(GOSSIP_FAULT_KNOBS);
 
 /** Counts of everything that can happen in a run, good or bad, all zero. */
 export function noGossipFaultCounts() {

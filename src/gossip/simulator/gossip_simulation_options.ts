@@ -5,12 +5,34 @@
  */
 
 import type { GossipNode } from "../protocol/gossip_node.ts";
-import type { GossipOptions, GossipOutbox } from "../protocol/gossip_options.ts";
+import {
+  DEFAULT_MEMBERSHIP,
+  GOSSIP_MODES,
+  type GossipOptions,
+  type GossipOutbox,
+} from "../protocol/gossip_options.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
-import type { GossipFaults } from "./gossip_faults.ts";
-
-export { DEFAULT_MEMBERSHIP } from "../protocol/gossip_options.ts";
+import { FAULT_PERIOD_KNOB } from "../../simulation/simulator/faults.ts";
+import {
+  count,
+  DURATION,
+  duration,
+  durationOr,
+  HOUR_MS,
+  type KnobsFor,
+  MEMORY_SIZE,
+  MIB_BYTES,
+  oneOf,
+  optional,
+  PERIOD,
+  POSITIVE_DURATION,
+  setting,
+  type SettingValues,
+  SHARE,
+  SWITCH,
+} from "../../simulation/simulator/knob.ts";
+import type { GOSSIP_FAULT_KNOBS, GossipFaults } from "./gossip_faults.ts";
 
 /** Makes a node, or a variation of it. */
 export type GossipMaker = (
@@ -23,34 +45,198 @@ export type GossipMaker = (
 /** The settings shared by all nodes. */
 export type GossipSettings = Omit<GossipOptions, "name" | "address" | "run" | "incarnation">;
 
-/** What a run is. */
-export interface GossipSimulationOptions extends GossipSettings {
+/** The largest `k` that the commands accept. */
+export const K_MAX = 1000;
+
+/** The protocol's settings and limits. */
+const NODE_KNOBS = {
+  stop: setting(
+    "--stop",
+    oneOf({ metavar: "RULE", noun: "rule", known: ["counter", "coin"] }),
+    "counter",
+    "Lose interest after k such contacts in a row (counter), or with a chance of 1 in k at each " +
+      "of them (coin)",
+  ),
+  k: setting(
+    "--k",
+    count(1, K_MAX, "K"),
+    5,
+    "How long nodes keep spreading a rumor: with a larger K, fewer nodes are missed, but more " +
+      "is sent",
+  ),
+  fanout: setting("--fanout", count(1, 100), 3, "How many nodes a node contacts in each round"),
+  intervalMs: setting("--interval", POSITIVE_DURATION, 200, "Time between two gossip rounds"),
+  antiEntropyMs: setting(
+    "--anti-entropy",
+    durationOr("off", 1, HOUR_MS),
+    10_000,
+    "Mean time between a node's anti-entropy exchanges, in which two nodes compare all their rumors; " +
+      "with off, a rumor may not reach every node",
+  ),
+  probeIntervalMs: setting(
+    "--probe-interval",
+    duration(10, HOUR_MS),
+    DEFAULT_MEMBERSHIP.probeIntervalMs,
+    "Time between two probes that a node sends",
+  ),
+  probeTimeoutMs: setting(
+    "--probe-timeout",
+    POSITIVE_DURATION,
+    DEFAULT_MEMBERSHIP.probeTimeoutMs,
+    "A probed node must answer within this time",
+  ),
+  indirectProbes: setting(
+    "--indirect-probes",
+    count(0, 10),
+    DEFAULT_MEMBERSHIP.indirectProbes,
+    "How many other nodes are asked to probe a node that doesn't answer",
+  ),
+  suspicionMs: setting(
+    "--suspicion",
+    DURATION,
+    DEFAULT_MEMBERSHIP.suspicionMs,
+    "A suspected node must refute the suspicion within this time",
+  ),
+  keepRumors: setting(
+    "--keep-rumors",
+    count(1, 1_000_000),
+    100_000,
+    "Largest number of rumors that a node keeps",
+  ),
+  keepBytes: setting(
+    "--keep-bytes",
+    MEMORY_SIZE,
+    64 * MIB_BYTES,
+    "Largest amount of memory for these rumors",
+  ),
+  maxPieces: optional(
+    ["--max-ranges", "--max-pieces"],
+    count(1, 1000),
+    "How many contiguous ranges of received rumors a node tracks for each origin; beyond that, it " +
+      "abandons the oldest gap (default: 1000)",
+  ),
+  maxOthers: optional(
+    ["--max-peers", "--max-others"],
+    count(1, 999),
+    "How many other nodes a node remembers, alive or dead (default: 999)",
+  ),
+  maxNews: optional(
+    ["--max-updates", "--max-news"],
+    count(1, 128),
+    "How many membership updates a node sends at a time (default: 128)",
+  ),
+  maxTold: optional(
+    ["--max-sent", "--max-told"],
+    count(1, 200),
+    "How many rumors a node sends to another at a time (default: 200)",
+  ),
+  maxSupplied: optional(
+    "--max-supplied",
+    count(1, 500),
+    "How many missing rumors a node sends to another at a time in anti-entropy (default: 500)",
+  ),
+  hotMaxMs: optional(
+    "--hot-max",
+    POSITIVE_DURATION,
+    "Longest time that a node spreads a rumor (default: 1m)",
+  ),
+  retryMs: optional(
+    "--retry",
+    POSITIVE_DURATION,
+    "How often a node tries to reach some of the nodes that seem dead (default: 3s)",
+  ),
+  exchangeMaxMs: optional(
+    "--exchange-max",
+    POSITIVE_DURATION,
+    "Longest time until a node requests another node's full member list (default: 30s)",
+  ),
+  wantsReceipts: setting(
+    "--receipts",
+    SWITCH,
+    true,
+    "Whether nodes acknowledge the rumors that they receive, on or off",
+  ),
+} satisfies KnobsFor<GossipSettings>;
+
+/** The network and the settings of its nodes. */
+export const GOSSIP_NETWORK_KNOBS = {
+  nodes: setting("--nodes", count(2, 200), 6, "Number of nodes"),
+  hasFounder: setting(
+    "--founder",
+    SWITCH,
+    false,
+    "Whether all others join through the first node, which has no seeds itself, on or off",
+  ),
+  mode: setting(
+    "--mode",
+    oneOf({ metavar: "MODE", noun: "mode", known: GOSSIP_MODES }),
+    "push",
+    "Nodes send the rumors that they know (push), or ask others for rumors (pull), or both " +
+      "(push-pull)",
+  ),
+  mixedRate: setting(
+    "--mixed",
+    SHARE,
+    0,
+    "Share of nodes whose --mode, and --feedback or --blind, are drawn at random",
+  ),
+  ...NODE_KNOBS,
+};
+
+/** The rumors that users start. */
+export const GOSSIP_LOAD_KNOBS = {
+  sayMeanMs: setting(
+    "--say-mean",
+    POSITIVE_DURATION,
+    2000,
+    "Mean time between two rumors, or bursts of rumors, from a node's user",
+  ),
+  burstRate: setting(
+    "--bursts",
+    SHARE,
+    0,
+    "Probability that the user starts a burst of rumors instead of one",
+  ),
+  burstMax: setting("--burst-max", count(1, 1000), 20, "Largest number of rumors in a burst"),
+  largeRate: setting("--large", SHARE, 0, "Share of rumors that are large"),
+  /** The smallest large rumor has a quarter of this length. */
+  largeMaxChars: setting(
+    "--large-max",
+    count(1, 200_000, "CHARS"),
+    20_000,
+    "Largest length of these rumors, in characters",
+  ),
+};
+
+/** The phases of a run, in order. Unless they are given, both deadlines are computed from the other knobs. */
+export const GOSSIP_PHASE_KNOBS = {
+  faultPeriodMs: FAULT_PERIOD_KNOB,
+  recoveryMs: setting(
+    "--recovery",
+    PERIOD,
+    0,
+    "After everything has healed, the nodes must find each other within this time (default: " +
+      "depends on how many there are, and how often they probe)",
+  ),
+  loadMs: setting("--load", DURATION, 5000, "How long users start rumors after that"),
+  livenessMs: setting(
+    "--liveness",
+    PERIOD,
+    0,
+    "After that, every node must get every rumor within this time (default: depends on the " +
+      "anti-entropy interval)",
+  ),
+};
+
+/** The options of a run. */
+export interface GossipSimulationOptions
+  extends
+    GossipSettings,
+    Omit<SettingValues<typeof GOSSIP_NETWORK_KNOBS>, keyof GossipSettings>,
+    SettingValues<typeof GOSSIP_LOAD_KNOBS>,
+    SettingValues<typeof GOSSIP_FAULT_KNOBS>,
+    SettingValues<typeof GOSSIP_PHASE_KNOBS> {
   readonly seed: number;
-  readonly nodes: number;
-  /** The share of processes whose mode and reaction are drawn, whatever the others have. */
-  readonly mixedRate: number;
-  /** Whether all others join through the first node, which itself is told of nobody. */
-  readonly hasFounder: boolean;
-  /** How many nodes start late, at random times during the fault period. */
-  readonly lateNodes: number;
-  /** The mean pause between the times when a node's user speaks. */
-  readonly sayMeanMs: Millis;
-  /** The share of them when the user says several at once. */
-  readonly burstRate: number;
-  /** At most this many. */
-  readonly burstMax: number;
-  /** The share of large rumors. */
-  readonly largeRate: number;
-  /** The most characters in those; the least is a quarter of it. */
-  readonly largeMaxChars: number;
   readonly faults: GossipFaults;
-  /** How long faults happen; then everything heals. */
-  readonly faultPeriodMs: Millis;
-  /** The nodes must have found one another within this time after healing. */
-  readonly recoveryMs: Millis;
-  /** After that, users say rumors for this long. */
-  readonly loadMs: Millis;
-  /** Then all must have everything within this time. */
-  readonly livenessMs: Millis;
   readonly makeNode?: GossipMaker;
 }

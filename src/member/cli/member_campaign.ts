@@ -23,9 +23,9 @@ import {
   noMemberCounts,
 } from "../simulator/member_options.ts";
 import { MemberSimulation, type MemberSimulationResult } from "../simulator/member_simulation.ts";
-import { drawMemberRun, plainMemberRun } from "../simulator/member_swarm.ts";
-import { MEMBER_KNOBS, MEMBER_SIZES } from "./member_knobs.ts";
-import type { SimulateMemberOptions } from "./simulate_member_command.ts";
+import { plainMemberRun } from "../simulator/member_options.ts";
+import { drawMemberRun } from "../simulator/member_swarm.ts";
+import { MEMBER_KNOBS, MEMBER_SIZES, type SimulateMemberOptions } from "./member_knobs.ts";
 
 /** A finished run of a group of programs. */
 type MemberRun = FinishedRun<MemberSimulationOptions, MemberSimulationResult>;

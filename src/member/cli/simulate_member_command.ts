@@ -4,33 +4,10 @@
  * @module
  */
 
-import { merge, object } from "@optique/core/constructs";
-import type { InferValue } from "@optique/core/parser";
 import type { Command } from "../../core/cli/command.ts";
-import { outputOptions, toggle } from "../../core/cli/options.ts";
-import {
-  campaignNotes,
-  campaignOptions,
-  checkDelays,
-  explainOrRun,
-} from "../../simulation/cli/campaign_options.ts";
-import { knobOptions } from "../../simulation/cli/knobs.ts";
+import { campaignNotes, checkDelays, explainOrRun } from "../../simulation/cli/campaign_options.ts";
 import { MEMBER_BUGS } from "../simulator/member_bugs.ts";
-import { plainMemberRun } from "../simulator/member_swarm.ts";
-import { MEMBER_FAULT_KNOBS, MEMBER_LOAD_KNOBS } from "./member_knobs.ts";
-
-const parser = merge(
-  object("Campaign", {
-    ...campaignOptions(MEMBER_BUGS),
-    seconds: toggle(["--timeline"], "Print what happened in the run that --save keeps"),
-  }),
-  object("Group and load", knobOptions(MEMBER_LOAD_KNOBS, plainMemberRun(0))),
-  object("Faults", knobOptions(MEMBER_FAULT_KNOBS, plainMemberRun(0))),
-  outputOptions,
-);
-
-/** The options of `mpcomm simulate member`. */
-export type SimulateMemberOptions = InferValue<typeof parser>;
+import { parser, type SimulateMemberOptions } from "./member_knobs.ts";
 
 export const command: Command<SimulateMemberOptions> = {
   usage: ["simulate member [OPTIONS]", "simulate member --bug list"],

@@ -4,132 +4,278 @@
  * @module
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
 import {
+  DELIVERY_KNOBS,
+  DISORDER_KNOBS,
+  FAULT_PERIOD_KNOB,
   type FaultCounts,
   type Faults,
+  MACHINE_KNOBS,
   NO_FAULTS,
   noFaultCounts,
+  PARTITION_KNOBS,
+  PROCESS_KNOBS,
 } from "../../simulation/simulator/faults.ts";
+import {
+  bytes,
+  count,
+  DEADLINE,
+  DURATION,
+  duration,
+  fault,
+  faultDefaults,
+  type FaultValues,
+  MIB_BYTES,
+  oneOf,
+  range,
+  setting,
+  settingDefaults,
+  type SettingValues,
+  SHARE,
+  SWITCH,
+  TIMES,
+} from "../../simulation/simulator/knob.ts";
 import type { Seeded } from "../../simulation/simulator/streams.ts";
 import type { MemberParts } from "./member_parts.ts";
 
-/** How members find each other. */
-export const DISCOVERIES = ["file", "manager"] as const;
+/** The deployment and its load. */
+export const MEMBER_LOAD_KNOBS = {
+  members: setting("--peers", count(1, 16), 3, "Initial number of members"),
+  perMachine: setting(
+    "--per-machine",
+    count(1, 16),
+    1,
+    "Number of members on each machine; they get proof from its kernel when one of them exits",
+  ),
+  discovery: setting(
+    "--discovery",
+    oneOf({ metavar: "KIND", noun: "discovery", known: ["file", "manager"] }),
+    "file",
+    "How members find each other: file or manager",
+  ),
+  /** A host name or a proxy follows a member to another machine; an IP address doesn't. */
+  addressing: setting(
+    "--addresses",
+    oneOf({ metavar: "KIND", noun: "kind of address", known: ["ip", "name", "forwarded"] }),
+    "ip",
+    "Kind of address that members have: ip (the machine's), name (a host name that follows the member) or " +
+      "forwarded (a proxy's)",
+  ),
+  /** With a members file, ports are always fixed. */
+  hasFixedPorts: setting(
+    "--fixed-ports",
+    SWITCH,
+    true,
+    "With a manager: whether a restarted member keeps its port",
+  ),
+  isReplacing: setting(
+    "--replace",
+    SWITCH,
+    false,
+    "Whether a member declares an unreachable process with the same name dead, as with " +
+      "'mpcomm member --replace'",
+  ),
+  order: setting(
+    "--order",
+    oneOf({ metavar: "ORDER", noun: "total order", known: ["lamport", "sequencer"] }),
+    "lamport",
+    "The order of messages: lamport or sequencer",
+  ),
+  failureTimeoutMs: setting(
+    ["--failure-timeout", "--patience"],
+    duration(200, 60_000),
+    1000,
+    "How long a member may be silent before the others exclude it",
+  ),
+  leaseMs: setting(
+    "--lease",
+    duration(1000, 60_000),
+    10_000,
+    "How long a registration at the manager lasts",
+  ),
+  interval: range(
+    "--interval",
+    { minMs: 0, maxMs: 2000 },
+    "Time between two messages of a program: a range such as 5-20ms to draw from, or a fixed time",
+  ),
+  logBytes: setting(
+    "--log",
+    bytes(1, 1024 * MIB_BYTES),
+    16 * MIB_BYTES,
+    "A program is asked for a snapshot once its log is this long",
+  ),
+  stateBytes: setting(
+    "--state",
+    bytes(0, 16 * MIB_BYTES),
+    0,
+    "Size of a snapshot, plus four bytes for each message",
+  ),
+};
 
-/** How a member's address is written. `ip`: the address of its machine, which it binds itself. `name`: a
- * host name, which follows it to another machine. `forwarded`: the address of a proxy, which does too. */
-export const ADDRESSINGS = ["ip", "name", "forwarded"] as const;
+export const MEMBER_FAULT_KNOBS = {
+  ...DELIVERY_KNOBS,
+  duplicateRate: DISORDER_KNOBS.duplicateRate,
+  reorderRate: DISORDER_KNOBS.reorderRate,
+  partitions: {
+    ...PARTITION_KNOBS.partitions,
+    kind: TIMES,
+    help: "How often a firewall separates some machines from the rest, with or without the manager",
+  },
+  partitionModes: PARTITION_KNOBS.partitionModes,
+  partitionMaxMs: { ...PARTITION_KNOBS.partitionMaxMs, default: 5000 },
+  rejectRate: fault(
+    "--rejecting",
+    SHARE,
+    0,
+    "Share of firewalls that close and refuse connections, instead of dropping packets",
+  ),
+  sideCrashRate: fault(
+    "--side-crashes",
+    SHARE,
+    0,
+    "Share of partitions during which all processes on one side crash",
+  ),
+  linkCuts: {
+    ...MACHINE_KNOBS.linkCuts,
+    help: "How often one machine can't send to one other machine",
+  },
+  proxyFailures: fault(
+    "--proxy-failures",
+    TIMES,
+    0,
+    "How often the connections of running members are closed and refused, while datagrams pass",
+  ),
+  addressChanges: fault(
+    "--address-changes",
+    TIMES,
+    0,
+    "With host names: how often the machine of a running member gets another IP address",
+  ),
+  pauses: PROCESS_KNOBS.pauses,
+  /** A program that doesn't read blocks the whole group. */
+  slowReads: fault(
+    "--slow-reads",
+    TIMES,
+    0,
+    "How often a program stops reading its input, for up to --pause-max",
+  ),
+  pauseMaxMs: PROCESS_KNOBS.pauseMaxMs,
+  crashes: PROCESS_KNOBS.crashes,
+  massCrashes: fault(
+    "--mass-crashes",
+    TIMES,
+    0,
+    "How often half of the processes or more crash together",
+  ),
+  silentCrashRate: fault(
+    "--silent-crashes",
+    SHARE,
+    0,
+    "Share of crashes in which the machine loses power, and closes no connection",
+  ),
+  leaves: { ...MACHINE_KNOBS.leaves, help: "How often a member is asked to leave" },
+  shutdowns: fault("--shutdowns", TIMES, 0, "How often all members are asked to leave"),
+  downMaxMs: {
+    ...MACHINE_KNOBS.downMaxMs,
+    help: "Longest time until a member or the manager is restarted",
+  },
+  retireRate: fault(
+    "--retirements",
+    SHARE,
+    0,
+    "Share of exited processes that are never restarted",
+  ),
+  moveRate: fault(
+    "--moves",
+    SHARE,
+    0,
+    "Share of restarts on another machine; with a manager, half of them under a new name",
+  ),
+  replacements: fault(
+    "--replacements",
+    TIMES,
+    0,
+    "How often members are cut off, and started again on other machines while they still run",
+  ),
+  resizes: fault(
+    "--resizes",
+    TIMES,
+    0,
+    "How often a member is added or removed; a members file changes by a rolling restart",
+  ),
+  transferFaults: fault(
+    "--transfer-faults",
+    TIMES,
+    0,
+    "How often a member is restarted, and others leave, crash or are cut off during its state " +
+      "transfer",
+  ),
+  transferDelayMs: fault(
+    "--transfer-delay",
+    DURATION,
+    0,
+    "How long each full datagram of a state transfer takes to send",
+  ),
+  managerRestarts: fault("--manager-restarts", TIMES, 0, "How often the manager is restarted"),
+  managerResetRate: fault(
+    "--manager-resets",
+    SHARE,
+    0,
+    "Share of manager restarts that lose its stored state",
+  ),
+  removals: fault(
+    "--removals",
+    TIMES,
+    0,
+    "How often an operator removes the dead members that a stuck member waits for",
+  ),
+  wrongRemovalRate: fault(
+    "--wrong-removals",
+    SHARE,
+    0,
+    "Share of removals that also remove live members",
+  ),
+  faultPeriodMs: FAULT_PERIOD_KNOB,
+  recoveryMs: setting(
+    "--recovery",
+    DEADLINE,
+    10_000,
+    "An operator intervenes when the healed group has made no progress for this long",
+  ),
+  livenessMs: setting(
+    "--liveness",
+    DEADLINE,
+    120_000,
+    "After healing, all members must be in one view and have delivered everything within this time",
+  ),
+};
 
-/** The orders in which all members deliver one sequence. */
-export const TOTAL_ORDERS = ["lamport", "sequencer"] as const;
+export interface MemberFaults extends Faults, FaultValues<typeof MEMBER_FAULT_KNOBS> {}
 
-/** What goes wrong. Counts are for the whole fault period. */
-export interface MemberFaults extends Faults {
-  /** The share of partitions made by a firewall that closes and refuses connections. */
-  readonly rejectRate: number;
-  /** The share of partitions during which all processes on one side crash. */
-  readonly sideCrashRate: number;
-  /** How often one machine can't send to another for up to `partitionMaxMs`. */
-  readonly linkCuts: number;
-  /** How often a proxy in front of a running member dies, which closes and refuses its connections. */
-  readonly proxyFailures: number;
-  /** How often a machine gets another IP address. Only host names and proxies follow it. */
-  readonly addressChanges: number;
-  /** How often a program falls behind with its reading for up to `pauseMaxMs`, so that all others wait. */
-  readonly slowReads: number;
-  /** How often most or all processes crash at once. */
-  readonly massCrashes: number;
-  /** The share of crashes that close no connection, as when a machine loses power. */
-  readonly silentCrashRate: number;
-  /** How often a member is asked to leave. */
-  readonly leaves: number;
-  /** How often all members are asked to leave at about the same time. */
-  readonly shutdowns: number;
-  /** The longest time until a process that has ended is restarted. */
-  readonly downMaxMs: Millis;
-  /** The share of ended processes that are never restarted. */
-  readonly retireRate: number;
-  /** The share of restarts on another machine. With a manager, these have a new name half of the time. */
-  readonly moveRate: number;
-  /** How often members are cut off, and started again on other machines while they still run. */
-  readonly replacements: number;
-  /** How often a member is added or taken out. A members file is changed by a rolling restart. */
-  readonly resizes: number;
-  /** How often a member is restarted, and its state transfer is hit by a leave, a crash or a cut. */
-  readonly transferFaults: number;
-  /** How long each full datagram of a state transfer occupies its sender's link. */
-  readonly transferDelayMs: Millis;
-  /** How often the manager is down for up to `downMaxMs`. */
-  readonly managerRestarts: number;
-  /** The share of those restarts after which its stored state is gone. */
-  readonly managerResetRate: number;
-  /** How often an operator removes the dead members that a stuck member waits for. */
-  readonly removals: number;
-  /** The share of those times at which the operator also removes members that are alive. */
-  readonly wrongRemovalRate: number;
-}
-
-/** No faults. */
 export const NO_MEMBER_FAULTS: MemberFaults = Object.freeze({
   ...NO_FAULTS,
-  partitionMaxMs: 5000,
-  rejectRate: 0,
-  sideCrashRate: 0,
-  linkCuts: 0,
-  proxyFailures: 0,
-  addressChanges: 0,
-  slowReads: 0,
-  massCrashes: 0,
-  silentCrashRate: 0,
-  leaves: 0,
-  shutdowns: 0,
-  downMaxMs: 1000,
-  retireRate: 0,
-  moveRate: 0,
-  replacements: 0,
-  resizes: 0,
-  transferFaults: 0,
-  transferDelayMs: 0,
-  managerRestarts: 0,
-  managerResetRate: 0,
-  removals: 0,
-  wrongRemovalRate: 0,
+  ...faultDefaults(MEMBER_FAULT_KNOBS),
 });
 
-/** A run. */
-export interface MemberSimulationOptions extends Seeded {
-  /** How many members there are at first. */
-  readonly members: number;
-  /** How many of them share each machine. */
-  readonly perMachine: number;
-  readonly discovery: typeof DISCOVERIES[number];
-  readonly addressing: typeof ADDRESSINGS[number];
-  /** With a manager: whether a restarted member has its former port. With a file it always has. */
-  readonly hasFixedPorts: boolean;
-  /** Whether members are started with `--replace`. */
-  readonly isReplacing: boolean;
-  readonly order: typeof TOTAL_ORDERS[number];
-  /** How long a member may be silent. */
-  readonly failureTimeoutMs: Millis;
-  /** How long a registration at the manager lasts. */
-  readonly leaseMs: Millis;
-  /** The shortest and the longest time between two messages of a program. */
-  readonly intervalMinMs: Millis;
-  readonly intervalMaxMs: Millis;
-  /** A program is asked for a snapshot once its log is this long. */
-  readonly logBytes: number;
-  /** What a snapshot holds besides the messages. */
-  readonly stateBytes: number;
+/** The options of a run. */
+export interface MemberSimulationOptions
+  extends
+    Seeded,
+    SettingValues<typeof MEMBER_LOAD_KNOBS>,
+    SettingValues<typeof MEMBER_FAULT_KNOBS> {
   readonly faults: MemberFaults;
-  /** Faults strike during this period; then everything heals. */
-  readonly faultPeriodMs: Millis;
-  /** A healed group that makes no progress for this long gets an operator's help. */
-  readonly recoveryMs: Millis;
-  /** All members must be in one view, with all messages delivered, this long after healing. */
-  readonly livenessMs: Millis;
-  /** The parts that a deliberate bug replaces. */
+  /** The parts that a planted bug replaces. */
   readonly parts?: Partial<MemberParts>;
+}
+
+/** Returns the run in which every knob has its default. */
+export function plainMemberRun(seed: number): MemberSimulationOptions {
+  return {
+    seed,
+    ...settingDefaults(MEMBER_LOAD_KNOBS),
+    ...settingDefaults(MEMBER_FAULT_KNOBS),
+    faults: NO_MEMBER_FAULTS,
+  };
 }
 
 /** All counts at zero. */

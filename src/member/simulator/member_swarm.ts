@@ -9,6 +9,7 @@ import {
   type MemberFaults,
   type MemberSimulationOptions,
   NO_MEMBER_FAULTS,
+  plainMemberRun,
 } from "./member_options.ts";
 
 /** Separate from the streams that the run itself uses. */
@@ -36,30 +37,6 @@ const STYLES = [
 ] as const;
 
 type Style = typeof STYLES[number][0];
-
-/** A run in which no option was given. */
-export function plainMemberRun(seed: number): MemberSimulationOptions {
-  return {
-    seed,
-    members: 3,
-    perMachine: 1,
-    discovery: "file",
-    addressing: "ip",
-    hasFixedPorts: true,
-    isReplacing: false,
-    order: "lamport",
-    failureTimeoutMs: 1000,
-    leaseMs: 10_000,
-    intervalMinMs: 0,
-    intervalMaxMs: 2000,
-    logBytes: 16 * 2 ** 20,
-    stateBytes: 0,
-    faults: NO_MEMBER_FAULTS,
-    faultPeriodMs: 10_000,
-    recoveryMs: 10_000,
-    livenessMs: 120_000,
-  };
-}
 
 /** Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
  * command line can express them exactly. */

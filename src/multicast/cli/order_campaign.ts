@@ -20,7 +20,7 @@ import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
 import type { KeptRun } from "../../simulation/cli/keep_run.ts";
 import { replayCommand } from "../../simulation/cli/replay_command.ts";
 import { serveRuns } from "../../simulation/cli/run_server.ts";
-import { faultPeriodOf } from "../../simulation/cli/shared_knobs.ts";
+import { faultPeriodOf } from "../../simulation/simulator/faults.ts";
 import type { SimulationTally } from "../../simulation/cli/simulation_tally.ts";
 import { fewestWords, type Spelling } from "../../simulation/cli/spelling.ts";
 import type { SavedTopology } from "../../simulation/host/trace_file.ts";
@@ -42,8 +42,14 @@ import { drawSwarmRun } from "../simulator/order_swarm.ts";
 import { explainNameOnce } from "./message_names.ts";
 import { judgeSimulation } from "./judge_simulation.ts";
 import { keepSimulation } from "./keep_simulation.ts";
-import { checkPlans, messagesFor, ORDER_KNOBS, ORDER_SIZES, plainRun } from "./order_knobs.ts";
-import type { SimulateOrderOptions } from "./simulate_order_command.ts";
+import {
+  checkPlans,
+  messagesFor,
+  ORDER_KNOBS,
+  ORDER_SIZES,
+  plainRun,
+  type SimulateOrderOptions,
+} from "./order_knobs.ts";
 
 /** A finished run of ordered multicast. */
 export type OrderRun = FinishedRun<SimulationOptions, SimulationResult>;

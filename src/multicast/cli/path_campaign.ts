@@ -26,8 +26,7 @@ import {
 import { PathSimulation } from "../simulator/path_simulation.ts";
 import { drawPath } from "../simulator/path_swarm.ts";
 import { judgePath } from "./judge_path.ts";
-import { ALL_PATH_KNOBS, PATH_SIZES, plainPath } from "./path_knobs.ts";
-import type { SimulatePathOptions } from "./simulate_path_command.ts";
+import { ALL_PATH_KNOBS, PATH_SIZES, plainPath, type SimulatePathOptions } from "./path_knobs.ts";
 
 /** A finished run. */
 export type PathRun = FinishedRun<PathOptions, PathResult>;

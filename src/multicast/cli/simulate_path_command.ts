@@ -4,37 +4,10 @@
  * @module
  */
 
-import { merge, object } from "@optique/core/constructs";
-import type { InferValue } from "@optique/core/parser";
 import type { Command } from "../../core/cli/command.ts";
-import { maybe, outputOptions, toggle } from "../../core/cli/options.ts";
-import { order } from "../../core/cli/values/order.ts";
-import { campaignOptions, explainOrRun } from "../../simulation/cli/campaign_options.ts";
-import { knobOptions } from "../../simulation/cli/knobs.ts";
+import { explainOrRun } from "../../simulation/cli/campaign_options.ts";
 import { PATH_BUGS } from "../simulator/path_bugs.ts";
-import { PATH_KNOBS, PATH_LOAD_KNOBS, plainPath } from "./path_knobs.ts";
-
-const { report: _, ...campaign } = campaignOptions(PATH_BUGS);
-
-const parser = merge(
-  object("Campaign", {
-    ...campaign,
-    seconds: toggle(
-      ["--seconds"],
-      "Show the run that --save keeps second by second: who used how much of the rate, and how " +
-        "long the queue was",
-    ),
-  }),
-  object("Path", knobOptions(PATH_KNOBS, plainPath(0, "lamport"))),
-  object("Group", {
-    order: maybe("--order", order(), "The order of its messages (default: lamport)"),
-    ...knobOptions(PATH_LOAD_KNOBS, plainPath(0, "lamport")),
-  }),
-  outputOptions,
-);
-
-/** The options of `mpcomm simulate path`. */
-export type SimulatePathOptions = InferValue<typeof parser>;
+import { parser, type SimulatePathOptions } from "./path_knobs.ts";
 
 export const command: Command<SimulatePathOptions> = {
   usage: ["simulate path [OPTIONS]", "simulate path --bug list"],

@@ -4,112 +4,322 @@
  * @module
  */
 
-import type { FaultPlan } from "../../core/protocol/fault_plan.ts";
 import type { Run } from "../../core/history/run.ts";
 import type { Millis, Order, ProcessId } from "../../core/protocol/process.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import type { Capacity } from "../../simulation/simulator/bottleneck.ts";
-import { type FaultCounts, type Faults, noFaultCounts } from "../../simulation/simulator/faults.ts";
+import {
+  DELIVERY_KNOBS,
+  DISORDER_KNOBS,
+  FAULT_PERIOD_KNOB,
+  type FaultCounts,
+  faultPeriodOf,
+  type Faults,
+  noFaultCounts,
+  PARTITION_KNOBS,
+  PAYLOAD_KNOB,
+  PROCESS_KNOBS,
+} from "../../simulation/simulator/faults.ts";
+import {
+  BIT_RATE,
+  bytes,
+  count,
+  DEADLINE,
+  DURATION,
+  durationOr,
+  HOUR_MS,
+  type KnobsFor,
+  MEMORY_SIZE,
+  MTU,
+  optional,
+  PLANNED_CUTS,
+  PLANNED_MOMENTS,
+  PLANNED_PAUSES,
+  powerOfTwo,
+  range,
+  setting,
+  settingDefaults,
+  type SettingValues,
+  SHARE,
+  someOf,
+  TIMES,
+} from "../../simulation/simulator/knob.ts";
 import type { MakeSeal } from "../../simulation/simulator/stranger.ts";
 import type { Seeded } from "../../simulation/simulator/streams.ts";
 import type { SimulatedLinks } from "../../simulation/simulator/simulated_network.ts";
+import { MAX_GAPS, MAX_POSITIONS } from "../protocol/frame.ts";
 import { GROUP_LIMITS, type GroupLimits } from "../protocol/limits.ts";
 import { PATIENCE_MS } from "../protocol/views/member_watch.ts";
-import type { WorkloadOptions } from "../protocol/workload.ts";
 import type { BallotEvent } from "../history/ballot_log.ts";
 import type { PaceBounds } from "../history/pace_bounds.ts";
-import type { Aim } from "./aims.ts";
+import { AIMS } from "./aims.ts";
 import type { MakeGroup } from "./simulated_process.ts";
 
-/** Who comes, goes, and is missed, besides the faults that all simulated worlds know. */
-export interface Changes {
-  /** How long a member may be silent before the others go on without it; null if the members never
-   * change. Then nobody comes, either. */
-  readonly patienceMs: Millis | null;
-  /** How many of the crashed processes are started again. */
-  readonly restarts: number;
-  /** The longest time until then. */
-  readonly restartMaxMs: Millis;
-  /** How many crashes take the whole machine down, so that nobody is told: a share from 0 to 1. */
-  readonly silentRate: number;
-  /** The share of restarts that are at a new address. */
-  readonly moveRate: number;
-  /** How many hosts the processes are spread over, in turn. A crash is proven to the processes on the
-   * same host; the others only suspect it. */
-  readonly hosts: number;
-  /** How many processes come that weren't there at first. */
-  readonly joins: number;
-  /** How many processes leave when they have multicast everything. */
-  readonly leaves: number;
-  /** How often two processes can't reach each other, while others reach both. */
-  readonly linkCuts: number;
-  /** How often a firewall or a dying proxy refuses the connections between two sides of the group. */
-  readonly firewalls: number;
-  /** How many one-way faults there are that never heal. */
-  readonly oneWayFaults: number;
-  /** The share of the phases of view changes that a fault interrupts. */
-  readonly interruptRate: number;
-  /** The share of the messages of view changes that arrive, or arrive again, in a later ballot. */
-  readonly staleRate: number;
-}
+/** Everything must be delivered within this time after the network heals. */
+export const LIVENESS_MS: Millis = 60_000;
 
-/** What is planned instead of drawn. */
-export interface Plans {
-  readonly crashPlan: FaultPlan["crashes"];
-  readonly restartPlan: FaultPlan["restarts"];
-  readonly stopPlan: FaultPlan["stops"];
-  readonly cutPlan: FaultPlan["cuts"];
-}
-
-/** Nothing. */
-export const NO_PLANS: Plans = { crashPlan: [], restartPlan: [], stopPlan: [], cutPlan: [] };
-
-/** A group whose members never change. */
-export const NO_CHANGES: Changes = {
-  patienceMs: null,
-  restarts: 0,
-  restartMaxMs: 2000,
-  silentRate: 0,
-  moveRate: 0,
-  hosts: 1,
-  joins: 0,
-  leaves: 0,
-  linkCuts: 0,
-  firewalls: 0,
-  oneWayFaults: 0,
-  interruptRate: 0,
-  staleRate: 0,
+const LOAD_KNOBS = {
+  processes: setting("--peers", count(1, 100), 3, "Number of processes"),
+  messages: setting(
+    "--messages",
+    count(0, 1_000_000, "M"),
+    50,
+    "Messages from each process (default: 50, or enough to last until all planned faults are over)",
+  ),
+  interval: range(
+    "--interval",
+    { minMs: 5, maxMs: 20 },
+    "Time between a process's multicasts: a range to draw from, such as 5-20ms, or a fixed " +
+      "time; 0ms means as fast as flow control allows",
+  ),
+  payloadBytes: PAYLOAD_KNOB,
+  maxDatagramBytes: setting(
+    "--datagram",
+    bytes(200, 65_507),
+    1400,
+    "Largest datagram; longer messages are split into fragments",
+  ),
 };
 
-/** A group that goes on without those who are silent for too long. */
-export const LASTING: Changes = { ...NO_CHANGES, patienceMs: PATIENCE_MS };
+const LIMIT_KNOBS = {
+  holdbackLimit: optional(
+    "--held-back",
+    powerOfTwo(4, 32_768),
+    "How many fragments of a process can wait to be delivered, a power of two (default: the " +
+      "protocol's own limit)",
+  ),
+  aheadLimit: optional(
+    "--ahead",
+    powerOfTwo(4, 32_768),
+    "How many fragments of a process can arrive early, a power of two (default: the " +
+      "protocol's own limit)",
+  ),
+  sharedBufferBytes: optional(
+    "--shared-buffer",
+    MEMORY_SIZE,
+    "Size of the receive buffer that senders assume and share; it limits each sender's data in flight " +
+      "(default: the protocol's own)",
+  ),
+  gapLimit: optional(
+    "--gaps",
+    count(1, MAX_GAPS),
+    "How many gaps a process reports in one datagram (default: the protocol's own limit)",
+  ),
+  positionLimit: optional(
+    "--positions",
+    count(1, MAX_POSITIONS),
+    "How many positions in the order a process reports in one datagram (default: the protocol's own " +
+      "limit)",
+  ),
+  rememberedLimit: optional(
+    ["--dedup-window", "--remembered"],
+    powerOfTwo(8, 65_536),
+    "With the order none: how many messages of each sender are remembered to detect duplicates, a " +
+      "power of two (default: the protocol's own limit)",
+  ),
+} satisfies KnobsFor<GroupLimits>;
 
-/** What a run is. Changes that it omits are those of a group whose members never change. */
+/** The group, its load and the protocol's limits. */
+export const ORDER_LOAD_KNOBS = { ...LOAD_KNOBS, ...LIMIT_KNOBS };
+
+const CAPACITY_KNOBS = {
+  bytesPerSecond: optional(
+    "--rate",
+    BIT_RATE,
+    "Bandwidth of each link, in each direction (default: unlimited)",
+  ),
+  queueBytes: optional(
+    "--queue",
+    MEMORY_SIZE,
+    "Size of the queue of a link with a rate; packets that don't fit are lost (default: 64KiB)",
+  ),
+  mtuBytes: optional(
+    "--mtu",
+    MTU,
+    "Largest packet that links carry, including headers; larger ones are dropped silently " +
+      "(default: unlimited)",
+  ),
+  mtuFromMs: optional("--mtu-from", DURATION, "When --mtu starts to apply (default: immediately)"),
+} satisfies KnobsFor<Capacity>;
+
+/** The faults that can change the membership. */
+const CHANGE_KNOBS = {
+  partitions: {
+    ...PARTITION_KNOBS.partitions,
+    kind: count(0, 250),
+    help: "How often the group is partitioned; datagrams between the parts are lost",
+  },
+  partitionMaxMs: PARTITION_KNOBS.partitionMaxMs,
+  partitionModes: PARTITION_KNOBS.partitionModes,
+  linkCuts: setting(
+    "--link-cuts",
+    TIMES,
+    0,
+    "How often two processes can't reach each other, in one or both directions, while others " +
+      "reach both",
+  ),
+  firewalls: setting(
+    "--firewalls",
+    count(0, 250),
+    0,
+    "How often a firewall or a dying proxy refuses the connections between two parts of the group, " +
+      "for up to --partition-max; a firewall drops their datagrams too",
+  ),
+  oneWayFaults: setting(
+    "--one-way-faults",
+    count(0, 99),
+    0,
+    "Number of processes that permanently lose the ability to send, to receive, or to reach one " +
+      "other process; the rest must finish if they are a majority",
+  ),
+  pauses: PROCESS_KNOBS.pauses,
+  pauseMaxMs: PROCESS_KNOBS.pauseMaxMs,
+  crashes: {
+    ...PROCESS_KNOBS.crashes,
+    kind: count(0, 99),
+    help: "Number of processes that crash, at most all but one; the group continues as long as a " +
+      "majority is alive",
+  },
+  restarts: setting(
+    "--restarts",
+    count(0, 99),
+    0,
+    "Number of crashed processes that are restarted, as new processes",
+  ),
+  restartMaxMs: setting("--restart-max", DURATION, 2000, "Longest time until a restart"),
+  moveRate: setting("--moves", SHARE, 0, "Share of restarts at a new address"),
+  /** Processes are assigned to hosts round-robin. */
+  hosts: setting(
+    "--hosts",
+    count(1, 100),
+    1,
+    "Number of hosts that the processes are spread over; a crash is proven on the same host, and " +
+      "only suspected on the others",
+  ),
+  silentRate: setting(
+    "--silent-crashes",
+    SHARE,
+    0,
+    "Share of crashes that take the whole machine down, so that only a timeout detects them",
+  ),
+  joins: setting("--joins", count(0, 50), 0, "Number of new processes that join during the run"),
+  leaves: setting(
+    "--leaves",
+    count(0, 99),
+    0,
+    "Number of processes that leave early and gracefully",
+  ),
+  patienceMs: setting(
+    ["--failure-timeout", "--patience"],
+    durationOr("none", 50, HOUR_MS),
+    PATIENCE_MS,
+    "How long a process may be silent before the others exclude it; with none, the membership is " +
+      "fixed: no process joins, and after a crash the others wait forever",
+  ),
+  interruptRate: setting(
+    "--interrupt-ballots",
+    SHARE,
+    0,
+    "Share of view change phases in which the coordinator, or another process, is cut " +
+      "off, paused or killed",
+  ),
+  staleRate: setting(
+    "--stale-ballots",
+    SHARE,
+    0,
+    "Share of view change messages that arrive, or arrive again, during a later ballot",
+  ),
+};
+
+/** Faults at fixed times, rather than drawn from the seed. */
+export const PLAN_KNOBS = {
+  crashPlan: optional(
+    "--crash",
+    PLANNED_MOMENTS,
+    "Crashes at a given time, such as 2@3s for process 2 (default: none)",
+  ),
+  restartPlan: optional(
+    "--restart",
+    PLANNED_MOMENTS,
+    "When a crashed process is restarted, such as 2@6s (default: never)",
+  ),
+  stopPlan: optional(
+    "--stop",
+    PLANNED_PAUSES,
+    "Pauses at a given time, such as 2@3s-5s (default: none)",
+  ),
+  cutPlan: optional(
+    "--cut",
+    PLANNED_CUTS,
+    "Partitions at a given time: with 0,1/2,3,4@2s-8s, 0 and 1 reach none of the others " +
+      "(default: none)",
+  ),
+};
+
+export const ORDER_FAULT_KNOBS = {
+  ...DELIVERY_KNOBS,
+  ...DISORDER_KNOBS,
+  ...CAPACITY_KNOBS,
+  ...CHANGE_KNOBS,
+  slow: PROCESS_KNOBS.slow,
+  slowMs: PROCESS_KNOBS.slowMs,
+  bufferBytes: PROCESS_KNOBS.bufferBytes,
+  aims: optional(
+    "--aim",
+    someOf({ metavar: "AIM", noun: "aim", known: AIMS }),
+    "Targets of faults: datagrams of one kind, most of which are then lost (hellos, stops, " +
+      "orders, repairs, requests, acknowledgements, ends, decisions), the process that most others " +
+      "wait for (awaited), a process or link that has just recovered (relapses), or the start of the " +
+      "run (starts) (default: nothing)",
+  ),
+  ...PLAN_KNOBS,
+  faultPeriodMs: {
+    ...FAULT_PERIOD_KNOB,
+    default: faultPeriodOf(settingDefaults(LOAD_KNOBS)),
+    help:
+      "How long faults occur; then the network heals (default: as long as there are messages to " +
+      "multicast, at least 100ms)",
+  },
+  /** The simulator adds the time that the remaining multicasts take under the limits. */
+  livenessMs: setting(
+    "--liveness",
+    DEADLINE,
+    LIVENESS_MS,
+    "Everything must be delivered within this time after the network has healed and the last " +
+      "message was multicast",
+  ),
+};
+
+/** The failure timeout and the membership faults that only this simulator has. */
+export type Changes = SettingValues<typeof CHANGE_KNOBS>;
+
+export type Plans = Required<SettingValues<typeof PLAN_KNOBS>>;
+
+export const NO_PLANS: Plans = { crashPlan: [], restartPlan: [], stopPlan: [], cutPlan: [] };
+
+/** A group that excludes silent members. */
+export const LASTING: Changes = settingDefaults(CHANGE_KNOBS);
+
+/** A group with fixed membership. */
+export const NO_CHANGES: Changes = { ...LASTING, patienceMs: null };
+
+/** The options of a run. Omitted changes are taken from `NO_CHANGES`. */
 export interface SimulationOptions
   extends
-    Omit<WorkloadOptions, "outstanding">,
+    SettingValues<typeof LOAD_KNOBS>,
+    Pick<SettingValues<typeof ORDER_FAULT_KNOBS>, "aims" | "faultPeriodMs" | "livenessMs">,
     Partial<GroupLimits>,
     Partial<Changes>,
     Partial<Plans>,
     Partial<Capacity>,
     Seeded {
   readonly order: Order;
-  readonly processes: number;
-  readonly payloadBytes: number;
-  readonly maxDatagramBytes: number;
   readonly faults: Faults;
-  /** The links of a topology; null for links without effects of their own. */
+  /** The links of a topology; null if links add no delay or loss. */
   readonly links: SimulatedLinks | null;
-  /** What faults aim at; undefined for nothing. */
-  readonly aims?: readonly Aim[];
-  /** How long faults occur; then the network heals. */
-  readonly faultPeriodMs: Millis;
-  /** Once healed, everything must be delivered within this time, plus the time that any remaining
-   * multicasts take, at their interval and under the limits. */
-  readonly livenessMs: Millis;
-  /** Makes the protocol, or a variation of it. */
+  /** Creates the protocol, or a variant of it. */
   readonly makeGroup?: MakeGroup;
-  /** The same for what keeps strangers out. */
+  /** Creates the datagram authentication, or a variant of it. */
   readonly makeSeal?: MakeSeal | undefined;
 }
 

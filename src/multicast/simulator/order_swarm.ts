@@ -13,16 +13,13 @@ import { drawStrangerRate } from "../../simulation/simulator/stranger.ts";
 import type { GroupLimits } from "../protocol/limits.ts";
 import { type Aim, AIMS } from "./aims.ts";
 import { TRACK_NAMES, TRACKS } from "./order_tracks.ts";
-import { NO_CHANGES, type SimulationOptions } from "./order_simulation_options.ts";
+import { LIVENESS_MS, NO_CHANGES, type SimulationOptions } from "./order_simulation_options.ts";
 
 /** Distinct from the streams the run itself draws from. */
 const STREAM = 4;
 const CHANGES_STREAM = 6;
 const CAPACITY_STREAM = 7;
 const CONTEST_STREAM = 10;
-
-/** Everything must be delivered within this time after the network heals. */
-export const LIVENESS_MS: Millis = 60_000;
 
 /** The share of runs with a single process, that of runs without messages, and that of runs in
  * which all datagrams arrive at once: little can go wrong in them. */

@@ -9,11 +9,28 @@ import type { PathState } from "../../core/protocol/path_state.ts";
 import type { Capacity } from "../../simulation/simulator/bottleneck.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import {
+  DELIVERY_KNOBS,
   type FaultCounts,
   type Faults,
   NO_FAULTS,
   noFaultCounts,
+  PAYLOAD_KNOB,
 } from "../../simulation/simulator/faults.ts";
+import {
+  BIT_RATE,
+  bytes,
+  count,
+  duration,
+  HOUR_MS,
+  MEMORY_SIZE,
+  MTU,
+  oneOf,
+  optional,
+  setting,
+  settingDefaults,
+  type SettingValues,
+  SWITCH,
+} from "../../simulation/simulator/knob.ts";
 import type { Seeded } from "../../simulation/simulator/streams.ts";
 import type { GroupOutbox } from "../protocol/frame.ts";
 import type { GroupOptions, GroupProcess } from "../protocol/group_process.ts";
@@ -27,47 +44,94 @@ export type Companion = (typeof COMPANIONS)[number];
 /** Makes a process, or a variation of it. */
 export type MakeProcess = (options: GroupOptions, outbox: GroupOutbox) => GroupProcess;
 
-/** What a run is: processes that multicast as much as they may. */
-export interface PathOptions extends Seeded, Omit<Capacity, "queueBytes"> {
+/** The path and its cross traffic. */
+export const PATH_KNOBS = {
+  bytesPerSecond: setting("--rate", BIT_RATE, 2_500_000, "Bandwidth in each direction"),
+  delayMs: setting("--delay", duration(0, 2000), 20, "One-way delay"),
+  jitterMs: setting(
+    "--jitter",
+    duration(0, 2000),
+    0,
+    "Each datagram's delay varies by up to this much either way, so datagrams overtake each other",
+  ),
+  queueBytes: optional(
+    "--queue",
+    MEMORY_SIZE,
+    "Size of the path's queue; packets that don't fit are lost (default: the bandwidth-delay product)",
+  ),
+  mtuBytes: setting(
+    "--mtu",
+    MTU,
+    1500,
+    "Largest packet, including headers; larger ones are dropped silently",
+  ),
+  lossRate: DELIVERY_KNOBS.lossRate,
+  beside: setting(
+    "--beside",
+    oneOf({ metavar: "FLOW", noun: "flow", known: COMPANIONS }),
+    "nothing",
+    "Cross traffic on the path: nothing, tcp (a connection that always has data to send) or " +
+      "group (another group)",
+  ),
+  cutMs: setting(
+    "--cut",
+    duration(0, 600_000),
+    0,
+    "How long the path is cut after --time; the run then continues for ten seconds",
+  ),
+  isCutOneWay: setting(
+    "--one-way-cut",
+    SWITCH,
+    false,
+    "Whether the cut blocks only the traffic to the first process, which can still send",
+  ),
+};
+
+/** The group, whose processes multicast as fast as flow control allows. */
+export const PATH_LOAD_KNOBS = {
+  processes: setting("--peers", count(2, 100), 2, "Number of processes; each pair has such a path"),
+  payloadBytes: { ...PAYLOAD_KNOB, default: 1000 },
+  maxDatagramBytes: setting(
+    "--datagram",
+    bytes(200, 65_487),
+    1232,
+    "Largest datagram; longer messages are split into fragments",
+  ),
+  busyMs: setting(
+    "--busy",
+    duration(0, 1000),
+    0,
+    "How long the second process takes for each datagram; further datagrams wait in a buffer of " +
+      "Linux's default size",
+  ),
+  lastsMs: setting(
+    "--time",
+    duration(10_000, HOUR_MS),
+    usualMs("nothing"),
+    "How long the processes multicast; the first quarter isn't measured (default: 20s, beside tcp " +
+      "100s)",
+  ),
+};
+
+/** The options of a run. */
+export interface PathOptions
+  extends
+    Seeded,
+    Pick<Capacity, "mtuFromMs">,
+    SettingValues<typeof PATH_KNOBS>,
+    SettingValues<typeof PATH_LOAD_KNOBS> {
   readonly order: Order;
-  readonly processes: number;
-  readonly payloadBytes: number;
-  readonly maxDatagramBytes: number;
-  /** The one-way delay of each datagram is drawn from `delayMs ± jitterMs`. */
-  readonly delayMs: Millis;
-  readonly jitterMs: Millis;
-  /** The queue before each link; if omitted, as much as is on its way there and back. */
-  readonly queueBytes?: number;
-  /** Only what happens to single datagrams, and no delays. */
+  /** Only the faults of single datagrams apply, and no delays. */
   readonly faults: Faults;
-  readonly beside: Companion;
-  /** How long the load lasts before the cut. */
-  readonly lastsMs: Millis;
-  /** How long nothing passes then; 0 for no cut. */
-  readonly cutMs: Millis;
-  /** Whether the cut only stops what is sent to the first process. */
-  readonly isCutOneWay: boolean;
-  /** How long the second process takes for each datagram. */
-  readonly busyMs: Millis;
   readonly makeProcess?: MakeProcess;
 }
 
-/** A path without faults, and nothing beside the group. */
+/** A path without faults or cross traffic. */
 export const PLAIN_PATH: Omit<PathOptions, "seed"> = Object.freeze({
   order: "lamport",
-  processes: 2,
-  payloadBytes: 1000,
-  maxDatagramBytes: 1232,
-  delayMs: 20,
-  jitterMs: 0,
-  bytesPerSecond: 2_500_000,
-  mtuBytes: 1500,
+  ...settingDefaults(PATH_KNOBS),
+  ...settingDefaults(PATH_LOAD_KNOBS),
   faults: { ...NO_FAULTS, delayMinMs: 0, delayMeanMs: 0 },
-  beside: "nothing",
-  lastsMs: usualMs("nothing"),
-  cutMs: 0,
-  isCutOneWay: false,
-  busyMs: 0,
 });
 
 /** How long a run lasts if nobody says: TCP takes its time. */

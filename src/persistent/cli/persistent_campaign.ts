@@ -9,7 +9,7 @@ import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
 import { type FinishedRun, hiddenViolations } from "../../simulation/cli/finished_run.ts";
 import { serveRuns } from "../../simulation/cli/run_server.ts";
-import { faultPeriodOf } from "../../simulation/cli/shared_knobs.ts";
+import { faultPeriodOf } from "../../simulation/simulator/faults.ts";
 import { reportCampaign, type RunDocument } from "../../simulation/cli/simulation_document.ts";
 import { judgePersistent } from "../checkers/judge_persistent.ts";
 import { persistentReport } from "../report/persistent_report.ts";
@@ -28,8 +28,12 @@ import {
   drawReplicatedRun,
   isDrawnReplicated,
 } from "../simulator/replication/replication_swarm.ts";
-import { PERSISTENT_KNOBS, PERSISTENT_SIZES, plainPersistentRun } from "./persistent_knobs.ts";
-import type { SimulatePersistentOptions } from "./simulate_persistent_command.ts";
+import {
+  PERSISTENT_KNOBS,
+  PERSISTENT_SIZES,
+  plainPersistentRun,
+  type SimulatePersistentOptions,
+} from "./persistent_knobs.ts";
 
 /** A shorter time doesn't count as a delay. */
 const MOMENT_MIN_MS = 100;

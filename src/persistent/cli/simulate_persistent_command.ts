@@ -4,35 +4,10 @@
  * @module
  */
 
-import { merge, object } from "@optique/core/constructs";
-import type { InferValue } from "@optique/core/parser";
 import type { Command } from "../../core/cli/command.ts";
-import { outputOptions } from "../../core/cli/options.ts";
-import {
-  campaignNotes,
-  campaignOptions,
-  checkDelays,
-  explainOrRun,
-} from "../../simulation/cli/campaign_options.ts";
-import { knobOptions } from "../../simulation/cli/knobs.ts";
+import { campaignNotes, checkDelays, explainOrRun } from "../../simulation/cli/campaign_options.ts";
 import { PERSISTENT_BUGS } from "../simulator/persistent_bugs.ts";
-import {
-  PERSISTENT_FAULT_KNOBS,
-  PERSISTENT_LOAD_KNOBS,
-  plainPersistentRun,
-} from "./persistent_knobs.ts";
-import { REPLICATION_KNOBS } from "./replication_knobs.ts";
-
-const parser = merge(
-  object("Campaign", campaignOptions(PERSISTENT_BUGS)),
-  object("Members and load", knobOptions(PERSISTENT_LOAD_KNOBS, plainPersistentRun(0))),
-  object("Faults", knobOptions(PERSISTENT_FAULT_KNOBS, plainPersistentRun(0))),
-  object("Several coordinators", knobOptions(REPLICATION_KNOBS, plainPersistentRun(0))),
-  outputOptions,
-);
-
-/** The options of `mpcomm simulate persistent`. */
-export type SimulatePersistentOptions = InferValue<typeof parser>;
+import { parser, type SimulatePersistentOptions } from "./persistent_knobs.ts";
 
 export const command: Command<SimulatePersistentOptions> = {
   usage: ["simulate persistent [OPTIONS]", "simulate persistent --bug list"],

@@ -6,6 +6,30 @@
 
 import type { Millis } from "../../core/protocol/process.ts";
 import {
+  DELIVERY_KNOBS,
+  FAULT_PERIOD_KNOB,
+  PROCESS_KNOBS,
+} from "../../simulation/simulator/faults.ts";
+import {
+  bytes,
+  count,
+  DEADLINE,
+  DURATION,
+  duration,
+  fault,
+  faultDefaults,
+  type FaultValues,
+  HOUR_MS,
+  type KnobsFor,
+  MIB_BYTES,
+  optional,
+  range,
+  setting,
+  type SettingValues,
+  SHARE,
+  TIMES,
+} from "../../simulation/simulator/knob.ts";
+import {
   Coordinator,
   COORDINATOR_PARTS,
   type CoordinatorOptions,
@@ -48,151 +72,276 @@ export const REAL_PROTOCOLS: PersistentMakers = {
 export function withParts(parts: Partial<CoordinatorParts>): PersistentMakers {
   return {
     ...REAL_PROTOCOLS,
-    makeCoordinator: (...words) => new Coordinator(...words, { ...COORDINATOR_PARTS, ...parts }),
+    makeCoordinator: (...args) => new Coordinator(...args, { ...COORDINATOR_PARTS, ...parts }),
   };
 }
 
-/** A run. */
-export interface PersistentSimulationOptions extends ReplicationOptions {
+/** All members must have all their messages within this time after healing. */
+export const PERSISTENT_LIVENESS_MS = 60_000;
+
+/** Slightly less than the protocol accepts. */
+const LARGEST_PAYLOAD_BYTES = 1_000_000;
+
+const LOAD_KNOBS = {
+  participants: setting("--participants", count(1, 100), 3, "Number of participants"),
+  tdMs: setting(
+    "--td",
+    DURATION,
+    500,
+    "The persistence threshold; disconnected participants often reconnect after about this time",
+  ),
+  messages: setting(
+    "--messages",
+    count(0, 100_000, "M"),
+    50,
+    "Number of messages that each participant tries to send",
+  ),
+  interval: range(
+    "--interval",
+    { minMs: 5, maxMs: 50 },
+    "Time between two commands of a participant: a range such as 5-20ms to draw from, or a " +
+      "fixed time",
+  ),
+  gridMs: setting(
+    "--grid",
+    DURATION,
+    0,
+    "Round the times of commands to multiples of this, so that many are equal; 0ms for none",
+  ),
+  payloadBytes: setting(
+    "--payload",
+    bytes(0, LARGEST_PAYLOAD_BYTES),
+    100,
+    "Largest size of a message, in bytes or as in 64KiB; sizes are random",
+  ),
+  disconnectRate: setting(
+    "--disconnects",
+    SHARE,
+    0.1,
+    "Share of commands that disconnect instead of sending",
+  ),
+  deregisterRate: setting("--deregisters", SHARE, 0.01, "Share of commands that deregister"),
+  syncMaxMs: setting(
+    "--sync-max",
+    DURATION,
+    1,
+    "Longest time that a participant needs to sync its log to disk",
+  ),
+  windowMessages: setting(
+    "--window",
+    count(1, 100_000),
+    256,
+    "Largest number of messages in flight to one participant",
+  ),
+  pushPauseMs: setting(
+    "--push-pause",
+    DURATION,
+    0,
+    "After each push, the coordinator pauses for this time per participant that it pushed to",
+  ),
+};
+
+const LIMIT_KNOBS = {
+  signOfLifeMs: optional(
+    ["--heartbeat", "--sign-of-life"],
+    duration(10, HOUR_MS),
+    "Time between a participant's heartbeats; other timeouts are derived from it (default: 1s)",
+  ),
+  rememberMs: optional(
+    ["--dedup-window", "--remember"],
+    DURATION,
+    "How long the coordinator keeps its answers, to repeat them for retried requests (default: 5m)",
+  ),
+  giveUpMs: optional(
+    ["--member-timeout", "--give-up"],
+    DURATION,
+    "The coordinator stops waiting for an online member that is silent for td and at least this time " +
+      "(default: 60m)",
+  ),
+  windowBytes: optional(
+    "--window-bytes",
+    bytes(1, 1024 * MIB_BYTES),
+    "Largest amount of payload in flight to one participant (default: 1MiB)",
+  ),
+  pageMessages: optional(
+    "--page",
+    count(1, 100_000),
+    "Largest number of messages in one batch to a participant (default: 64)",
+  ),
+  keptMessages: optional(
+    ["--cached-messages", "--kept"],
+    count(1, 1_000_000),
+    "How many messages the coordinator keeps in memory (default: 8192)",
+  ),
+} satisfies KnobsFor<CoordinatorLimits>;
+
+/** The participants, their load and the protocol's limits. */
+export const PERSISTENT_LOAD_KNOBS = { ...LOAD_KNOBS, ...LIMIT_KNOBS };
+
+export const PERSISTENT_FAULT_KNOBS = {
+  delayMinMs: DELIVERY_KNOBS.delayMinMs,
+  /** A connection preserves order despite the random delays. */
+  delayMeanMs: {
+    ...DELIVERY_KNOBS.delayMeanMs,
+    help: "Mean one-way delay; the part above the shortest delay is exponentially distributed",
+  },
+  /** A break loses the messages in flight. */
+  breakRate: fault("--breaks", SHARE, 0, "Probability that a message breaks its connection"),
+  silentBreakRate: fault(
+    "--silent-breaks",
+    SHARE,
+    0,
+    "Share of broken connections that stay half-open: neither side is notified",
+  ),
+  /** Messages sent during a cut arrive after it. */
+  cuts: fault(
+    "--cuts",
+    TIMES,
+    0,
+    "How often the link between the coordinator and a participant is cut, in one direction or both",
+  ),
+  cutMaxMs: fault("--cut-max", DURATION, 2000, "Longest time that a link is cut"),
+  firewalls: fault(
+    "--firewalls",
+    TIMES,
+    0,
+    "How often a firewall in front of a participant or a coordinator blocks connections, in one " +
+      "direction or both",
+  ),
+  firewallMaxMs: fault("--firewall-max", DURATION, 20_000, "Longest time that a firewall blocks"),
+  addressChanges: fault(
+    "--address-changes",
+    TIMES,
+    0,
+    "How often the machine of a running participant or coordinator gets a new address",
+  ),
+  rejectRate: fault(
+    "--rejects",
+    SHARE,
+    0.5,
+    "Share of firewalls and old addresses that reject connections instead of dropping them",
+  ),
+  /** The duplicate arrives on another connection. */
+  repeatRate: fault("--repeats", SHARE, 0, "Share of granted requests that arrive a second time"),
+  /** If this is above 0, half of the requests that are in flight when they time out, or when their process
+   * crashes, also arrive late. */
+  lateRate: fault(
+    "--late-requests",
+    SHARE,
+    0,
+    "Share of requests that are delayed, and arrive after their sender has abandoned them",
+  ),
+  lateMaxMs: fault("--late-max", DURATION, 20_000, "Longest delay of such a request"),
+  restores: fault(
+    "--restores",
+    TIMES,
+    0,
+    "How often a single coordinator's file is restored from a backup of an arbitrary earlier time",
+  ),
+  recordedRestoreRate: fault(
+    "--recorded-restores",
+    SHARE,
+    0.5,
+    "Share of restores that are recorded when the coordinator starts; only the members' logs reveal " +
+      "the others",
+  ),
+  deletions: fault(
+    "--deletions",
+    TIMES,
+    0,
+    "How often messages are deleted from a single coordinator's file: the oldest, some, or all",
+  ),
+  coordinatorCrashes: fault(
+    "--coordinator-crashes",
+    TIMES,
+    0,
+    "How often the coordinator crashes, between any two of its steps; skipped if it is down",
+  ),
+  participantCrashes: fault("--participant-crashes", TIMES, 0, "How often a participant crashes"),
+  /** The second crash hits the same process, or one that takes part in its recovery. */
+  relapseRate: fault(
+    ["--repeat-crashes", "--relapses"],
+    SHARE,
+    0,
+    "Probability of another crash soon after a restart",
+  ),
+  downMaxMs: fault(
+    "--down-max",
+    DURATION,
+    1000,
+    "Longest time until a crashed process is restarted; all are restarted when the faults end",
+  ),
+  clockStepMaxMs: fault(
+    "--clock-step-max",
+    DURATION,
+    0,
+    "Largest step, back or forward, of the coordinator's clock while the coordinator is down",
+  ),
+  coordinatorSleeps: fault(
+    "--coordinator-sleeps",
+    TIMES,
+    0,
+    "How often the coordinator's machine sleeps; its clock keeps running",
+  ),
+  sleepMaxMs: fault("--sleep-max", DURATION, 5000, "Longest sleep"),
+  pauses: { ...PROCESS_KNOBS.pauses, help: "How often a participant is paused, as by SIGSTOP" },
+  pauseMaxMs: PROCESS_KNOBS.pauseMaxMs,
+  storeFailures: fault(
+    "--store-failures",
+    TIMES,
+    0,
+    "How often the coordinator's store fails, as when the disk is full",
+  ),
+  storeFailureMaxMs: fault(
+    "--store-failure-max",
+    DURATION,
+    500,
+    "Longest time that the store fails",
+  ),
+  diskFailures: fault("--disk-failures", TIMES, 0, "How often a participant can't write its log"),
+  diskFailureMaxMs: fault(
+    "--disk-failure-max",
+    DURATION,
+    1000,
+    "Longest time that a participant can't write its log",
+  ),
+  twins: fault(
+    ["--duplicate-ids", "--twins"],
+    TIMES,
+    0,
+    "How often a second process is started with the ID of a participant, on another machine",
+  ),
+  faultPeriodMs: {
+    ...FAULT_PERIOD_KNOB,
+    default: 5000,
+    help: "How long faults occur; after that, everything heals (default: as long as there are " +
+      "messages to send, but at least 5s)",
+  },
+  livenessMs: setting(
+    "--liveness",
+    DEADLINE,
+    PERSISTENT_LIVENESS_MS,
+    "After everything has healed, all members must have all their messages within this time",
+  ),
+};
+
+/** The options of a run. */
+export interface PersistentSimulationOptions
+  extends
+    SettingValues<typeof LOAD_KNOBS>,
+    SettingValues<typeof PERSISTENT_FAULT_KNOBS>,
+    Partial<CoordinatorLimits>,
+    ReplicationOptions {
   readonly seed: number;
-  readonly participants: number;
-  /** The persistence threshold. */
-  readonly tdMs: Millis;
-  /** The most messages that each participant sends. */
-  readonly messages: number;
-  /** The pause between a participant's commands is drawn evenly from this range. */
-  readonly intervalMinMs: Millis;
-  readonly intervalMaxMs: Millis;
-  /** If above 0, commands are given at multiples of this time, so times often coincide. */
-  readonly gridMs: Millis;
-  /** The longest message. */
-  readonly payloadBytes: number;
-  /** The share of commands that are disconnections, rather than messages. */
-  readonly disconnectRate: number;
-  /** The share that are deregistrations. */
-  readonly deregisterRate: number;
-  /** The longest time a participant's disk takes to make its log durable. */
-  readonly syncMaxMs: Millis;
-  /** The most messages in flight to a member. */
-  readonly windowMessages: number;
-  /** How long the coordinator waits after a push, for each member it went to. */
-  readonly pushPauseMs: Millis;
-  /** Limits of the protocol, which has its own if they are left out. */
-  readonly signOfLifeMs?: Millis;
-  readonly rememberMs?: Millis;
-  readonly giveUpMs?: Millis;
-  readonly windowBytes?: number;
-  readonly pageMessages?: number;
-  readonly keptMessages?: number;
   readonly faults: PersistentFaults;
-  /** How long faults last; then everything heals. */
-  readonly faultPeriodMs: Millis;
-  /** How long after the healing everything must have arrived. */
-  readonly livenessMs: Millis;
   readonly makers?: PersistentMakers;
 }
 
-/** The knobs. All randomness comes from the seed. */
-export interface PersistentFaults extends ReplicationFaults {
-  /** The minimum one-way delay. */
-  readonly delayMinMs: Millis;
-  /** Mean one-way delay: the minimum plus an exponential tail. A connection keeps the order. */
-  readonly delayMeanMs: Millis;
-  /** Probability, per message, that its connection breaks, losing what is in flight. */
-  readonly breakRate: number;
-  /** Probability that neither side is told of a broken connection: then it is half-open. */
-  readonly silentBreakRate: number;
-  /** How often nothing gets through between the coordinator and a participant, in one direction or
-   * both; it arrives afterwards. */
-  readonly cuts: number;
-  /** The longest of these. */
-  readonly cutMaxMs: Millis;
-  /** How often a firewall in front of a participant or a coordinator blocks connections, in one direction
-   * or both. */
-  readonly firewalls: number;
-  /** The longest of these. */
-  readonly firewallMaxMs: Millis;
-  /** How often the machine of a participant or a coordinator gets a new address while its process runs. */
-  readonly addressChanges: number;
-  /** The share of firewalls and old addresses that reject connections. The others drop them. */
-  readonly rejectRate: number;
-  /** Probability that a request is repeated on another connection, though nothing was lost. */
-  readonly repeatRate: number;
-  /** Probability that a request is held up on its way, so that it arrives after it was given up. If above
-   * 0, half of those that are in flight when they are given up, or when their process crashes, do so too. */
-  readonly lateRate: number;
-  /** The longest that such a request is held up. */
-  readonly lateMaxMs: Millis;
-  /** How often a lone coordinator's store is put back to its state at any earlier moment. */
-  readonly restores: number;
-  /** The share of restores that are recorded at the next start. Only members' logs show the others. */
-  readonly recordedRestoreRate: number;
-  /** How often messages are deleted from a lone coordinator's store: the oldest, some, or all. */
-  readonly deletions: number;
-  /** How often the coordinator crashes: at once, or at one of its next steps. */
-  readonly coordinatorCrashes: number;
-  /** How often a participant crashes. */
-  readonly participantCrashes: number;
-  /** Probability that soon after a restart there is another crash: of the same process, or of one
-   * that is involved in the recovery. */
-  readonly relapseRate: number;
-  /** The longest time before a crashed process restarts. */
-  readonly downMaxMs: Millis;
-  /** The most that the coordinator's machine sets its clock forward or back while the coordinator
-   * is down. */
-  readonly clockStepMaxMs: Millis;
-  /** How often the coordinator's machine falls asleep. Its clock goes on. */
-  readonly coordinatorSleeps: number;
-  /** The longest sleep. */
-  readonly sleepMaxMs: Millis;
-  /** How often a participant is paused, as by SIGSTOP. */
-  readonly pauses: number;
-  /** The longest pause. */
-  readonly pauseMaxMs: Millis;
-  /** How often the coordinator's store can't commit for a while, as on a full disk. */
-  readonly storeFailures: number;
-  /** The longest failure of the store. */
-  readonly storeFailureMaxMs: Millis;
-  /** How often a participant can't write its log for a while. */
-  readonly diskFailures: number;
-  /** The longest time that it can't. */
-  readonly diskFailureMaxMs: Millis;
-  /** How often a second process is started with the ID of a member, on another machine. */
-  readonly twins: number;
-}
+export interface PersistentFaults
+  extends FaultValues<typeof PERSISTENT_FAULT_KNOBS>, ReplicationFaults {}
 
-/** A good network and good machines. */
 export const NO_PERSISTENT_FAULTS: PersistentFaults = Object.freeze({
-  delayMinMs: 1,
-  delayMeanMs: 1,
-  breakRate: 0,
-  silentBreakRate: 0,
-  cuts: 0,
-  cutMaxMs: 2000,
-  firewalls: 0,
-  firewallMaxMs: 20_000,
-  addressChanges: 0,
-  rejectRate: 0.5,
-  repeatRate: 0,
-  lateRate: 0,
-  lateMaxMs: 20_000,
-  restores: 0,
-  recordedRestoreRate: 0.5,
-  deletions: 0,
-  coordinatorCrashes: 0,
-  participantCrashes: 0,
-  relapseRate: 0,
-  downMaxMs: 1000,
-  clockStepMaxMs: 0,
-  coordinatorSleeps: 0,
-  sleepMaxMs: 5000,
-  pauses: 0,
-  pauseMaxMs: 2000,
-  storeFailures: 0,
-  storeFailureMaxMs: 500,
-  diskFailures: 0,
-  diskFailureMaxMs: 1000,
-  twins: 0,
+  ...faultDefaults(PERSISTENT_FAULT_KNOBS),
   ...NO_REPLICATION_FAULTS,
 });
 

@@ -7,9 +7,10 @@
 
 import { Random } from "../../core/protocol/random.ts";
 import type { CoordinatorLimits } from "../protocol/limits.ts";
-import type {
-  PersistentFaults,
-  PersistentSimulationOptions,
+import {
+  PERSISTENT_LIVENESS_MS,
+  type PersistentFaults,
+  type PersistentSimulationOptions,
 } from "./persistent_simulation_options.ts";
 import { NO_REPLICATION_FAULTS } from "./replication/replication_options.ts";
 import { REQUEST_SIGNS } from "./simulated_requests.ts";
@@ -19,9 +20,6 @@ const STREAM = { run: 6, firewalls: 9, late: 21, store: 22 } as const;
 
 /** Hardly any message takes longer than the mean this many times. */
 export const DELAY_MEANS = 20;
-
-/** How long after the healing everybody must have everything. */
-export const PERSISTENT_LIVENESS_MS = 60_000;
 
 /** Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
  * command line can express them exactly. */

@@ -1,144 +1,179 @@
 /**
- * The knobs of simulated runs. Each is one row of a table, which determines everything else: the
- * option and its help, the run it changes, and the command line that repeats that run.
+ * The command-line side of the knobs that simulators declare: parses their options, applies them to a
+ * run, and formats the command line that repeats a run.
  *
  * @module
  */
 
-import type { OptionName } from "@optique/core/usage";
+import type { NonEmptyString } from "@optique/core/nonempty";
 import type { ValueParser } from "@optique/core/valueparser";
-import { maybe } from "../../core/cli/options.ts";
-import type { DurationRange } from "../../core/host/parse_quantity.ts";
+import { maybe, renamed } from "../../core/cli/options.ts";
+import { quote } from "../../core/cli/quote.ts";
+import { bitRate } from "../../core/cli/values/bit_rate.ts";
+import { plannedCuts, plannedMoments, plannedSpells } from "../../core/cli/values/fault_plan.ts";
+import { powerOfTwo, wholeNumber } from "../../core/cli/values/numbers.ts";
+import {
+  byteSize,
+  duration,
+  durationOrOff,
+  interval,
+  percentage,
+} from "../../core/cli/values/quantities.ts";
+import { valueParser } from "../../core/cli/values/value_parser.ts";
+import { word, wordList } from "../../core/cli/values/words.ts";
+import {
+  HOUR_MS,
+  type Kind,
+  type Knob,
+  type KnobTable,
+  readKnob,
+  toFields,
+  type ValueOf,
+  type ValueSyntax,
+} from "../simulator/knob.ts";
 
-/** What a knob sets, how to read and write its value, and its description. The help adds the
- * default to descriptions without one. */
-type Row<Setting, T> = readonly [
-  setting: Setting,
-  value: ValueParser<"sync", T>,
-  description: string,
-];
-
-/** A knob for one of these settings. */
-export type Knob<Settings> = {
-  [Name in keyof Settings]: Row<Name, Settings[Name]>;
-}[keyof Settings];
-
-/** Knobs by their options, in the order of the help. */
-export type Knobs<Settings> = Readonly<Record<OptionName, Knob<Settings>>>;
-
-/** The knobs of a kind of run. They set its faults and its own settings; if both have the same
- * name, the fault. A range sets the shortest and the longest time of something. */
-export type KnobsOf<Run extends { readonly faults: object }> = Readonly<
-  Record<
-    OptionName,
-    | Knob<Run["faults"]>
-    | Knob<Required<Omit<Run, "faults" | keyof Run["faults"]>>>
-    | Row<readonly [min: keyof Run, max: keyof Run], DurationRange>
-  >
->;
-
-/** Knobs of any kind of run. */
-type AnyKnobs = Readonly<
-  // deno-lint-ignore no-explicit-any -- each knob has a type of its own.
-  Record<OptionName, Row<string | readonly [min: string, max: string], any>>
->;
-
-/** What all kinds of runs have in common. */
+/** The part of a run that all simulators share. */
 interface AnyRun {
   readonly faults: { readonly delayMinMs: number; readonly delayMeanMs: number };
 }
 
-/** The values of the changed knobs, by option, among other options. */
+/** Parsed options. The knobs among them are keyed by flag, and are undefined unless given. */
 export type Turned = Readonly<Record<string, unknown>>;
 
-type ValueOf<K> = K extends Row<unknown, infer T> ? T : never;
+/** The option parsers for a table of knobs, by flag. */
+type KnobOptions<Table extends KnobTable> = {
+  [Key in keyof Table as Table[Key]["flag"]]: ReturnType<typeof maybe<ValueOf<Table[Key]>>>;
+};
 
-/** The options for some knobs, with the defaults of the plain run. */
-export function knobOptions<K extends AnyKnobs>(
-  knobs: K,
-  plain: AnyRun,
-): { [Flag in keyof K]: ReturnType<typeof maybe<ValueOf<K[Flag]>>> } {
-  const options = entriesOf(knobs).map(([flag, [setting, value, description]]) => {
-    const hasDefault = description.includes("(default: ");
-    const fallback = hasDefault ? "" : ` (default: ${value.format(read(plain, setting))})`;
-    return [flag, maybe(flag, value, description + fallback)];
+/** Returns the option parsers for a table of knobs. */
+export function knobOptions<Table extends KnobTable>(table: Table): KnobOptions<Table> {
+  const options = Object.values(table).map((knob) => {
+    const parser = createParser(knob.kind);
+    const statesDefault = knob.help.includes("(default: ");
+    const help = statesDefault
+      ? knob.help
+      : `${knob.help} (default: ${parser.format(knob.default)})`;
+    const name = knob.formerFlag === undefined ? knob.flag : renamed(knob.flag, knob.formerFlag);
+    return [knob.flag, maybe(name, parser, help)];
   });
   return Object.fromEntries(options);
 }
 
-/** All knobs of a kind of run. */
+/** Returns the parser for a kind of value. */
+export function createParser<T>(kind: Kind<T>): ValueParser<"sync", T> {
+  return createUntypedParser(kind) as ValueParser<"sync", T>;
+}
+
+function createUntypedParser(syntax: ValueSyntax): ValueParser<"sync", unknown> {
+  switch (syntax.type) {
+    case "count":
+      return wholeNumber(syntax.metavar as NonEmptyString, syntax);
+    case "power-of-two":
+      return powerOfTwo("N", syntax);
+    case "bytes":
+      return byteSize(syntax);
+    case "duration":
+      return syntax.off === undefined ? duration(syntax) : durationOrOff(syntax, syntax.off);
+    case "choice":
+      return word({ ...syntax, metavar: syntax.metavar as NonEmptyString });
+    case "choices":
+      return wordList({ ...syntax, metavar: syntax.metavar as NonEmptyString });
+    case "share":
+      return percentage();
+    case "switch":
+      return ON_OR_OFF;
+    case "bit-rate":
+      return bitRate();
+    case "interval":
+      return interval(HOUR_MS);
+    case "planned-moments":
+      return plannedMoments();
+    case "planned-pauses":
+      return plannedSpells();
+    case "planned-cuts":
+      return plannedCuts();
+  }
+}
+
+const ON_OR_OFF = valueParser({
+  metavar: "SWITCH",
+  example: "on",
+  parse(text) {
+    if (text === "on" || text === "off") return text === "on";
+    throw new SyntaxError(`expected on or off, got ${quote(text)}`);
+  },
+  format: (isOn) => isOn ? "on" : "off",
+  complete: () => ["on", "off"],
+});
+
+interface Entry {
+  /** The knob's key in its table. */
+  readonly key: string;
+  readonly knob: Knob;
+  readonly parser: ValueParser<"sync", unknown>;
+}
+
+/** All knobs of one simulator. */
 export class KnobSet<Run extends AnyRun> {
-  readonly #entries: readonly (readonly [OptionName, AnyKnobs[OptionName]])[];
+  /** By flag, in the order of the help. */
+  readonly #entries = new Map<string, Entry>();
 
-  constructor(...groups: readonly AnyKnobs[]) {
-    this.#entries = groups.flatMap(entriesOf);
-  }
-
-  /** Whether any knob was changed. */
-  isAnyTurned(turned: Turned): boolean {
-    return this.#entries.some(([flag]) => turned[flag] !== undefined);
-  }
-
-  /** The run with the changed knobs. If only one of the two delays was set, the other one is
-   * adjusted: no mean is below the minimum. */
-  turn(run: Run, turned: Turned): Run {
-    const own: Record<string, unknown> = {};
-    const faults: Record<string, unknown> = {};
-    for (const [flag, [setting]] of this.#entries) {
-      const value = turned[flag];
-      if (value === undefined) continue;
-      if (typeof setting !== "string") {
-        const { minMs, maxMs } = value as DurationRange;
-        [own[setting[0]], own[setting[1]]] = [minMs, maxMs];
-      } else (setting in run.faults ? faults : own)[setting] = value;
+  constructor(...tables: readonly KnobTable[]) {
+    for (const [key, knob] of tables.flatMap((table) => Object.entries(table))) {
+      this.#entries.set(knob.flag, { key, knob, parser: createParser(knob.kind) });
     }
-    const result = { ...run, ...own, faults: { ...run.faults, ...faults } };
+  }
+
+  /** Returns whether the options set any knob. */
+  isAnyTurned(turned: Turned): boolean {
+    return this.#entries.keys().some((flag) => turned[flag] !== undefined);
+  }
+
+  /** Returns the run with the given knobs applied. If only one of the two delays is given, the other is
+   * adjusted so that the mean is not below the minimum. */
+  turn(run: Run, turned: Turned): Run {
+    const settings: Record<string, unknown> = {};
+    const faults: Record<string, unknown> = {};
+    for (const [flag, { key, knob }] of this.#entries) {
+      if (turned[flag] === undefined) continue;
+      const target = knob.scope === "fault" ? faults : settings;
+      for (const [field, value] of toFields(key, knob, turned[flag])) target[field] = value;
+    }
+    const result = { ...run, ...settings, faults: { ...run.faults, ...faults } };
     const { delayMinMs, delayMeanMs } = result.faults;
     if (delayMeanMs >= delayMinMs) return result;
     const delayMs = turned["--delay-mean"] === undefined ? delayMinMs : delayMeanMs;
     return { ...result, faults: { ...result.faults, delayMinMs: delayMs, delayMeanMs: delayMs } };
   }
 
-  /** The values of all knobs in a run, except for those that are left to the protocol. */
+  /** Returns the values of all knobs in a run, except the optional ones that it omits. */
   read(run: Run): Turned {
-    const values = this.#entries.map(([flag, [setting]]) => [flag, read(run, setting)]);
+    const values = this.#entries.values().map((
+      { key, knob },
+    ) => [knob.flag, readKnob(key, knob, run)]);
     return Object.fromEntries(values.filter(([, value]) => value !== undefined));
   }
 
-  /** The same options without any knob turned. */
+  /** Returns options that unset every knob when they are spread over other options. */
   none(): Turned {
-    return Object.fromEntries(this.#entries.map(([flag]) => [flag, undefined]));
+    return Object.fromEntries(this.#entries.keys().map((flag) => [flag, undefined]));
   }
 
-  /** Whether a knob takes a value. */
+  /** Returns whether a value is within a knob's limits. */
   accepts(flag: string, value: unknown): boolean {
-    const parser = this.#parserOf(flag);
+    const { parser } = this.#entries.get(flag)!;
     return parser.parse(parser.format(value)).success;
   }
 
-  /** Whether a number is written without a unit, as counts are. */
+  /** Returns whether a number is written without a unit, as counts are. */
   isCount(flag: string, value: number): boolean {
-    return this.#parserOf(flag).format(value) === String(value);
+    return this.#entries.get(flag)!.parser.format(value) === String(value);
   }
 
-  /** The command line words that set the same knobs. */
+  /** Returns the command-line arguments that set the given knobs. */
   formatTurned(turned: Turned): string[] {
-    return this.#entries.flatMap(([flag, [, value]]) =>
-      turned[flag] === undefined ? [] : [flag, value.format(turned[flag])]
+    return [...this.#entries].flatMap(([flag, { parser }]) =>
+      turned[flag] === undefined ? [] : [flag, parser.format(turned[flag])]
     );
   }
-
-  #parserOf(flag: string): AnyKnobs[OptionName][1] {
-    return this.#entries.find(([name]) => name === flag)![1][1];
-  }
-}
-
-function entriesOf(knobs: AnyKnobs) {
-  return Object.entries(knobs) as [OptionName, AnyKnobs[OptionName]][];
-}
-
-function read(run: AnyRun, setting: AnyKnobs[OptionName][0]): unknown {
-  const own = run as unknown as Readonly<Record<string, unknown>>;
-  if (typeof setting !== "string") return { minMs: own[setting[0]], maxMs: own[setting[1]] };
-  return { ...own, ...run.faults }[setting];
 }

@@ -64,8 +64,10 @@ function readOptions<Options extends OutputOptions>(
     throw new UsageError(`--replay: ${file}: a run of mpcomm simulate ${protocol}`);
   }
   try {
-    const isSaved = (word: string) => options.some((option) => flagIn(option) === flagIn(word));
-    const own = parseOptions(command, [...options, ...unsaved.filter((word) => !isSaved(word))]);
+    // The file may use a knob's former name, so look for the knob in the parsed options.
+    const stated = givenOf(parseOptions(command, options));
+    const implied = unsaved.filter((arg) => !stated.has(flagIn(arg)));
+    const own = parseOptions(command, [...options, ...implied]);
     for (const name of givenOf(own).keys()) {
       const isMissing = name === "topology" && topology === null;
       if (FREE.has(name) || isMissing) {

@@ -1,108 +1,168 @@
 /**
- * Faults of a simulated world: each is a named knob, off by default.
+ * The faults that several simulators share. Each is a knob that is off by default.
  *
  * @module
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
+import {
+  bytes,
+  count,
+  DURATION,
+  fault,
+  faultDefaults,
+  type FaultValues,
+  MEMORY_SIZE,
+  MIB_BYTES,
+  PERIOD,
+  setting,
+  SHARE,
+  someOf,
+  TIMES,
+} from "./knob.ts";
 
-/** How a partition cuts the group. */
 export const PARTITION_MODES = ["symmetric", "one-way", "isolate"] as const;
 
-/** `symmetric`: two halves, nothing passes between them. `one-way`: nothing passes from one half to
- * the other, everything back. `isolate`: one process is alone. */
 export type PartitionMode = (typeof PARTITION_MODES)[number];
 
-/** The knobs. Everything random is drawn from the seed. */
-export interface Faults {
-  /** The minimum one-way delay. */
-  readonly delayMinMs: Millis;
-  /** Mean one-way delay: the minimum plus an exponential tail. At the minimum there is no tail, and
-   * links keep the order; a longer tail means more overtaking. */
-  readonly delayMeanMs: Millis;
-  /** Probability that a datagram is lost, 0 to 1. */
-  readonly lossRate: number;
-  /** Probability that a datagram arrives twice; the copy has a delay of its own. */
-  readonly duplicateRate: number;
-  /** Probability that a datagram takes up to `REORDER_MS` longer, so that later ones pass it. */
-  readonly reorderRate: number;
-  /** The share of datagrams that a stranger sees, and tries to make use of; the group is closed to it. */
-  readonly strangerRate: number;
-  /** How often a directed link is clogged: datagrams sent meanwhile arrive when that ends. */
-  readonly clogs: number;
-  /** The longest clog. */
-  readonly clogMaxMs: Millis;
-  /** How often the group is partitioned: what is sent across meanwhile is lost. */
-  readonly partitions: number;
-  /** The longest partition. */
-  readonly partitionMaxMs: Millis;
-  /** The modes from which each partition is drawn. */
-  readonly partitionModes: readonly PartitionMode[];
-  /** How often a process is suspended, as by SIGSTOP: datagrams and its timers wait. */
-  readonly pauses: number;
-  /** The longest pause. */
-  readonly pauseMaxMs: Millis;
-  /** How many processes crash for good. Their group then stops, by design: delivery in it is
-   * uniform, and membership is fixed so far. */
-  readonly crashes: number;
-  /** How many processes are slow receivers: each datagram keeps them busy for `slowMs`. */
-  readonly slow: number;
-  /** How long a datagram keeps a slow receiver busy. */
-  readonly slowMs: Millis;
-  /** The buffer of a slow receiver; what overflows is lost. */
-  readonly bufferBytes: number;
-}
-
-/** The most that `reorderRate` holds a datagram back. */
+/** The longest extra delay of a reordered datagram. */
 export const REORDER_MS: Millis = 50;
 
-/** A good network: a delay of a millisecond, no faults. */
-export const NO_FAULTS: Faults = Object.freeze({
-  delayMinMs: 1,
-  delayMeanMs: 1,
-  lossRate: 0,
-  duplicateRate: 0,
-  reorderRate: 0,
-  strangerRate: 0,
-  clogs: 0,
-  clogMaxMs: 5000,
-  partitions: 0,
-  partitionMaxMs: 2000,
-  partitionModes: PARTITION_MODES,
-  pauses: 0,
-  pauseMaxMs: 2000,
-  crashes: 0,
-  slow: 0,
-  slowMs: 1,
-  bufferBytes: 212_992,
-});
+/** The delay and loss of datagrams. If the mean delay equals the minimum, links preserve order. */
+export const DELIVERY_KNOBS = {
+  delayMinMs: fault("--delay-min", DURATION, 1, "Shortest one-way delay"),
+  delayMeanMs: fault(
+    "--delay-mean",
+    DURATION,
+    1,
+    "Mean one-way delay; the part above the shortest delay is exponentially distributed, so " +
+      "datagrams overtake each other",
+  ),
+  lossRate: fault("--loss", SHARE, 0, "Share of datagrams that are lost"),
+};
 
-/** The knobs of a world whose processes come and go: a crash isn't for good there. */
-export interface MachineFaults extends Omit<Faults, "slow" | "slowMs"> {
-  /** How often a node leaves gracefully, to return later. */
-  readonly leaves: number;
-  /** The longest time until a crashed or departed node restarts. */
-  readonly downMaxMs: Millis;
-  /** How often two nodes can't reach each other for up to `partitionMaxMs`, both ways or one, while
-   * others reach both. */
-  readonly linkCuts: number;
-  /** The rates of two clocks differ by at most this share. */
-  readonly driftRate: number;
-  /** Timers fire up to this late. */
-  readonly lateMaxMs: Millis;
+/** Duplicated, reordered and forged datagrams, and clogged links. */
+export const DISORDER_KNOBS = {
+  duplicateRate: fault("--duplicate", SHARE, 0, "Share of datagrams that arrive twice"),
+  reorderRate: fault(
+    "--reorder",
+    SHARE,
+    0,
+    `Share of datagrams that are held back by up to ${REORDER_MS}ms, so that later ones overtake them`,
+  ),
+  strangerRate: fault(
+    ["--attacker", "--stranger"],
+    SHARE,
+    0,
+    "Share of datagrams that an attacker sees, and then modifies, replays, reflects, redirects or " +
+      "imitates; the group must reject all of these",
+  ),
+  clogs: fault(
+    "--clogs",
+    TIMES,
+    0,
+    "How often a link is blocked in one direction; datagrams sent meanwhile arrive afterwards",
+  ),
+  clogMaxMs: fault("--clog-max", DURATION, 5000, "Longest time that a link is blocked"),
+};
+
+/** Partitions. Datagrams sent across a partition are lost. */
+export const PARTITION_KNOBS = {
+  partitions: fault("--partitions", count(0, 100), 0, "How often the network is partitioned"),
+  partitionMaxMs: fault(
+    "--partition-max",
+    DURATION,
+    2000,
+    "Longest time that a partition or a cut lasts",
+  ),
+  partitionModes: fault(
+    "--partition-mode",
+    someOf({ metavar: "MODE", noun: "partition mode", known: PARTITION_MODES }),
+    PARTITION_MODES,
+    "Kinds of partition: symmetric (nothing passes between two halves), one-way (nothing " +
+      "passes in one direction), isolate (one process is cut off)",
+  ),
+};
+
+/** Paused, crashed and slow processes. A paused process neither receives nor runs its timers. */
+export const PROCESS_KNOBS = {
+  pauses: fault("--pauses", TIMES, 0, "How often a process is paused, as by SIGSTOP"),
+  pauseMaxMs: fault("--pause-max", DURATION, 2000, "Longest pause"),
+  /** Each simulator decides whether a crashed process restarts, and whether its group continues. */
+  crashes: fault("--crashes", TIMES, 0, "How often a process crashes"),
+  slow: fault("--slow", count(0, 100), 0, "Number of processes that are slow to receive"),
+  slowMs: fault("--slow-delay", DURATION, 1, "How long a slow process takes for each datagram"),
+  bufferBytes: fault(
+    "--buffer",
+    MEMORY_SIZE,
+    212_992,
+    "Receive buffer of a slow or paused process; datagrams that don't fit are lost",
+  ),
+};
+
+const COMMON_KNOBS = { ...DELIVERY_KNOBS, ...DISORDER_KNOBS, ...PARTITION_KNOBS, ...PROCESS_KNOBS };
+
+/** The faults of a datagram network and its processes. */
+export type Faults = FaultValues<typeof COMMON_KNOBS>;
+
+/** A network with a delay of one millisecond and no faults. */
+export const NO_FAULTS: Faults = faultDefaults(COMMON_KNOBS);
+
+/** Further faults of nodes that restart, and that have their own clocks. */
+export const MACHINE_KNOBS = {
+  leaves: fault("--leaves", TIMES, 0, "How often a node leaves gracefully"),
+  downMaxMs: fault(
+    "--down-max",
+    DURATION,
+    1000,
+    "Longest time until a node that crashed or left is restarted",
+  ),
+  /** A cut lasts for up to `partitionMaxMs`. */
+  linkCuts: fault(
+    "--link-cuts",
+    TIMES,
+    0,
+    "How often two nodes can't reach each other, in one or both directions, while others " +
+      "reach both",
+  ),
+  driftRate: fault("--drift", SHARE, 0, "Largest difference in speed between two clocks"),
+  lateMaxMs: fault("--late-max", DURATION, 0, "Longest time by which a node's timers fire late"),
+};
+
+/** The faults of a world whose nodes restart after a crash or a leave. */
+export interface MachineFaults
+  extends Omit<Faults, "slow" | "slowMs">, FaultValues<typeof MACHINE_KNOBS> {}
+
+/** The size of the messages that processes multicast. */
+export const PAYLOAD_KNOB = setting(
+  "--payload",
+  bytes(0, MIB_BYTES),
+  100,
+  "Size of a message in bytes; 64KiB works too",
+);
+
+/** The phase of a run in which faults occur. */
+export const FAULT_PERIOD_KNOB = setting(
+  "--fault-period",
+  PERIOD,
+  10_000,
+  "How long faults occur; after that, everything heals",
+);
+
+/** Faults last at least this long, even if processes multicast as fast as they can. */
+const SHORTEST_FAULT_PERIOD_MS = 100;
+
+/** Returns a fault period that lasts about as long as the load. Later faults would have no effect. */
+export function faultPeriodOf(
+  { messages, intervalMinMs, intervalMaxMs }: {
+    messages: number;
+    intervalMinMs: Millis;
+    intervalMaxMs: Millis;
+  },
+): Millis {
+  const loadMs = Math.ceil(messages * (intervalMinMs + intervalMaxMs) / 2);
+  return Math.max(SHORTEST_FAULT_PERIOD_MS, loadMs);
 }
-
-const { slow: _, slowMs: __, ...NO_NETWORK_FAULTS } = NO_FAULTS;
-
-/** A good network, good machines, good clocks. */
-export const NO_MACHINE_FAULTS: MachineFaults = Object.freeze({
-  ...NO_NETWORK_FAULTS,
-  leaves: 0,
-  downMaxMs: 1000,
-  linkCuts: 0,
-  driftRate: 0,
-  lateMaxMs: 0,
-});
 
 /** The actual faults of a run. */
 export interface FaultCounts {

@@ -19,10 +19,14 @@ import { RING_COSTS } from "../simulator/ring_costs.ts";
 import { noRingFaultCounts } from "../simulator/ring_faults.ts";
 import type { RingSimulationOptions } from "../simulator/ring_simulation_options.ts";
 import { RingSimulation, type RingSimulationResult } from "../simulator/ring_simulation.ts";
-import { RECOVERY_LEASES } from "../simulator/ring_bounds.ts";
+import { RECOVERY_LEASES } from "../simulator/ring_simulation_options.ts";
 import { drawRingRun } from "../simulator/ring_swarm.ts";
-import { plainRingRun, RING_KNOBS, RING_SIZES } from "./ring_knobs.ts";
-import type { SimulateTokenringOptions } from "./simulate_tokenring_command.ts";
+import {
+  plainRingRun,
+  RING_KNOBS,
+  RING_SIZES,
+  type SimulateTokenringOptions,
+} from "./ring_knobs.ts";
 
 /** A finished run of a token ring. */
 type RingRun = FinishedRun<RingSimulationOptions, RingSimulationResult>;

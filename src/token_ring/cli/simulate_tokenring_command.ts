@@ -4,29 +4,10 @@
  * @module
  */
 
-import { merge, object } from "@optique/core/constructs";
-import type { InferValue } from "@optique/core/parser";
 import type { Command } from "../../core/cli/command.ts";
-import { outputOptions } from "../../core/cli/options.ts";
-import {
-  campaignNotes,
-  campaignOptions,
-  checkDelays,
-  explainOrRun,
-} from "../../simulation/cli/campaign_options.ts";
-import { knobOptions } from "../../simulation/cli/knobs.ts";
+import { campaignNotes, checkDelays, explainOrRun } from "../../simulation/cli/campaign_options.ts";
 import { RING_BUGS } from "../simulator/ring_bugs.ts";
-import { plainRingRun, RING_FAULT_KNOBS, RING_LOAD_KNOBS } from "./ring_knobs.ts";
-
-const parser = merge(
-  object("Campaign", campaignOptions(RING_BUGS)),
-  object("Ring and load", knobOptions(RING_LOAD_KNOBS, plainRingRun(0))),
-  object("Faults", knobOptions(RING_FAULT_KNOBS, plainRingRun(0))),
-  outputOptions,
-);
-
-/** The options of `mpcomm simulate tokenring`. */
-export type SimulateTokenringOptions = InferValue<typeof parser>;
+import { parser, type SimulateTokenringOptions } from "./ring_knobs.ts";
 
 export const command: Command<SimulateTokenringOptions> = {
   usage: ["simulate tokenring [OPTIONS]", "simulate tokenring --bug list"],

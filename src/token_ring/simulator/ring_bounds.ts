@@ -10,11 +10,7 @@ import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { HolderCrash, Period, RingBounds } from "../history/ring_history.ts";
 import { GRANTS_PER_EPOCH } from "../protocol/messages.ts";
 import { ringTimes } from "../protocol/ring_options.ts";
-import type { RingSimulationOptions } from "./ring_simulation_options.ts";
-
-/** After this many good leases, a ring has a token, whatever went wrong before. Old promises last
- * for one, the new token may be missed for another, and candidates may split the votes a few times. */
-export const RECOVERY_LEASES = 10;
+import { RECOVERY_LEASES, type RingSimulationOptions } from "./ring_simulation_options.ts";
 
 /** After a crash of its holder, and nothing else, the token is replaced within this many leases. It
  * hardly ever takes half of that. */

@@ -1,63 +1,130 @@
 /**
- * What goes wrong in a simulated token ring: one named knob per fault, all off by default.
+ * The faults of a simulated token ring, all off by default, and their counts.
  *
  * @module
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
 import {
-  type MachineFaults,
-  NO_MACHINE_FAULTS,
+  DELIVERY_KNOBS,
+  DISORDER_KNOBS,
+  MACHINE_KNOBS,
   noFaultCounts,
+  PARTITION_KNOBS,
+  PROCESS_KNOBS,
 } from "../../simulation/simulator/faults.ts";
+import {
+  count,
+  DURATION,
+  fault,
+  faultDefaults,
+  type FaultValues,
+  SHARE,
+  TIMES,
+} from "../../simulation/simulator/knob.ts";
+import { MAX_DRIFT } from "../protocol/ring_options.ts";
 
-/** The knobs. All randomness comes from the seed. A process may crash or pause in mid-turn, after
- * one of the next things it sends or stores. */
-export interface RingFaults extends MachineFaults {
-  /** How often the process that has the token crashes. */
-  readonly holderCrashes: number;
-  /** How often the process that has the token pauses. */
-  readonly holderPauses: number;
-  /** How often that process is cut off from all others, for up to `partitionMaxMs`: both ways, or
-   * one. */
-  readonly holderCuts: number;
-  /** How often a node is struck at one of the moments in `ring_ambushes.ts`. */
-  readonly ambushes: number;
-  /** How often the lock's user is left with its last supporters, one of which restarts. */
-  readonly sieges: number;
-  /** How often a machine sleeps, for up to `pauseMaxMs`. */
-  readonly sleeps: number;
-  /** The share of datagrams that arrive once more, up to two leases later. */
-  readonly echoRate: number;
-  /** How long nobody hears anybody, late in the fault period. In most runs the first node that is
-   * elected then crashes. */
-  readonly outageMs: Millis;
-  /** For how long before the healing a minority can't send, can't receive, or has lost some links. */
-  readonly oneWayMs: Millis;
-  /** The share of machines whose firewalls reject what a cut keeps from them, as a closed port does. */
-  readonly rejectRate: number;
-  /** How often a node is restarted at a new address, which each of the others has to look up. */
-  readonly moves: number;
-  /** How often machines are added to the file or removed, by a rolling restart. */
-  readonly listChanges: number;
-}
+/** A process may crash or pause in the middle of a turn, after one of its next sends or writes. */
+export const RING_FAULT_KNOBS = {
+  ...DELIVERY_KNOBS,
+  ...DISORDER_KNOBS,
+  partitions: { ...PARTITION_KNOBS.partitions, help: "How often the ring is partitioned" },
+  partitionModes: PARTITION_KNOBS.partitionModes,
+  /** A cut lasts for up to `partitionMaxMs`. */
+  holderCuts: fault(
+    "--holder-cuts",
+    count(0, 100),
+    0,
+    "How often the node with the token is cut off from all others, in one or both directions",
+  ),
+  ambushes: fault(
+    ["--targeted-faults", "--ambushes"],
+    count(0, 100),
+    0,
+    "How often a fault hits a node just after it has voted, won an election or received the token, " +
+      "before it can notify the others",
+  ),
+  sieges: fault(
+    ["--quorum-restarts", "--sieges"],
+    count(0, 100),
+    0,
+    "How often the lock holder is left with a bare majority, one node of which then restarts",
+  ),
+  echoRate: fault(
+    ["--late-duplicates", "--echoes"],
+    SHARE,
+    0,
+    "Share of datagrams that arrive again, up to two leases later",
+  ),
+  outageMs: fault(
+    "--outage",
+    DURATION,
+    0,
+    "Length of a total network outage late in the fault period; the first node to be elected after " +
+      "it may crash",
+  ),
+  oneWayMs: fault(
+    "--one-way",
+    DURATION,
+    0,
+    "For how long, until the end of the fault period, a minority of the nodes can't send, can't " +
+      "receive, or has lost some of its links",
+  ),
+  rejectRate: fault(
+    "--rejects",
+    SHARE,
+    0,
+    "Share of machines whose firewalls reject datagrams during a cut, as a closed port does",
+  ),
+  moves: fault(
+    "--moves",
+    TIMES,
+    0,
+    "How often a node is restarted at a new address, which the others have to look up",
+  ),
+  listChanges: fault(
+    "--list-changes",
+    count(0, 15),
+    0,
+    "How often machines are added to the machines file or removed, by a rolling restart",
+  ),
+  linkCuts: { ...MACHINE_KNOBS.linkCuts, kind: count(0, 50) },
+  partitionMaxMs: PARTITION_KNOBS.partitionMaxMs,
+  crashes: {
+    ...PROCESS_KNOBS.crashes,
+    help: "How often a node crashes, between any two of its steps; skipped if it is down",
+  },
+  holderCrashes: fault("--holder-crashes", TIMES, 0, "How often the node with the token crashes"),
+  leaves: MACHINE_KNOBS.leaves,
+  downMaxMs: MACHINE_KNOBS.downMaxMs,
+  pauses: {
+    ...PROCESS_KNOBS.pauses,
+    help: "How often a node is paused, as by SIGSTOP, between any two of its steps",
+  },
+  holderPauses: fault("--holder-pauses", TIMES, 0, "How often the node with the token is paused"),
+  /** A sleep lasts for up to `pauseMaxMs`. */
+  sleeps: fault(
+    "--sleeps",
+    TIMES,
+    0,
+    "How often the machine of the node with the token sleeps, which stops its clock",
+  ),
+  pauseMaxMs: PROCESS_KNOBS.pauseMaxMs,
+  bufferBytes: {
+    ...PROCESS_KNOBS.bufferBytes,
+    help: "Receive buffer of a paused node; datagrams that don't fit are lost",
+  },
+  driftRate: {
+    ...MACHINE_KNOBS.driftRate,
+    help: `Largest difference in speed between two clocks; the protocol tolerates ${
+      100 * MAX_DRIFT
+    }%`,
+  },
+  lateMaxMs: MACHINE_KNOBS.lateMaxMs,
+};
 
-/** A good network, good machines, good clocks. */
-export const NO_RING_FAULTS: RingFaults = Object.freeze({
-  ...NO_MACHINE_FAULTS,
-  holderCrashes: 0,
-  holderPauses: 0,
-  holderCuts: 0,
-  ambushes: 0,
-  sieges: 0,
-  sleeps: 0,
-  echoRate: 0,
-  outageMs: 0,
-  oneWayMs: 0,
-  rejectRate: 0,
-  moves: 0,
-  listChanges: 0,
-});
+export type RingFaults = FaultValues<typeof RING_FAULT_KNOBS>;
+
+export const NO_RING_FAULTS: RingFaults = faultDefaults(RING_FAULT_KNOBS);
 
 /** Counts of all that can happen in a run, good and bad, initially zero. */
 export function noRingFaultCounts() {

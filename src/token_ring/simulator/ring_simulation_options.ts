@@ -6,7 +6,19 @@
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
-import type { RingMessage } from "../protocol/messages.ts";
+import { FAULT_PERIOD_KNOB } from "../../simulation/simulator/faults.ts";
+import {
+  count,
+  DEADLINE,
+  DURATION,
+  duration,
+  POSITIVE_DURATION,
+  range,
+  setting,
+  type SettingValues,
+  SHARE,
+} from "../../simulation/simulator/knob.ts";
+import { GRANTS_PER_EPOCH, type RingMessage } from "../protocol/messages.ts";
 import type { TokenRingOutbox } from "../protocol/outbox.ts";
 import type { TokenRing } from "../protocol/token_ring.ts";
 import type { RingFaults } from "./ring_faults.ts";
@@ -26,48 +38,118 @@ export interface SimulatedRing extends TokenRing {
   rejected?(to: ProcessId, message: RingMessage, now: Millis): void;
 }
 
-/** A run. */
-export interface RingSimulationOptions {
+/** After this many good leases, a ring has a token, whatever went wrong before. Old promises last
+ * for one, the new token may be missed for another, and candidates may split the votes a few times. */
+export const RECOVERY_LEASES = 10;
+
+/** All waiting users must be served within this time after the last request. */
+export const RING_LIVENESS_MS: Millis = 120_000;
+
+const LEASE_MS: Millis = 1500;
+
+/** The ring and the users of its lock. */
+export const RING_LOAD_KNOBS = {
+  nodes: setting("--nodes", count(1, 64), 3, "Number of nodes"),
+  leaseMs: setting("--lease", duration(500, 60_000), LEASE_MS, "How long a lease lasts"),
+  paceMs: setting(
+    "--pace",
+    POSITIVE_DURATION,
+    1000,
+    "How long each node keeps the token while no user is waiting for it",
+  ),
+  starters: setting(
+    "--starters",
+    count(1, 64),
+    1,
+    "Number of nodes whose user types start, each time the node starts",
+  ),
+  startMaxMs: setting("--start-max", DURATION, 0, "Longest time until the user types start"),
+  /** They start at any time during the fault period. */
+  lateNodes: setting(
+    "--late-nodes",
+    count(0, 64),
+    0,
+    "Number of nodes that are started later than the others",
+  ),
+  wishRate: setting(
+    ["--successor-requests", "--wishes"],
+    SHARE,
+    0,
+    "Share of nodes that ask to pass the token to a node other than the next one in the file",
+  ),
+  otherFileRate: setting(
+    "--other-files",
+    SHARE,
+    0,
+    "Share of starts at which a node's machines file lists the nodes in a different order",
+  ),
+  users: setting("--users", count(1, 100), 1, "Number of users of the lock at each node"),
+  pause: range(
+    "--interval",
+    { minMs: 5, maxMs: 500 },
+    "Time between two requests of a user: a range such as 5-20ms to draw from, or a fixed time",
+  ),
+  holdMaxMs: setting(
+    "--hold-max",
+    DURATION,
+    50,
+    "Longest time that a user normally holds the lock",
+  ),
+  longHoldRate: setting(
+    "--long-holds",
+    SHARE,
+    0,
+    "Share of grants after which the user holds the lock for longer",
+  ),
+  longHoldMaxMs: setting(
+    "--long-hold-max",
+    DURATION,
+    2 * LEASE_MS,
+    "Longest time of such a long hold",
+  ),
+  giveUpRate: setting(
+    ["--timed-requests", "--give-ups"],
+    SHARE,
+    0,
+    "Share of requests that are withdrawn unless they are granted in time",
+  ),
+  patienceMaxMs: setting(
+    ["--request-timeout-max", "--patience-max"],
+    DURATION,
+    500,
+    "Longest time until such a request is withdrawn",
+  ),
+  grantsPerEpoch: setting(
+    "--grants",
+    count(2, GRANTS_PER_EPOCH),
+    GRANTS_PER_EPOCH,
+    "During the fault period, a new token is created after this many grants",
+  ),
+};
+
+/** The phases of a run, in order. */
+export const RING_PHASE_KNOBS = {
+  faultPeriodMs: FAULT_PERIOD_KNOB,
+  recoveryMs: setting(
+    "--recovery",
+    DURATION,
+    RECOVERY_LEASES * LEASE_MS,
+    "After everything has healed, there must be one token within this time (default: ten leases)",
+  ),
+  loadMs: setting("--load", DURATION, 2000, "How long users request the lock after that"),
+  livenessMs: setting(
+    "--liveness",
+    DEADLINE,
+    RING_LIVENESS_MS,
+    "After that, all waiting users must get the lock within this time, not counting the time " +
+      "that it is in use",
+  ),
+};
+
+/** The options of a run. */
+export interface RingSimulationOptions
+  extends SettingValues<typeof RING_LOAD_KNOBS>, SettingValues<typeof RING_PHASE_KNOBS> {
   readonly seed: number;
-  readonly nodes: number;
-  readonly leaseMs: Millis;
-  /** How long the token rests at each node while nobody waits. */
-  readonly paceMs: Millis;
-  /** The number of nodes where somebody asks for a token each time the node is started. */
-  readonly starters: number;
-  /** The longest pause before that. */
-  readonly startMaxMs: Millis;
-  /** How many nodes start later than the others, at any time during the fault period. */
-  readonly lateNodes: number;
-  /** The share of nodes that want a different successor than the file's. */
-  readonly wishRate: number;
-  /** The share of starts at which a node's file lists the machines in another sequence. */
-  readonly otherFileRate: number;
-  /** How many users per node. */
-  readonly users: number;
-  /** The pause between two requests of a user is drawn evenly from this range. */
-  readonly pauseMinMs: Millis;
-  readonly pauseMaxMs: Millis;
-  /** The longest normal use. */
-  readonly holdMaxMs: Millis;
-  /** The share of long uses. */
-  readonly longHoldRate: number;
-  /** The longest of those. */
-  readonly longHoldMaxMs: Millis;
-  /** The share of requests that are given up if not granted before. */
-  readonly giveUpRate: number;
-  /** After this long. */
-  readonly patienceMaxMs: Millis;
-  /** While there are faults, a new epoch begins after this many grants. */
-  readonly grantsPerEpoch: number;
   readonly faults: RingFaults;
-  /** How long faults last; then everything heals. */
-  readonly faultPeriodMs: Millis;
-  /** A token must be alive this long after the healing. */
-  readonly recoveryMs: Millis;
-  /** After that, how long the lock is requested. */
-  readonly loadMs: Millis;
-  /** Then everybody must be served within this time, not counting the uses themselves. */
-  readonly livenessMs: Millis;
   readonly makeRing?: RingMaker;
 }

@@ -10,19 +10,16 @@ import { GRANTS_PER_EPOCH } from "../protocol/messages.ts";
 import { MAX_DRIFT } from "../protocol/ring_options.ts";
 import { PARTITION_MODES } from "../../simulation/simulator/faults.ts";
 import { drawStrangerRate } from "../../simulation/simulator/stranger.ts";
-import { RECOVERY_LEASES } from "./ring_bounds.ts";
 import { SETBACK_LEASES } from "./ring_ambushes.ts";
 import { NO_RING_FAULTS, type RingFaults } from "./ring_faults.ts";
-import type { RingSimulationOptions } from "./ring_simulation_options.ts";
+import {
+  RECOVERY_LEASES,
+  RING_LIVENESS_MS,
+  type RingSimulationOptions,
+} from "./ring_simulation_options.ts";
 
 /** Separate from the streams that the run itself uses. */
 const STREAM = 6;
-
-/** Clocks may differ in speed by this. */
-export const TOLERATED_DRIFT = MAX_DRIFT;
-
-/** How long after the last request everybody must have been served. */
-export const RING_LIVENESS_MS: Millis = 120_000;
 
 /** What mainly goes wrong in a run, and its share. One kind of fault can hide another.
  *

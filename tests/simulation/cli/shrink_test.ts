@@ -1,24 +1,22 @@
 import assert from "node:assert/strict";
-import { interval } from "../../../src/core/cli/values/quantities.ts";
 import { KnobSet, type Turned } from "../../../src/simulation/cli/knobs.ts";
-import {
-  count,
-  DELIVERY_KNOBS,
-  pauseMax,
-  period,
-  times,
-} from "../../../src/simulation/cli/shared_knobs.ts";
 import { shrink, type StatedRun } from "../../../src/simulation/cli/shrink.ts";
+import {
+  DELIVERY_KNOBS,
+  FAULT_PERIOD_KNOB,
+  PROCESS_KNOBS,
+} from "../../../src/simulation/simulator/faults.ts";
+import { count, range, setting } from "../../../src/simulation/simulator/knob.ts";
 
 const KNOBS = new KnobSet({
-  "--peers": ["processes", count(1, 100), "Processes"],
-  "--messages": ["messages", count(0, 1000), "Messages"],
-  "--window": ["window", count(4, 1000), "Window"],
-  "--interval": [["minMs", "maxMs"], interval(1000), "Interval"],
-  "--fault-period": ["faultPeriodMs", period, "Faults"],
+  processes: setting("--peers", count(1, 100), 3, "Processes"),
+  messages: setting("--messages", count(0, 1000), 50, "Messages"),
+  window: setting("--window", count(4, 1000), 256, "Window"),
+  interval: range("--interval", { minMs: 5, maxMs: 20 }, "Interval"),
+  faultPeriodMs: FAULT_PERIOD_KNOB,
   ...DELIVERY_KNOBS,
-  "--pauses": ["pauses", times, "Pauses"],
-  "--pause-max": pauseMax,
+  pauses: PROCESS_KNOBS.pauses,
+  pauseMaxMs: PROCESS_KNOBS.pauseMaxMs,
 });
 
 const SIMPLICITY = {

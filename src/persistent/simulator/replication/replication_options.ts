@@ -5,7 +5,24 @@
  */
 
 import type { Address } from "../../../core/protocol/address.ts";
-import type { Millis } from "../../../core/protocol/process.ts";
+import {
+  bytes,
+  count,
+  DURATION,
+  duration,
+  fault,
+  faultDefaults,
+  type FaultValues,
+  HOUR_MS,
+  type KnobsFor,
+  MIB_BYTES,
+  optional,
+  POSITIVE_DURATION,
+  type SettingValues,
+  SHARE,
+  SWITCH,
+  TIMES,
+} from "../../../simulation/simulator/knob.ts";
 import type { ReplicationLimits } from "../../protocol/replication/limits.ts";
 import type { Replica, ReplicaParts } from "../../protocol/replication/replica.ts";
 import type { Call } from "../../protocol/replication/tasks.ts";
@@ -15,16 +32,6 @@ import type { Term } from "../../protocol/replication/term.ts";
 export type SimulatedLimits = Partial<
   Omit<ReplicationLimits, "answersKept" | "pulseMs" | "aloofMs" | "reserveBytes" | "recreateMs">
 >;
-
-/** The coordinators and their servers. */
-export interface ReplicationOptions extends SimulatedLimits {
-  /** One, if left out. Several need servers. */
-  readonly coordinators?: number;
-  /** Left out if the store is a file. */
-  readonly servers?: number;
-  /** How often an operator asks a coordinator something that changes nothing; never, if left out. */
-  readonly inquiries?: number;
-}
 
 /** A call as servers take it: they don't insist that an append says where the stream ends. */
 export type ServerCall = Call & { readonly isUnconditional?: true };
@@ -43,67 +50,155 @@ export interface ReplicationMakers {
   readonly moved?: (replica: Replica, address: Address) => void;
 }
 
-/** The knobs. */
-export interface ReplicationFaults {
-  /** The mean one-way delay between coordinators and servers, and among each; also what servers take to
-   * store something. Half of it is an exponential tail. */
-  readonly serverDelayMs: Millis;
-  /** The most that the clocks of two coordinators' machines differ by. */
-  readonly clockSkewMaxMs: Millis;
-  /** How often a coordinator is cut off from the servers, or from all participants. */
-  readonly isolations: number;
-  /** How often a server crashes. */
-  readonly serverCrashes: number;
-  /** How often a server is stopped, or cut off from the others: then it still answers reads. */
-  readonly serverCuts: number;
-  /** How often all servers lose their power at once. */
-  readonly powerCuts: number;
-  /** The longest of any of these. */
-  readonly outageMaxMs: Millis;
-  /** Whether servers acknowledge only what is on disk. If not, a power cut loses the rest. */
-  readonly isSynced: boolean;
-  /** The longest that servers take to elect a leader of their own. */
-  readonly electionMaxMs: Millis;
-  /** Probability that a call is lost or held up, or its answer lost; or that a ping finds nobody. */
-  readonly callLossRate: number;
-  /** Probability that a server lags when it answers a read. */
-  readonly lagRate: number;
-  /** The most that it lags by, and the longest that a call is held up. */
-  readonly lagMaxMs: Millis;
-  /** How often an operator purges or deletes the stream. */
-  readonly purges: number;
-  /** How often the oldest entries are deleted, a single one is deleted or damaged, or another program
-   * publishes to the stream. */
-  readonly trims: number;
-  /** How often the bucket is deleted, emptied, or restored by itself. */
-  readonly bucketLosses: number;
-  /** How often the stream is restored from a snapshot of any earlier moment, mostly with the bucket of
-   * another one. */
-  readonly snapshotRestores: number;
-  /** How often the stream gets a size limit. */
-  readonly sizeLimits: number;
-}
+const LIMIT_KNOBS = {
+  pingMs: optional(
+    "--ping",
+    POSITIVE_DURATION,
+    "How often coordinators ping their leader (default: 200ms)",
+  ),
+  silenceMs: optional(
+    ["--leader-timeout", "--leader-silence"],
+    POSITIVE_DURATION,
+    "A leader that is silent for this long is replaced (default: 2.5s)",
+  ),
+  retryMs: optional(
+    "--call-retry",
+    POSITIVE_DURATION,
+    "Delay before a failed call is retried (default: 100ms)",
+  ),
+  patienceMs: optional(
+    ["--step-down-timeout", "--leader-patience"],
+    POSITIVE_DURATION,
+    "A leader that can't reach the servers for this long steps down (default: 12s)",
+  ),
+  upkeepMs: optional(
+    ["--cleanup-interval", "--upkeep"],
+    POSITIVE_DURATION,
+    "How often the leader looks for entries to delete (default: 5s)",
+  ),
+  entryBytes: optional(
+    "--entry-bytes",
+    bytes(1, MIB_BYTES / 2),
+    "A batch is split into entries of about this size (default: 256KiB)",
+  ),
+  marksKept: optional(
+    "--marks",
+    count(2, 1_000_000),
+    "Number of entries whose last message a coordinator keeps in its index (default: 16384)",
+  ),
+} satisfies KnobsFor<SimulatedLimits>;
 
-/** Good servers on a good network. */
-export const NO_REPLICATION_FAULTS: ReplicationFaults = Object.freeze({
-  serverDelayMs: 0.2,
-  clockSkewMaxMs: 0,
-  isolations: 0,
-  serverCrashes: 0,
-  serverCuts: 0,
-  powerCuts: 0,
-  outageMaxMs: 5000,
-  isSynced: true,
-  electionMaxMs: 9000,
-  callLossRate: 0,
-  lagRate: 0,
-  lagMaxMs: 2000,
-  purges: 0,
-  trims: 0,
-  bucketLosses: 0,
-  snapshotRestores: 0,
-  sizeLimits: 0,
-});
+/** The coordinators, their servers, and the faults of both. */
+export const REPLICATION_KNOBS = {
+  coordinators: optional(
+    "--coordinators",
+    count(1, 9),
+    "Number of coordinators; several share a store on servers (default: 1)",
+  ),
+  servers: optional(
+    "--servers",
+    count(1, 9),
+    "Number of servers that keep the store (default: 3 for several coordinators; a single one has " +
+      "a file, and the options below do nothing)",
+  ),
+  inquiries: optional(
+    ["--admin-requests", "--inquiries"],
+    TIMES,
+    "How often an operator asks a coordinator for the status, or makes a request that is refused " +
+      "(default: 0)",
+  ),
+  /** Also the time that servers take to store an entry. Half of it is an exponential tail. */
+  serverDelayMs: fault(
+    "--server-delay",
+    duration(0.01, HOUR_MS),
+    0.2,
+    "Mean one-way delay among coordinators and servers",
+  ),
+  clockSkewMaxMs: fault(
+    "--clock-skew-max",
+    DURATION,
+    0,
+    "Largest difference between the clocks of two coordinators",
+  ),
+  isolations: fault(
+    "--isolations",
+    TIMES,
+    0,
+    "How often a coordinator is cut off from the servers, from all participants, or from both",
+  ),
+  serverCrashes: fault("--server-crashes", TIMES, 0, "How often a server crashes"),
+  /** A server that is cut off still answers reads. */
+  serverCuts: fault(
+    "--server-cuts",
+    TIMES,
+    0,
+    "How often a server is stopped, or cut off from the other servers",
+  ),
+  powerCuts: fault("--power-cuts", TIMES, 0, "How often all servers lose power together"),
+  outageMaxMs: fault(
+    "--outage-max",
+    DURATION,
+    5000,
+    "Longest time that any of these four faults lasts",
+  ),
+  isSynced: fault(
+    "--server-sync",
+    SWITCH,
+    true,
+    "Whether servers acknowledge only data that is on disk; if not, a power cut loses messages",
+  ),
+  electionMaxMs: fault(
+    "--election-max",
+    DURATION,
+    9000,
+    "Longest time that the servers need to elect their own leader",
+  ),
+  /** Also the probability that a ping fails. */
+  callLossRate: fault(
+    "--call-loss",
+    SHARE,
+    0,
+    "Probability that a call to the servers is lost or delayed, or that its answer is lost",
+  ),
+  lagRate: fault("--lags", SHARE, 0, "Share of reads that are answered by a lagging server"),
+  lagMaxMs: fault(
+    "--lag-max",
+    DURATION,
+    2000,
+    "Longest lag of a server, and longest delay of a call",
+  ),
+  purges: fault("--purges", TIMES, 0, "How often an operator purges or deletes the stream"),
+  trims: fault(
+    "--trims",
+    TIMES,
+    0,
+    "How often old entries are deleted, a single one is deleted or damaged, or a foreign message is " +
+      "added",
+  ),
+  bucketLosses: fault(
+    "--bucket-losses",
+    TIMES,
+    0,
+    "How often the bucket is deleted, emptied, or replaced by an older one",
+  ),
+  snapshotRestores: fault(
+    "--snapshot-restores",
+    TIMES,
+    0,
+    "How often the stream, and usually the bucket, are restored from snapshots of arbitrary earlier " +
+      "times",
+  ),
+  sizeLimits: fault("--size-limits", TIMES, 0, "How often the stream gets a size limit"),
+  ...LIMIT_KNOBS,
+};
+
+export type ReplicationOptions =
+  & SimulatedLimits
+  & Omit<SettingValues<typeof REPLICATION_KNOBS>, keyof SimulatedLimits>;
+
+export type ReplicationFaults = FaultValues<typeof REPLICATION_KNOBS>;
+
+export const NO_REPLICATION_FAULTS: ReplicationFaults = faultDefaults(REPLICATION_KNOBS);
 
 /** What really went wrong. */
 export interface ReplicationFaultCounts {
@@ -140,8 +235,17 @@ export interface ReplicationFaultCounts {
 /** Nothing went wrong. */
 export function noReplicationFaultCounts(): ReplicationFaultCounts {
   return {
-    ...{ takeOvers: 0, deposed: 0, isolations: 0, serverCrashes: 0, serverCuts: 0, powerCuts: 0 },
-    ...{ elections: 0, failedCalls: 0, lateAppends: 0, vainRefusals: 0, staleReads: 0 },
+    takeOvers: 0,
+    deposed: 0,
+    isolations: 0,
+    serverCrashes: 0,
+    serverCuts: 0,
+    powerCuts: 0,
+    elections: 0,
+    failedCalls: 0,
+    lateAppends: 0,
+    vainRefusals: 0,
+    staleReads: 0,
     missedPings: 0,
     purges: 0,
     trims: 0,
