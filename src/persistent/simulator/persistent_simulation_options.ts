@@ -40,7 +40,7 @@ import type { CoordinatorOutbox } from "../protocol/message_log.ts";
 import type { MemberId } from "../protocol/messages.ts";
 import type { LogState } from "../protocol/log_state.ts";
 import { Participant } from "../protocol/participant.ts";
-import type { Refusal } from "./call_participant.ts";
+import type { Refusal } from "./firewalls.ts";
 import {
   NO_REPLICATION_FAULTS,
   noReplicationFaultCounts,

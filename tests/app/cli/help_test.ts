@@ -31,7 +31,7 @@ const FAULTS = [
   "--restart PROCESS@TIME,...",
   "--stop PROCESS@FROM-UNTIL,...",
   "--cut PART/PART@FROM-UNTIL,...",
-  "--patience DURATION",
+  "--failure-timeout DURATION",
 ];
 
 /** The commands that take part in a group. */
@@ -70,7 +70,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--members FILE",
     "--name NAME",
     "--order ORDER",
-    "--patience DURATION",
+    "--failure-timeout DURATION",
     "--replace",
     "--socket FILE",
   ],
@@ -106,7 +106,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
   ],
   "secret": ["--passphrase"],
   "simulate order": [
-    "--stranger PERCENT",
+    "--attacker PERCENT",
     ...CAMPAIGN,
     ...FAULTS,
     "--joins N",
@@ -124,7 +124,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--aim AIM,...",
     "--gaps N",
     "--positions N",
-    "--remembered N",
+    "--dedup-window N",
     "--shared-buffer BYTES",
     ...CAPACITY,
     "--mtu-from DURATION",
@@ -173,12 +173,12 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--coordinators N",
     "--election-max DURATION",
     "--entry-bytes BYTES",
-    "--inquiries N",
+    "--admin-requests N",
     "--isolations N",
     "--lag-max DURATION",
     "--lags PERCENT",
-    "--leader-patience DURATION",
-    "--leader-silence DURATION",
+    "--step-down-timeout DURATION",
+    "--leader-timeout DURATION",
     "--marks N",
     "--outage-max DURATION",
     "--ping DURATION",
@@ -188,21 +188,21 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--server-delay DURATION",
     "--server-sync SWITCH",
     "--servers N",
-    "--upkeep DURATION",
+    "--cleanup-interval DURATION",
     "--coordinator-sleeps N",
     "--cut-max DURATION",
     "--cuts N",
     "--disk-failure-max DURATION",
     "--disk-failures N",
-    "--give-up DURATION",
-    "--kept N",
+    "--member-timeout DURATION",
+    "--cached-messages N",
     "--page N",
-    "--relapses PERCENT",
-    "--remember DURATION",
-    "--sign-of-life DURATION",
+    "--repeat-crashes PERCENT",
+    "--dedup-window DURATION",
+    "--heartbeat DURATION",
     "--silent-breaks PERCENT",
     "--sleep-max DURATION",
-    "--twins N",
+    "--duplicate-ids N",
     "--window-bytes BYTES",
   ],
   "simulate member": [
@@ -234,7 +234,7 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--partition-max DURATION",
     "--partition-mode MODE,...",
     "--partitions N",
-    "--patience DURATION",
+    "--failure-timeout DURATION",
     "--pause-max DURATION",
     "--pauses N",
     "--peers N",
@@ -263,10 +263,10 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--wrong-removals PERCENT",
   ],
   "simulate tokenring": [
-    "--stranger PERCENT",
+    "--attacker PERCENT",
     ...CAMPAIGN,
-    "--ambushes N",
-    "--echoes PERCENT",
+    "--targeted-faults N",
+    "--late-duplicates PERCENT",
     "--grants N",
     "--list-changes N",
     "--moves N",
@@ -274,15 +274,15 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--other-files PERCENT",
     "--outage DURATION",
     "--rejects PERCENT",
-    "--sieges N",
+    "--quorum-restarts N",
     "--sleeps N",
   ],
   "simulate gossip": [
-    "--stranger PERCENT",
+    "--attacker PERCENT",
     ...CAMPAIGN,
     "--broken-connections PERCENT",
     "--clock-set-back PERCENT",
-    "--drills N",
+    "--detection-tests N",
     "--exchange-max DURATION",
     "--firewalls N",
     "--founder SWITCH",
@@ -290,21 +290,21 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
     "--rejects PERCENT",
     "--seed-moves PERCENT",
     "--hot-max DURATION",
-    "--max-news N",
-    "--max-others N",
-    "--max-pieces N",
+    "--max-updates N",
+    "--max-peers N",
+    "--max-ranges N",
     "--max-supplied N",
-    "--max-told N",
+    "--max-sent N",
     "--mixed PERCENT",
     "--moves PERCENT",
     "--receipts SWITCH",
     "--retry DURATION",
     "--silent-crashes PERCENT",
     "--splits N",
-    "--visitors N",
+    "--transient-nodes N",
   ],
   "test": [
-    ...FAULTS.filter((option) => !option.startsWith("--patience")),
+    ...FAULTS.filter((option) => !option.startsWith("--failure-timeout")),
     ...["COMMAND", "--nodes N", "--clients N", "--rate RATE", "--time DURATION"],
     ...["--neighbours SHAPE", "--order ORDER,...", "--uniform", "--isolation LEVEL"],
     ...["--availability PERCENT", "--timeout DURATION", "--settle DURATION", "--topology TOPOLOGY"],
@@ -330,6 +330,16 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
   "completion": ["SHELL"],
 };
 
+/** Released options that the help now shows under another name. The released name is still accepted. */
+const RENAMED: Readonly<Record<string, string>> = {
+  "--store FILE": "--store STORE", // It may be a URL too.
+  "--calm-loss PERCENT": "--residual-loss PERCENT",
+  "--give-ups PERCENT": "--timed-requests PERCENT",
+  "--namesakes N": "--name-conflicts N",
+  "--patience-max DURATION": "--request-timeout-max DURATION",
+  "--wishes PERCENT": "--successor-requests PERCENT",
+};
+
 /** All that the help of a command must list. Who adds an option or a command puts it on record too. */
 function expectedOf(name: string): ReadonlySet<string> {
   const isOf = (line: string, command: string) => `${line} `.startsWith(`${command} `);
@@ -338,7 +348,7 @@ function expectedOf(name: string): ReadonlySet<string> {
     !Object.keys(COMMANDS).some((other) => other.startsWith(`${name} `) && isOf(line, other))
   );
   const names = options.flatMap(([, values]) => Object.keys(values))
-    .map((option) => option === "--store FILE" ? "--store STORE" : option); // It may be a URL too.
+    .map((option) => RENAMED[option] ?? option);
   return new Set([
     ...[...names, ...BESIDE[name] ?? [], ...COMMON],
     ...(MEMBERS.has(name) ? ["--secret-file FILE"] : []),

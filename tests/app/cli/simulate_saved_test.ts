@@ -132,10 +132,27 @@ ioTest(
   () =>
     inFolder(async (folder) => {
       const file = `${folder}/run.json`;
-      await ORDER.run(`--seed 1 --pauses 2 --patience none --save ${file}`);
+      await ORDER.run(`--seed 1 --pauses 2 --failure-timeout none --save ${file}`);
       const text = await Deno.readTextFile(file);
-      await Deno.writeTextFile(file, text.replace(/ *"--patience=none",\n/, ""));
+      await Deno.writeTextFile(file, text.replace(/ *"--failure-timeout=none",\n/, ""));
       assert.notEqual(await Deno.readTextFile(file), text);
+      assert.equal(only(await ORDER.run(`--replay ${file}`), "replayed").same, true);
+    }),
+);
+
+ioTest(
+  "a run that was saved with the former names of options is still the same",
+  () =>
+    inFolder(async (folder) => {
+      const file = `${folder}/run.json`;
+      await ORDER.run(`--seed 1 --crashes 1 --patience 300ms --stranger 5% --save ${file}`);
+      const text = await Deno.readTextFile(file);
+      const former = text.replace("--failure-timeout=", "--patience=").replace(
+        "--attacker=",
+        "--stranger=",
+      );
+      assert.match(former, /"--stranger=5%"[^]*"--patience=300ms"/);
+      await Deno.writeTextFile(file, former);
       assert.equal(only(await ORDER.run(`--replay ${file}`), "replayed").same, true);
     }),
 );

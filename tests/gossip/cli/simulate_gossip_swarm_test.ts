@@ -23,7 +23,7 @@ testCampaign(SWARM, {
     "never-stops",
     "--plain --blind --nodes 4 --mode push --stop coin --k 2 --fanout 2 --interval 150ms " +
     "--anti-entropy 700ms --probe-interval 400ms --keep-rumors 1000 --say-mean 1.5s --bursts 20% " +
-    "--large 10% --loss 15% --calm-loss 2% --partitions 1 --crashes 2 --drift 0.5% --load 1s",
+    "--large 10% --loss 15% --residual-loss 2% --partitions 1 --crashes 2 --drift 0.5% --load 1s",
   ],
   told: [
     "no-anti-entropy",

@@ -14,7 +14,7 @@ import { finish } from "../../simulation/simulator/simulator_tests.ts";
 /** What happens in each run, and its options behind `mpcomm simulate member`. */
 const FOUND: Readonly<Record<string, string>> = {
   "the last member admits a joiner in the turn in which it leaves":
-    "--seed 295 --discovery manager --addresses name --fixed-ports off --patience 1.5s " +
+    "--seed 295 --discovery manager --addresses name --fixed-ports off --failure-timeout 1.5s " +
     "--interval 0ms-2.745972s --delay-min 5.86ms --delay-mean 8.669ms --partitions 1 " +
     "--partition-max 14s --replacements 1 --manager-restarts 1 --fault-period 14s",
   "a replacement changes the order of the manager's list during a bootstrap":

@@ -95,7 +95,7 @@ ioTest(
       const line = `--peers 4 --crashes 1 --fault-period 300ms --seed 2 --history ${folder}`;
       // What a crashed process would have delivered can't be judged, unless the others left it out.
       for (const [patience, code] of [["none", 1], ["1s", 0]] as const) {
-        const ending = await ORDER.run(`${line} --patience ${patience}`);
+        const ending = await ORDER.run(`${line} --failure-timeout ${patience}`);
         assert.equal(ending.code, 0);
         const facts = JSON.parse(await Deno.readTextFile(`${folder}/lamport/run.json`));
         assert.ok(facts.incomplete.length >= 1);
@@ -170,8 +170,8 @@ testRefusals(ORDER, [
   ],
   ["--delay-mean 2ms --delay-min 5ms", "--delay-mean: is below --delay-min"],
   [
-    "--crash 2@1s --restart 2@2s --patience none",
-    "--restart: with --patience none, members never change, so nobody comes back",
+    "--crash 2@1s --restart 2@2s --failure-timeout none",
+    "--restart: with --failure-timeout none, members never change, so nobody comes back",
   ],
   ["--held-back 300", '--held-back: expected a power of two from 4 to 32768, got "300"'],
   ["--topology nowhere", '--topology: No topology "nowhere": name a file or one of aws-2020, lan'],
