@@ -1,8 +1,6 @@
 /**
- * A campaign of simulated runs with successive seeds, on all cores, until there are enough. Each
- * protocol fills in a {@linkcode CampaignPlan}; everything else is shared.
- *
- * @module
+ * Runs a campaign: many simulated runs with consecutive seeds, on all cores. Each simulator
+ * supplies a {@linkcode CampaignPlan}; the rest is shared.
  */
 
 import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED } from "../../core/cli/exit_codes.ts";
@@ -21,34 +19,36 @@ import { RunThreads } from "./run_threads.ts";
 import { SAVED_RUN } from "./save_run.ts";
 import { SimulationTally } from "./simulation_tally.ts";
 
-/** Runs within which each deliberate mistake is caught. */
+/** Every planted bug is caught within this many runs. */
 const RUNS_UNTIL_CAUGHT = 1000;
 
-/** A campaign's command line options. */
+/** The command-line options of a campaign. */
 export interface CampaignOptions {
   readonly seed?: number | undefined;
   readonly runs?: number | undefined;
-  /** How many threads simulate; undefined for one on each core. */
+  /** The number of worker threads; one for each core by default. */
   readonly jobs?: number | undefined;
   /** Whether to print each run. */
   readonly each: boolean;
-  /** The file with an earlier campaign's JSON, to compare costs with; undefined for none. */
+  /** A file with an earlier campaign's JSON output, to compare costs with. */
   readonly compare?: string | undefined;
-  /** Whether to look for a smaller run that fails. */
+  /** Whether to search for a smaller failing run. */
   readonly shrink?: boolean;
-  /** The file for the run itself; undefined for none. */
+  /** The file in which to save the run. */
   readonly save?: string | undefined;
-  /** The folder for its logs, if the protocol writes some; undefined for none. */
+  /** The folder for the run's logs, if the protocol writes any. */
   readonly history?: string | undefined;
-  /** The file for a report; undefined for none. */
+  /** The file for an HTML report. */
   readonly report?: string | undefined;
-  /** Whether to show how it went, second by second. */
+  /** Whether to print the run's timeline. */
   readonly seconds?: boolean;
 }
 
-/** Runs a campaign and prints it; returns the exit code.
+/**
+ * Runs a campaign, prints its results, and returns the exit code.
  *
- * @param onEnd Called once the totals are printed. */
+ * @param onEnd Called after the totals are printed.
+ */
 export async function runCampaign<Run extends FinishedRun>(
   plan: CampaignPlan<Run>,
   options: CampaignOptions,
@@ -65,38 +65,37 @@ export async function runCampaign<Run extends FinishedRun>(
   printer.begin(seed);
   await campaign.run(printer);
   terminal.progress("");
-  const usual = plan.isDefault ? await usualCosts(plan) : null;
-  const compared = usual === null ? [] : compareCosts(tally.costs, usual);
+  const baseline = plan.isDefault ? await usualCosts(plan) : null;
+  const compared = baseline === null ? [] : compareCosts(tally.costs, baseline);
   printer.printExcess(seed, tally, compared);
   printer.printTotals(seed, tally);
   printer.printUnseen(tally);
-  printCosts(tally, { earlier, usual }, plan, terminal);
+  printCosts(tally, { earlier, usual: baseline }, plan, terminal);
   await onEnd?.(campaign);
   await keepRun(campaign, terminal);
   printer.printHint(tally, options);
-  return signals.exitCode(exitCodeOf(campaign));
+  return signals.exitCode(campaignExitCode(campaign));
 }
 
-function exitCodeOf<Run extends FinishedRun>({ plan, tally }: Campaign<Run>): number {
+function campaignExitCode<Run extends FinishedRun>({ plan, tally }: Campaign<Run>): number {
   if (tally.violations > 0) return EXIT_VIOLATED;
   return plan.bug === null ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
-/** A campaign. */
+/** The state of a running or finished campaign. */
 export class Campaign<Run extends FinishedRun> {
   readonly plan: CampaignPlan<Run>;
   readonly options: CampaignOptions;
-  /** Aborted when the user interrupts it. */
+  /** Aborted when the user interrupts the campaign. */
   readonly stop: AbortSignal;
   /** The seed of the first run. */
   readonly seed: number;
   readonly tally: SimulationTally<Run>;
-  /** The first run that failed, or the first that caught the mistake if any did; null if none. */
+  /** The first run that caught the planted bug, or else the first that failed. */
   failed: FinishedRun | null = null;
-  /** The last run; null if there was none. */
   last: FinishedRun | null = null;
-  /** The runs of this thread, which needn't be simulated again. */
-  readonly #whole = new WeakSet<FinishedRun>();
+  /** Runs from the main thread. Unlike the summaries that workers send, these are complete. */
+  readonly #completeRuns = new WeakSet<FinishedRun>();
 
   constructor(plan: CampaignPlan<Run>, options: CampaignOptions, stop: AbortSignal) {
     this.plan = plan;
@@ -106,72 +105,76 @@ export class Campaign<Run extends FinishedRun> {
     this.tally = new SimulationTally(plan.notDemanded ?? [], plan.noCounts);
   }
 
-  /** Runs it and prints violations as they occur. */
+  /** Simulates the runs, and prints violations as they occur. */
   async run(printer: CampaignPrinter<Run>): Promise<void> {
     const plan = this.plan;
     const { runs = plan.bug === null ? 1 : RUNS_UNTIL_CAUGHT, each } = this.options;
-    const turns = new Turns(this.stop, () => printer.showProgress(this.tally, runs));
-    // Without --runs, catching the mistake is enough.
-    const isOnlyToBeCaught = plan.bug !== null && this.options.runs === undefined;
-    // Without an end, the first run that fails is enough to look for a smaller one.
-    const isForSmaller = runs === Infinity && this.options.shrink;
-    for await (const run of this.#finish(runs, turns)) {
+    const yielder = new Turns(this.stop, () => printer.showProgress(this.tally, runs));
+    // Without --runs, stop as soon as the bug is caught.
+    const stopsWhenCaught = plan.bug !== null && this.options.runs === undefined;
+    // An endless campaign stops at its first failure, so that shrinking can start.
+    const stopsAtFailure = runs === Infinity && this.options.shrink;
+    for await (const run of this.#finishedRuns(runs, yielder)) {
       this.tally.add(run);
       this.last = run;
-      this.#noteFailure(run);
+      this.#recordFailure(run);
       if (each) printer.printRun(run);
       printer.printViolations(run);
       await printer.room(this.stop);
-      if (isOnlyToBeCaught ? this.isCaught(run) : isForSmaller && this.failed !== null) return;
+      if (stopsWhenCaught ? this.isCaught(run) : stopsAtFailure && this.failed !== null) return;
     }
   }
 
-  /** All of a finished run, of which a campaign with several threads knows only what it prints.
+  /**
+   * Returns the complete run, simulating it again if only a worker's summary is available.
    *
-   * After an interrupted campaign, the user still wants its results, so only a second signal ends
-   * this, with the whole program. */
+   * This can't be interrupted, because the user wants the results of an interrupted campaign too. A
+   * second signal exits the program.
+   */
   async again(run: FinishedRun, terminal: Terminal): Promise<Run> {
-    if (this.#whole.has(run)) return run as Run;
+    if (this.#completeRuns.has(run)) return run as Run;
     const { seed } = run.options;
-    const nobody = new AbortController().signal;
-    const turns = new Turns(nobody, () => terminal.progress(`Repeating seed ${seed}`));
-    const repeated = await simulateRun(this.plan, this.plan.run(seed), turns);
+    const neverAborted = new AbortController().signal;
+    const yielder = new Turns(neverAborted, () => terminal.progress(`Repeating seed ${seed}`));
+    const repeated = await simulateRun(this.plan, this.plan.run(seed), yielder);
     terminal.progress("");
     return repeated!;
   }
 
-  /** Whether a run violates the property expected to catch the mistake. */
+  /** Returns whether a run violates the property that is expected to catch the planted bug. */
   isCaught({ verdict }: FinishedRun): boolean {
     const caughtBy = this.plan.bug?.caughtBy;
     return verdict.violations.some(({ property }) => property === caughtBy);
   }
 
-  /** Yields finished runs in the order of their seeds, until there are enough or it is stopped. */
-  async *#finish(runs: number, turns: Turns): AsyncGenerator<FinishedRun, void> {
+  /**
+   * Yields finished runs in seed order, until the count is reached or the campaign is interrupted.
+   */
+  async *#finishedRuns(runs: number, yielder: Turns): AsyncGenerator<FinishedRun, void> {
     const { plan: { source }, options: { jobs = navigator.hardwareConcurrency }, stop } = this;
     const seedOfRun = (i: number) => seedOf(this.seed, i);
     using threads = new RunThreads({ source, seedOf: seedOfRun, runs, jobs, stop });
-    while (await turns.goOn()) {
+    while (await yielder.goOn()) {
       const batch = threads.take();
       if (batch === undefined) {
         const seed = threads.claim();
         if (seed === null) return;
-        const run = await simulateRun(this.plan, this.plan.run(seed), turns);
+        const run = await simulateRun(this.plan, this.plan.run(seed), yielder);
         if (run === null) return;
-        this.#whole.add(run);
+        this.#completeRuns.add(run);
         yield run;
         continue;
       }
       const { runs, error } = await batch;
       for (const run of runs) {
-        if (!await turns.goOn()) return;
+        if (!await yielder.goOn()) return;
         yield run;
       }
       if (error !== undefined) throw error;
     }
   }
 
-  #noteFailure(run: FinishedRun): void {
+  #recordFailure(run: FinishedRun): void {
     if (run.verdict.violations.length === 0) return;
     if (this.failed === null || (this.isCaught(run) && !this.isCaught(this.failed))) {
       this.failed = run;

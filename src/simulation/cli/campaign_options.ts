@@ -1,8 +1,4 @@
-/**
- * What all commands that simulate have in common: the options of a campaign, and `--bug list`.
- *
- * @module
- */
+/** The parts that all `simulate` commands share: campaign options, `--bug list` and `--replay`. */
 
 import type { Command } from "../../core/cli/command.ts";
 import { maybe, type OutputOptions, toggle } from "../../core/cli/options.ts";
@@ -18,11 +14,11 @@ import type { CampaignPlan, Mistake } from "./campaign_plan.ts";
 import type { FinishedRun } from "./finished_run.ts";
 import { seedFrom, warnOfVersion } from "./replay_command.ts";
 
-/** The value of `--bug` that lists all mistakes. */
+/** The value of `--bug` that lists all planted bugs. */
 const LIST = "list";
 
-/** The options of a campaign: which runs, how many, and what to keep of them. */
-export function campaignOptions(mistakes: ReadonlyMap<string, Mistake>) {
+/** Returns the parsers for the options of a campaign. */
+export function campaignOptions(bugs: ReadonlyMap<string, Mistake>) {
   return {
     seed: maybe(
       "--seed",
@@ -34,8 +30,8 @@ export function campaignOptions(mistakes: ReadonlyMap<string, Mistake>) {
     runs: maybe(
       "--runs",
       runCount(),
-      "Number of runs, or forever: until you stop it (default: 1; with --bug, until the mistake " +
-        "is caught, but at most 1000)",
+      "Number of runs, or forever: until you stop it (default: 1; with --bug, until the bug is " +
+        "caught, but at most 1000)",
     ),
     jobs: maybe(
       "--jobs",
@@ -47,8 +43,8 @@ export function campaignOptions(mistakes: ReadonlyMap<string, Mistake>) {
     each: toggle(["--each"], "Print each run, with its hash"),
     bug: maybe(
       "--bug",
-      word({ metavar: "NAME", noun: "mistake", known: [...mistakes.keys(), LIST] }),
-      "Run a deliberate mistake instead of the real protocol; list explains all of them",
+      word({ metavar: "NAME", noun: "mistake", known: [...bugs.keys(), LIST] }),
+      "Run the protocol with a planted bug; list explains all of them",
     ),
     compare: maybe(
       "--compare",
@@ -63,30 +59,35 @@ export function campaignOptions(mistakes: ReadonlyMap<string, Mistake>) {
       "Save the first run that failed (with --shrink, the smaller one), or the last run if none " +
         "did; --replay repeats it, also with later versions",
     ),
-    replay: maybe("--replay", file(), "Repeat a saved run, and judge it again"),
+    replay: maybe("--replay", file(), "Repeat a saved run, and check it again"),
     report: maybe(
       "--report",
       file(),
-      "Write a page that shows the run that --save keeps, in pictures and step by step",
+      "Write an HTML report of the run that --save keeps, with charts and a step-by-step view",
     ),
   };
 }
 
-/** What the help of a campaign says in the end. `group` is what takes part, such as "ring". */
+/**
+ * Returns the closing paragraphs of a campaign's help. `group` names the simulated system, such as
+ * "ring".
+ */
 export function campaignNotes(group: string): string[] {
   return [
-    `With --swarm, each seed determines its own ${group}, load and faults, except for what the ` +
-    "options below fix. This is the default if you give none of them. Otherwise, omitted " +
+    `With --swarm, each seed determines its own ${group}, load and faults, except where the ` +
+    "options below fix them. This is the default if you give none of them. Otherwise, omitted " +
     "options have the defaults shown, which describe a world without faults.",
     "The same seed gives the same run on every machine. Each violation is printed with the " +
     "command that replays its run. Exit code 3: a promised property was violated, or the runs " +
-    "cost more than usual. Exit code 1: no run caught the mistake of --bug.",
+    "cost more than the baseline. Exit code 1: no run caught the bug of --bug.",
   ];
 }
 
-/** Refuses a mean delay below the minimum.
+/**
+ * Checks that the mean delay is not below the minimum.
  *
- * @throws {UsageError} if the options say so. */
+ * @throws {UsageError} if it is.
+ */
 export function checkDelays(
   { "--delay-min": min, "--delay-mean": mean }: {
     readonly "--delay-min"?: number | undefined;
@@ -98,12 +99,15 @@ export function checkDelays(
   }
 }
 
-/** Explains the mistakes for `--bug list`, repeats a saved run, or else runs a campaign; returns the
+/**
+ * Lists the planted bugs for `--bug list`, replays a saved run, or runs a campaign. Returns the
  * exit code.
  *
- * @param load Plans the campaign, with the topology of a saved run. Loads only then what `--help`
- *   doesn't need.
- * @param unsaved What runs were like before there were options to say so, as `--OPTION=VALUE`. */
+ * @param load Imports the simulator, which `--help` doesn't need, and plans the campaign. It
+ * receives the topology of a saved run.
+ * @param legacyDefaults The values, as `--OPTION=VALUE`, that apply to runs saved before those
+ * options existed.
+ */
 export async function explainOrRun<
   Options extends CampaignOptions & OutputOptions & {
     readonly bug?: string | undefined;
@@ -113,35 +117,35 @@ export async function explainOrRun<
   Run extends FinishedRun,
 >(
   command: Command<Options>,
-  mistakes: ReadonlyMap<string, Mistake>,
+  bugs: ReadonlyMap<string, Mistake>,
   options: Options,
   terminal: Terminal,
   load: (options: Options, topology: SavedTopology | null) => Promise<CampaignPlan<Run>>,
-  unsaved: readonly string[] = [],
+  legacyDefaults: readonly string[] = [],
 ): Promise<number> {
-  if (options.bug === LIST) return explain([...mistakes.values()], terminal);
+  if (options.bug === LIST) return listBugs([...bugs.values()], terminal);
   warnOfVersion(options.seedFrom, terminal);
   if (options.replay !== undefined) {
     const { replayRun } = await import("./replay_run.ts");
-    return await replayRun(options.replay, command, options, terminal, load, unsaved);
+    return await replayRun(options.replay, command, options, terminal, load, legacyDefaults);
   }
   const { runCampaign } = await import("./campaign.ts");
   return await runCampaign(await load(options, null), options, terminal);
 }
 
-function explain(mistakes: readonly Mistake[], terminal: Terminal): number {
-  for (const { name, order, caughtBy, explanation } of mistakes) {
+function listBugs(bugs: readonly Mistake[], terminal: Terminal): number {
+  for (const { name, order, caughtBy, explanation } of bugs) {
     terminal.event({ event: "bug", name, order, caughtBy, explanation });
   }
-  const hasOrders = mistakes.some(({ order }) => order !== undefined);
+  const hasOrders = bugs.some(({ order }) => order !== undefined);
   const header = ["mistake", ...(hasOrders ? ["order"] : []), "caught by"];
-  const rows = mistakes.map(({ name, order, caughtBy }) => [
+  const rows = bugs.map(({ name, order, caughtBy }) => [
     name,
     ...(hasOrders ? [order ?? ""] : []),
     caughtBy,
   ]);
   terminal.result(formatTable(header, rows, { styleHeader: terminal.bold }));
-  for (const { name, explanation } of mistakes) {
+  for (const { name, explanation } of bugs) {
     terminal.result(`\n${terminal.bold(name)}: ${explanation}.`);
   }
   return 0;

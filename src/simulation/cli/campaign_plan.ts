@@ -1,8 +1,4 @@
-/**
- * What a protocol contributes to campaigns; they do everything else.
- *
- * @module
- */
+/** The interface between a simulator and the campaign runner. */
 
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import type { Landmark } from "../../core/protocol/landmark.ts";
@@ -12,86 +8,87 @@ import type { TracedSimulation } from "./run_marks.ts";
 import type { SimulationTally } from "./simulation_tally.ts";
 import type { Spelling } from "./spelling.ts";
 
-/** Seeds wrap around here, so that each fits the option. */
-const SEEDS = 2 ** 32;
+/** Seeds wrap around at this value, so that `--seed` accepts all of them. */
+const SEED_COUNT = 2 ** 32;
 
-/** A deliberate mistake. */
+/** A bug that is planted in a protocol to prove that the checkers catch it. */
 export interface Mistake {
   readonly name: string;
-  /** The order that it breaks, if there are several. */
+  /** The order that the bug breaks, if the simulator has several. */
   readonly order?: string;
   readonly explanation: string;
-  /** The property that it violates. */
+  /** The property that the bug violates. */
   readonly caughtBy: string;
 }
 
-/** Where threads find the runs of a campaign. */
+/** Describes how a worker thread recreates a campaign's plan. */
 export interface RunSource {
   /** The URL of a module that calls `serveRuns`. */
   readonly module: string;
-  /** What it makes the plan from: data that can be sent to another thread. */
+  /** The input from which that module creates the plan. It must be structured-cloneable. */
   readonly data: unknown;
 }
 
-/** What a protocol contributes to a campaign, given the options of the command line. */
+/** A simulator's part of a campaign, for one command line. */
 export interface CampaignPlan<Run extends FinishedRun> {
   readonly protocol: string;
-  /** The option that selects campaigns, if its command does something else without. */
+  /** The option that selects campaigns, if the command does something else by default. */
   readonly mode?: string;
-  /** The order, if there are several. */
+  /** The order, if the simulator has several. */
   readonly order?: string;
-  /** What is simulated, as in "Simulating token rings". */
+  /** The simulated systems, as in "Simulating token rings". */
   readonly worlds: string;
-  /** The deliberate mistake; null for the real protocol. */
+  /** The planted bug; null for the real protocol. */
   readonly bug: Mistake | null;
   /** Whether each seed draws its own run. */
   readonly isSwarm: boolean;
-  /** Whether no option changes what a swarm draws. */
+  /** Whether this is a swarm in which no option overrides the drawn values. */
   readonly isDefault: boolean;
-  /** Where other threads find the same runs. */
   readonly source: RunSource;
-  /** The command line's other options that say which runs these are, besides seed and mistake. */
+  /** The command-line arguments that define the runs, other than the seed and the bug. */
   readonly settings: readonly string[];
-  /** The file that has the only run, if that doesn't come from its seed. */
+  /** The file of the saved run, when one is replayed. */
   readonly file?: string;
-  /** Places in the protocol that campaigns must come to. */
+  /** The coverage points that a campaign is expected to hit. */
   readonly landmarks: readonly Landmark[];
-  /** What the costs of a run are, in words. */
+  /** The description of each kind of cost. */
   readonly costs: Readonly<Record<string, string>>;
 
-  /** How its runs are spelled out. */
+  /** Converts between runs and command lines. */
   readonly spelling: Spelling<Run>;
 
-  /** The run of a seed. Knobs override what a swarm draws. */
+  /**
+   * Returns the options of the run with this seed. Knobs override the values that a swarm draws.
+   */
   run(seed: number): Run["options"];
-  /** Sets up a simulated world, which runs until `advance` returns true. */
+  /** Creates a simulation, which runs until `advance` returns true. */
   simulate(options: Run["options"]): TracedSimulation & { result(): Run["result"] };
-  /** Judges a run. */
+  /** Checks the properties of a finished run. */
   judge(options: Run["options"], result: Run["result"]): SimulationVerdict;
 
-  /** Explains the words in which a violation was just printed. */
+  /** Explains the notation of a witness that was just printed. */
   explain?(witness: string, terminal: Terminal): void;
 
-  /** Properties that are judged but not demanded. */
+  /** Properties that are checked and reported, but whose violation doesn't fail the run. */
   readonly notDemanded?: readonly string[];
-  /** Reports a run as the user wants it. */
+  /** Writes the report and the logs of a run, if the user asked for them. */
   keep(kept: KeptRun<Run>, terminal: Terminal): Promise<void>;
 
-  /** All counts at zero. */
+  /** The fault counts, all zero. */
   readonly noCounts: CountsOf<Run>;
-  /** What happened, for people. */
+  /** Returns the fault counts as table rows. An indented name is a part of the row above it. */
   rows(counts: CountsOf<Run>): [name: string, count: number][];
-  /** Fields that only this protocol adds to the JSON object of a campaign. */
+  /** Returns the fields that this simulator adds to the campaign's JSON event. */
   fields?(tally: SimulationTally<Run>): Readonly<Record<string, unknown>>;
-  /** Whether no run had any fault, so that little was tested. */
+  /** Returns whether no run had any fault, so that little was tested. */
   isUneventful(counts: CountsOf<Run>): boolean;
-  /** The options to try in that case. */
+  /** The options to suggest in that case. */
   readonly eventfulOptions: string;
-  /** What to do next if a run failed, in a sentence. */
+  /** A sentence that suggests what to do after a failed run. */
   readonly hintIfFailed?: string;
 }
 
-/** The seed of run number `i`, counted from 0. */
+/** Returns the seed of run `i`, counted from 0. */
 export function seedOf(first: number, i: number): number {
-  return (first + i) % SEEDS;
+  return (first + i) % SEED_COUNT;
 }

@@ -1,7 +1,5 @@
 /**
- * Prints a campaign: violations as they occur, then the totals, and what to do next.
- *
- * @module
+ * Prints a campaign: violations as they occur, then the totals and a hint about what to do next.
  */
 
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
@@ -16,13 +14,19 @@ import type { FinishedRun } from "./finished_run.ts";
 import { replayCommand } from "./replay_command.ts";
 import { neverHappened, type SimulationTally } from "./simulation_tally.ts";
 
-/** At most this many violations of each demanded property are printed, and one of any other. */
+/**
+ * At most this many violations of each promised property are printed, and one of any other
+ * property.
+ */
 const SHOWN_MAX = 5;
 
-/** What can happen does so within about so many runs of a default swarm. */
-const RUNS_FOR_ALL = 1000;
+/**
+ * A default swarm of this many runs is expected to trigger every fault and hit every coverage
+ * point.
+ */
+const FULL_COVERAGE_RUNS = 1000;
 
-/** Prints a campaign for people and for programs. */
+/** Prints a campaign as text and as JSON events. */
 export class CampaignPrinter<Run extends FinishedRun> {
   readonly #plan: CampaignPlan<Run>;
   readonly #terminal: Terminal;
@@ -33,17 +37,15 @@ export class CampaignPrinter<Run extends FinishedRun> {
     this.#terminal = terminal;
   }
 
-  /** Says what is being simulated. */
   begin(seed: number): void {
     const { bug, worlds } = this.#plan;
-    const what = bug === null ? worlds : `${worlds} with ${bug.name}`;
-    this.#terminal.say(`Simulating ${what} from seed ${seed}`);
-    if (bug !== null) this.#terminal.say(`The mistake: ${bug.explanation}.`);
+    const subjectText = bug === null ? worlds : `${worlds} with ${bug.name}`;
+    this.#terminal.say(`Simulating ${subjectText} from seed ${seed}`);
+    if (bug !== null) this.#terminal.say(`The bug: ${bug.explanation}.`);
   }
 
-  /** Shows the progress. */
-  showProgress({ runs, violations, runsPerMinute }: SimulationTally, wanted: number): void {
-    const of = wanted === Infinity ? "" : ` of ${grouped(wanted)}`;
+  showProgress({ runs, violations, runsPerMinute }: SimulationTally, totalRuns: number): void {
+    const of = totalRuns === Infinity ? "" : ` of ${grouped(totalRuns)}`;
     this.#terminal.progress(
       `${grouped(runs)}${of} runs, ${violations} violations, ${grouped(runsPerMinute)} runs per ` +
         "minute",
@@ -68,7 +70,7 @@ export class CampaignPrinter<Run extends FinishedRun> {
     this.#terminal.result(`seed ${seed}: ${traceHash}, ${grouped(events)} events, ${outcome}`);
   }
 
-  /** Prints the violations of a run, unless there have been too many of the same property. */
+  /** Prints a run's violations, up to the limit for each property. */
   printViolations(run: FinishedRun): void {
     const { violations, notDemanded } = run.verdict;
     for (const violation of violations) this.#printViolation(run, violation, true);
@@ -86,8 +88,8 @@ export class CampaignPrinter<Run extends FinishedRun> {
     const terminal = this.#terminal;
     const replay = replayCommand(this.#plan, seed);
     terminal.event({ event: "violation", seed, property, witness, replay, promised, traceHash });
-    const words = promised ? terminal.red("was violated") : "does not hold (not promised)";
-    terminal.result(`seed ${seed}: ${property} ${words}: ${witness}.`);
+    const outcome = promised ? terminal.red("was violated") : "does not hold (not promised)";
+    terminal.result(`seed ${seed}: ${property} ${outcome}: ${witness}.`);
     this.#plan.explain?.(witness, terminal);
     if (promised) terminal.result(`  ${terminal.dim(replay)}`);
     if (promised && count === SHOWN_MAX) {
@@ -95,17 +97,18 @@ export class CampaignPrinter<Run extends FinishedRun> {
     }
   }
 
-  /** Prints it as a violation if all runs together cost more than usual. */
+  /** Reports a violation if the campaign's costs are significantly above the baseline. */
   printExcess(seed: number, tally: SimulationTally<Run>, compared: readonly ComparedCost[]): void {
-    const chanceOf = ({ change }: ComparedCost) => change?.isMore ? change.chance : 1;
-    const [worst] = compared.toSorted((one, other) => chanceOf(one) - chanceOf(other));
+    const pValueOf = ({ change }: ComparedCost) => change?.isMore ? change.chance : 1;
+    const [worst] = compared.toSorted((one, other) => pValueOf(one) - pValueOf(other));
     if (worst === undefined || !worst.change?.isMore) return;
     const plan = this.#plan;
     const terminal = this.#terminal;
     const property = "costs";
     const { kind, now: { runs }, change: { value, runs: high, expected } } = worst;
-    const witness = `in ${grouped(high)} of ${grouped(runs)} runs instead of the usual ` +
-      `${grouped(Math.round(expected))}, this was above ${value}: ${plan.costs[kind] ?? kind}`;
+    const witness =
+      `in ${grouped(high)} of ${grouped(runs)} runs, against ${grouped(Math.round(expected))} in ` +
+      `the baseline, this was above ${value}: ${plan.costs[kind] ?? kind}`;
     const replay = replayCommand(plan, seed, plan.settings, tally.runs);
     const { traceHash } = tally;
     tally.violationsOf.set(property, 1);
@@ -118,26 +121,28 @@ export class CampaignPrinter<Run extends FinishedRun> {
       promised: true,
       traceHash,
     });
-    terminal.result(`All runs together ${terminal.red("cost more than usual")}: ${witness}.`);
+    terminal.result(
+      `All runs together ${terminal.red("cost more than the baseline")}: ${witness}.`,
+    );
     terminal.result(`  ${terminal.dim(replay)}`);
   }
 
-  /** Waits for a slow reader, so that it gets everything. */
+  /** Waits for a slow reader of the output, so that no line is dropped. */
   async room(stop: AbortSignal): Promise<void> {
     await this.#terminal.room(stop);
   }
 
-  /** Prints the totals of all runs. */
   printTotals(seed: number, tally: SimulationTally<Run>): void {
     const { protocol, order, bug } = this.#plan;
     this.#terminal.event(this.#totals(seed, tally));
-    // Together they could be too wide for a terminal, and the first line says both.
+    // The bug and the order together could be too wide for a terminal, and the first line names
+    // both.
     const header = ["", bug?.name ?? order ?? protocol];
     const styles = { alignRight: [1], styleHeader: this.#terminal.bold };
     this.#terminal.result(formatTable(header, this.#rows(seed, tally), styles));
   }
 
-  /** The totals for programs. */
+  /** Returns the totals as a JSON event. */
   #totals(seed: number, tally: SimulationTally<Run>) {
     const { protocol, order, bug, isSwarm } = this.#plan;
     return {
@@ -158,13 +163,13 @@ export class CampaignPrinter<Run extends FinishedRun> {
       violationsOf: Object.fromEntries(tally.violationsOf),
       swarm: isSwarm,
       bug: bug?.name ?? null,
-      neverHappened: this.#unseen(tally),
+      neverHappened: this.#uncovered(tally),
       costs: tally.costs.figures,
       ...this.#plan.fields?.(tally),
     };
   }
 
-  /** The totals for people. */
+  /** Returns the totals as table rows. */
   #rows(seed: number, tally: SimulationTally<Run>): string[][] {
     const count = (value: number) => value === 0 ? "0" : this.#terminal.red(grouped(value));
     const happened: [string, number][] = [
@@ -188,23 +193,24 @@ export class CampaignPrinter<Run extends FinishedRun> {
     ];
   }
 
-  /** Lists what never happened. */
+  /** Lists the faults and coverage points that no run reached. */
   printUnseen(tally: SimulationTally<Run>): void {
-    const unseen = this.#unseen(tally) ?? [];
-    if (unseen.length === 0) return;
-    const lines = [`Never happened in these ${grouped(tally.runs)} runs:`, ...unseen];
+    const uncovered = this.#uncovered(tally) ?? [];
+    if (uncovered.length === 0) return;
+    const lines = [`Never happened in these ${grouped(tally.runs)} runs:`, ...uncovered];
     this.#terminal.result(lines.join("\n  "));
   }
 
-  /** What never happened although it could; undefined if that means nothing, because there were few
-   * runs, or because the user's options or a mistake may exclude it. */
-  #unseen(tally: SimulationTally<Run>): string[] | undefined {
+  /**
+   * Returns the faults and coverage points that no run reached. Returns undefined if the list would
+   * be meaningless: there were too few runs, or options or a planted bug may rule some of them out.
+   */
+  #uncovered(tally: SimulationTally<Run>): string[] | undefined {
     const { isDefault, bug } = this.#plan;
-    if (!isDefault || bug !== null || tally.runs < RUNS_FOR_ALL) return undefined;
+    if (!isDefault || bug !== null || tally.runs < FULL_COVERAGE_RUNS) return undefined;
     return neverHappened(this.#plan, tally);
   }
 
-  /** Suggests what to do next. */
   printHint(tally: SimulationTally<Run>, options: CampaignOptions): void {
     this.#terminal.say(this.#hint(tally, options));
   }
@@ -216,11 +222,11 @@ export class CampaignPrinter<Run extends FinishedRun> {
     const { bug, isSwarm, hintIfFailed, eventfulOptions } = this.#plan;
     const these = runs === 1 ? "this run" : `these ${grouped(runs)} runs`;
     if (runs === 0) return "No run was finished.";
-    if (failedRuns > 0) return hintIfFailed ?? nextWithFailed(options);
+    if (failedRuns > 0) return hintIfFailed ?? hintAfterFailure(options);
     if (violations > 0) return "To see what has changed, compare with another version: --compare.";
-    if (bug !== null) return `The mistake wasn't caught in ${these}.`;
+    if (bug !== null) return `The bug wasn't caught in ${these}.`;
     if (!this.#plan.isUneventful(faults)) {
-      return "No run broke a promise; --bug list shows mistakes that do.";
+      return "No run violated a property; --bug list shows planted bugs that do.";
     }
     return isSwarm
       ? `There were no faults in ${these}, so little was tested: try --runs 1000.`
@@ -228,37 +234,37 @@ export class CampaignPrinter<Run extends FinishedRun> {
   }
 }
 
-/** What to do next with a run that failed, unless it has been done. */
-function nextWithFailed({ shrink, report, save }: CampaignOptions): string {
+/** Suggests the next step for a failed run that the options haven't taken yet. */
+function hintAfterFailure({ shrink, report, save }: CampaignOptions): string {
   if (!shrink) {
-    return "To look for a smaller run that fails, add --shrink to the command below a violation; " +
-      "to see pictures, --report FILE.html.";
+    return "To look for a smaller run that fails, add --shrink to the command below a violation; for " +
+      "a report, add --report FILE.html.";
   }
-  if (report === undefined) return "To see pictures of the smaller run, add --report FILE.html.";
+  if (report === undefined) return "For a report of the smaller run, add --report FILE.html.";
   return save === undefined
     ? "To repeat the smaller run with later versions too, add --save FILE.json."
     : `After a fix, repeat the smaller run with --replay ${save}.`;
 }
 
-/** Leaves out what never happened, but keeps the whole of each part that did. */
+/** Removes the rows whose count is zero, except those that have an indented row with a count. */
 function withoutZeros(rows: readonly [name: string, count: number][]): [string, number][] {
   const isPart = ([name]: readonly [string, number]) => name.startsWith(" ");
   return rows.filter(([name, count], i) => {
     if (count > 0) return true;
     if (isPart([name, count])) return false;
-    const behind = rows.slice(i + 1);
-    const end = behind.findIndex((row) => !isPart(row));
-    return behind.slice(0, end < 0 ? behind.length : end).some(([, part]) => part > 0);
+    const following = rows.slice(i + 1);
+    const end = following.findIndex((row) => !isPart(row));
+    return following.slice(0, end < 0 ? following.length : end).some(([, part]) => part > 0);
   });
 }
 
-/** Rows on the fates of datagrams. */
+/** Returns table rows for the faults of datagrams. */
 export function datagramRows(counts: FaultCounts): [name: string, count: number][] {
   return [
     ["datagrams lost", counts.lost],
     ["datagrams duplicated", counts.duplicated],
     ["datagrams reordered", counts.reordered],
-    ["datagrams that a stranger tried to use", counts.forged],
+    ["datagrams that an attacker tried to use", counts.forged],
     ["datagrams cut off by partitions", counts.cut],
     ["datagrams delayed by blocked links", counts.clogged],
     ["datagrams lost to full buffers", counts.overflowed],

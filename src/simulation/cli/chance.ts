@@ -1,32 +1,33 @@
 /**
- * Whether two samples differ by more than chance, exactly: it holds for rare and for discrete things
- * too, where a normal distribution would be far off.
+ * Fisher's exact test, one-sided. Unlike a normal approximation, it is also accurate for rare
+ * events and small counts.
  *
  * ```ts
  * import { chanceOfMore } from "./chance.ts";
  *
- * // Of ten runs, three are slow. All three are among the five of today.
+ * // Three of ten runs are slow, and all three are among the five new runs.
  * const chance = chanceOfMore({ found: 3, sample: 5, marked: 3, all: 10 });
  * console.assert(Math.abs(chance - 1 / 12) < 1e-9);
  * ```
- *
- * @module
  */
 
-/** From here on, Stirling's series is exact to ten digits. */
-const SERIES_FROM = 16;
+/** From this `n` on, Stirling's series is exact to ten digits. */
+const STIRLING_MIN = 16;
 
-/** Smaller terms than this share no longer matter. */
+/** The sum ends when a term is below this fraction of it. */
 const NEGLIGIBLE = 1e-12;
 
-/** The chance that at least `found` of `marked` things are in a sample, drawn at random from `all`
- * (the hypergeometric distribution). */
+/**
+ * Returns the probability that a random sample from `all` items contains at least `found` of the
+ * `marked` ones: the upper tail of the hypergeometric distribution. Returns 1 if `found` is not
+ * above the mean.
+ */
 export function chanceOfMore(
   { found, sample, marked, all }: { found: number; sample: number; marked: number; all: number },
 ): number {
   if (found <= sample * marked / all) return 1;
   let term = Math.exp(
-    lnChoices(marked, found) + lnChoices(all - marked, sample - found) - lnChoices(all, sample),
+    lnBinomial(marked, found) + lnBinomial(all - marked, sample - found) - lnBinomial(all, sample),
   );
   let sum = 0;
   for (let count = found; term > sum * NEGLIGIBLE; count++) {
@@ -37,13 +38,13 @@ export function chanceOfMore(
   return Math.min(1, sum);
 }
 
-/** The logarithm of the number of ways to choose `k` of `n`. */
-function lnChoices(n: number, k: number): number {
+/** Returns the logarithm of the binomial coefficient. */
+function lnBinomial(n: number, k: number): number {
   return lnFactorial(n) - lnFactorial(k) - lnFactorial(n - k);
 }
 
 function lnFactorial(n: number): number {
-  if (n < SERIES_FROM) {
+  if (n < STIRLING_MIN) {
     let product = 1;
     for (let factor = 2; factor <= n; factor++) product *= factor;
     return Math.log(product);

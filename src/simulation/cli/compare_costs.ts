@@ -1,40 +1,40 @@
 /**
- * Compares what the runs of two campaigns cost. A single run says little, but two thousand show it
- * when repairs have become slower.
- *
- * @module
+ * Compares the costs of two campaigns. A single run is too noisy, but two thousand runs reveal a
+ * regression such as slower repairs.
  */
 
 import { chanceOfMore } from "./chance.ts";
 import type { CampaignCosts, CostFigures, CostTally } from "./cost_tally.ts";
 
-/** Campaigns of the same protocol differ by more than chance explains in one of so many cases. */
-const FALSE_ALARMS = 1e-9;
+/** The probability that two campaigns of an unchanged protocol are reported as different. */
+const FALSE_ALARM_PROBABILITY = 1e-9;
 
-/** A kind of cost in two campaigns. */
+/** One kind of cost in two campaigns. */
 export interface ComparedCost {
   readonly kind: string;
   readonly now: CostFigures;
   readonly before: CostFigures;
-  /** What is more than chance; null if nothing is. */
+  /** The most significant difference; null if there is no significant one. */
   readonly change: CostChange | null;
 }
 
-/** More runs, or fewer, had a high cost than chance explains. */
+/** A significant change in the number of runs with a high cost. */
 export interface CostChange {
   readonly isMore: boolean;
-  /** What counts as high. */
+  /** The threshold above which the cost counts as high. */
   readonly value: number;
-  /** How many runs were above it. */
+  /** The number of runs above the threshold. */
   readonly runs: number;
-  /** How many would be, if nothing had changed. */
+  /** The number expected from the earlier campaign. */
   readonly expected: number;
-  /** How likely that is by chance. */
+  /** The p-value. */
   readonly chance: number;
 }
 
-/** Compares a campaign with an earlier one, by all costs that both had. Only runs that had a cost
- * count, so even one that few runs have shows a change. */
+/**
+ * Compares each cost that both campaigns measured. Only the runs that measured a cost are counted,
+ * so a change shows even in a cost that few runs have.
+ */
 export function compareCosts(tally: CostTally, earlier: CampaignCosts): ComparedCost[] {
   const { figures } = tally;
   const kinds = Object.keys(figures).filter((kind) => Object.hasOwn(earlier, kind));
@@ -42,7 +42,7 @@ export function compareCosts(tally: CostTally, earlier: CampaignCosts): Compared
   return kinds.map((kind) => {
     const [now, before] = [figures[kind]!, earlier[kind]!];
     let change: CostChange | null = null;
-    let least = FALSE_ALARMS / tests;
+    let lowestPValue = FALSE_ALARM_PROBABILITY / tests;
     for (const [value, runsBefore] of before.above) {
       const runs = tally.above(kind, value);
       const [marked, all] = [runs + runsBefore, now.runs + before.runs];
@@ -50,8 +50,8 @@ export function compareCosts(tally: CostTally, earlier: CampaignCosts): Compared
       const isMore = runs > expected;
       const [found, sample] = isMore ? [runs, now.runs] : [runsBefore, before.runs];
       const chance = chanceOfMore({ found, sample, marked, all });
-      if (chance >= least) continue;
-      least = chance;
+      if (chance >= lowestPValue) continue;
+      lowestPValue = chance;
       change = { isMore, value, runs, expected, chance };
     }
     return { kind, now, before, change };

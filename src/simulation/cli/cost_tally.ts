@@ -1,38 +1,39 @@
 /**
- * What the runs of a campaign cost: for each kind of cost its median, its tail, and how many runs lie
- * above some values, by which campaigns are compared.
- *
- * @module
+ * Aggregates the costs of a campaign's runs. For each kind of cost it keeps the median, the 95th
+ * percentile, and the number of runs above several thresholds, by which campaigns are compared.
  */
 
 import type { Costs } from "../simulator/costs.ts";
 
-/** One kind of cost in all runs of a campaign, as it stands in JSON. */
+/** The statistics of one kind of cost, as written to JSON. */
 export interface CostFigures {
-  /** How many runs had it at all. */
+  /** The number of runs that measured this cost. */
   readonly runs: number;
-  /** The median of these runs. */
   readonly median: number;
-  /** What 5 % of them exceed. */
   readonly p95: number;
-  /** How many of them are above each of some values. */
+  /** The number of runs above each threshold. */
   readonly above: readonly (readonly [value: number, runs: number])[];
 }
 
-/** All kinds of costs in a campaign. */
+/** The statistics of each kind of cost. */
 export type CampaignCosts = Readonly<Record<string, CostFigures>>;
 
-/** Costs are counted to three digits, so that a campaign of any length fits into memory. */
+/**
+ * Costs are rounded to three significant digits, so that a campaign of any length fits into memory.
+ */
 const DIGITS = 3;
 
-/** The shares of runs up to the values that are kept. */
-const SHARES = [0.5, 0.75, 0.9, 0.95, 0.99] as const;
+/** The quantiles that serve as thresholds. */
+const QUANTILES = [0.5, 0.75, 0.9, 0.95, 0.99] as const;
 
-/** Counts costs run by run. */
+/** A histogram of each kind of cost. */
 export class CostTally {
   readonly #kinds = new Map<string, Map<number, number>>();
 
-  /** Adds the costs of a run. Where its network explains nothing, they have no measure. */
+  /**
+   * Adds the costs of a run. It skips infinite ratios, which arise when the network gives nothing
+   * to divide by.
+   */
   add(costs: Costs): void {
     for (const [kind, cost] of Object.entries(costs)) {
       if (!Number.isFinite(cost)) continue;
@@ -42,36 +43,38 @@ export class CostTally {
     }
   }
 
-  /** How many runs had a higher cost than this. */
+  /** Returns the number of runs whose cost was above `value`. */
   above(kind: string, value: number): number {
     let runs = 0;
     for (const [cost, count] of this.#kinds.get(kind) ?? []) if (cost > value) runs += count;
     return runs;
   }
 
-  /** The figures of each kind, in the order in which runs had them first. */
+  /** The statistics of each kind of cost, in order of first appearance. */
   get figures(): CampaignCosts {
-    return Object.fromEntries([...this.#kinds].map(([kind, counts]) => [kind, figuresOf(counts)]));
+    return Object.fromEntries(
+      [...this.#kinds].map(([kind, counts]) => [kind, computeStats(counts)]),
+    );
   }
 }
 
-function figuresOf(counts: ReadonlyMap<number, number>): CostFigures {
+function computeStats(counts: ReadonlyMap<number, number>): CostFigures {
   const sorted = [...counts].sort(([one], [other]) => one - other);
   const runs = sorted.reduce((sum, [, count]) => sum + count, 0);
   const above = new Map<number, number>();
   const values: number[] = [];
-  let [upTo, next] = [0, 0];
+  let [cumulative, next] = [0, 0];
   for (const [value, count] of sorted) {
-    upTo += count;
-    for (; next < SHARES.length && upTo >= SHARES[next]! * runs; next++) {
+    cumulative += count;
+    for (; next < QUANTILES.length && cumulative >= QUANTILES[next]! * runs; next++) {
       values.push(value);
-      above.set(value, runs - upTo);
+      above.set(value, runs - cumulative);
     }
   }
   return {
     runs,
-    median: values[SHARES.indexOf(0.5)]!,
-    p95: values[SHARES.indexOf(0.95)]!,
+    median: values[QUANTILES.indexOf(0.5)]!,
+    p95: values[QUANTILES.indexOf(0.95)]!,
     above: [...above],
   };
 }

@@ -1,8 +1,4 @@
-/**
- * Finished runs: how one is simulated and judged, and what is known of it then.
- *
- * @module
- */
+/** Simulates and checks a single run. */
 
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { Costs } from "../simulator/costs.ts";
@@ -12,17 +8,17 @@ import { runInSlices, type Turns } from "./turns.ts";
 
 /** The verdict on a run, with at most one violation of each property. */
 export interface SimulationVerdict {
-  /** Demanded, but violated. */
+  /** Violations of promised properties. */
   readonly violations: readonly FoundViolation[];
-  /** Violated too, but not demanded. */
+  /** Violations of other properties, which don't fail the run. */
   readonly notDemanded: readonly FoundViolation[];
 }
 
-/** What every simulation results in. */
+/** The part of the result that all simulators share. */
 interface SimulationOutcome {
   readonly events: number;
   readonly virtualMs: number;
-  /** How often each kind of event happened, faults and others. */
+  /** How often each kind of fault or other event occurred. */
   readonly faults: object;
   readonly traceHash: string;
   readonly costs?: Costs;
@@ -36,58 +32,67 @@ export interface FinishedRun<
   readonly options: Options;
   readonly result: Result;
   readonly verdict: SimulationVerdict;
-  /** How often it came to each landmark of its plan. */
+  /** How often the run hit each coverage point of its plan. */
   readonly passed: readonly number[];
-  /** How long the simulation took in real time, not counting the checkers. */
+  /** The real time that the simulation took, excluding the checkers. */
   readonly tookMs: number;
 }
 
-/** How often each kind of event happened in a run. */
+/** The type of a run's fault counts. */
 export type CountsOf<Run extends FinishedRun> = Run["result"]["faults"];
 
-/** The part of a plan that is needed for a single run. */
+/** The part of a plan that a single run needs. */
 type JudgedPlan<Run extends FinishedRun> = Pick<
   CampaignPlan<Run>,
   "simulate" | "judge" | "landmarks"
 >;
 
-/** Simulates a run and judges it; null if it was interrupted.
+/**
+ * Simulates a run and checks it. Returns null if it was interrupted.
  *
- * @throws whatever goes wrong in the simulator or in a checker, with the seed. */
+ * @throws any error of the simulator or a checker, with the seed added to its message.
+ */
 export async function simulateRun<Run extends FinishedRun>(
   plan: JudgedPlan<Run>,
   options: Run["options"],
-  turns: Turns,
+  yielder: Turns,
 ): Promise<Run | null> {
   try {
-    return await simulateAndJudge(plan, options, turns);
+    return await simulateAndCheck(plan, options, yielder);
   } catch (error) {
     if (error instanceof Error) error.message = `seed ${options.seed}: ${error.message}`;
     throw error;
   }
 }
 
-async function simulateAndJudge<Run extends FinishedRun>(
+async function simulateAndCheck<Run extends FinishedRun>(
   plan: JudgedPlan<Run>,
   options: Run["options"],
-  turns: Turns,
+  yielder: Turns,
 ): Promise<Run | null> {
   const { landmarks } = plan;
   const before = landmarks.map(({ times }) => times);
   const startedAt = performance.now();
   const simulation = plan.simulate(options);
   const setUpMs = performance.now() - startedAt;
-  const slicesMs = await runInSlices(simulation, turns);
+  const slicesMs = await runInSlices(simulation, yielder);
   if (slicesMs === null) return null;
-  const passed = landmarks.map(({ times }, i) => times - before[i]!);
+  const coverageHits = landmarks.map(({ times }, i) => times - before[i]!);
   const result = simulation.result();
   const verdict = plan.judge(options, result);
-  return { options, result, verdict, passed, tookMs: setUpMs + slicesMs } as unknown as Run;
+  return {
+    options,
+    result,
+    verdict,
+    passed: coverageHits,
+    tookMs: setUpMs + slicesMs,
+  } as unknown as Run;
 }
 
-/** The violations that no history shows.
- *
- * @param hidden What kept a healed world from settling, and the defect, if any. */
+/**
+ * Returns the violations that the simulator detects itself, because no history shows them: a healed
+ * world that didn't settle, and an internal defect.
+ */
 export function hiddenViolations(
   { unsettled = null, defect = null }: { unsettled?: string | null; defect?: string | null },
 ): FoundViolation[] {

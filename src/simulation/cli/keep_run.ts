@@ -1,8 +1,6 @@
 /**
- * Keeps the run of a campaign that the user wants to see: the first that failed, made smaller if
- * asked for, or else the last one.
- *
- * @module
+ * Selects the run of a campaign to save and report: the first that failed, shrunk on request, or
+ * else the last.
  */
 
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
@@ -10,32 +8,31 @@ import type { Campaign } from "./campaign.ts";
 import type { CampaignPlan } from "./campaign_plan.ts";
 import type { FinishedRun } from "./finished_run.ts";
 
-/** A run to keep. */
+/** The run selected for saving and reporting. */
 export interface KeptRun<Run extends FinishedRun> {
   readonly run: Run;
   readonly campaign: Campaign<Run>;
-  /** The plan that repeats it: the campaign's own, unless the run was made smaller. */
+  /** The plan that repeats the run: the campaign's own, unless the run was shrunk. */
   readonly plan: CampaignPlan<Run>;
-  /** Whether it was made smaller. */
   readonly isShrunk: boolean;
 }
 
-/** Shrinks the run, saves it, and has the protocol report it, as far as the user wants that. */
+/** Shrinks, saves and reports the selected run, as the options request. */
 export async function keepRun<Run extends FinishedRun>(
   campaign: Campaign<Run>,
   terminal: Terminal,
 ): Promise<void> {
   const { options: { shrink, save, report, history, seconds = false }, plan, failed, last, stop } =
     campaign;
-  // Who has interrupted the campaign won't wait for another search.
-  const isToShrink = shrink && failed !== null && !stop.aborted;
-  const isFiled = [save, report, history].some((file) => file !== undefined);
-  if (!isToShrink && !isFiled && !seconds) return;
-  const shown = failed ?? last;
-  if (shown === null) return terminal.say("Nothing is kept: no run was finished.");
-  const run = await campaign.again(shown, terminal);
+  // A user who interrupted the campaign won't want to wait for shrinking.
+  const shouldShrink = shrink && failed !== null && !stop.aborted;
+  const writesFiles = [save, report, history].some((file) => file !== undefined);
+  if (!shouldShrink && !writesFiles && !seconds) return;
+  const selected = failed ?? last;
+  if (selected === null) return terminal.say("Nothing is kept: no run was finished.");
+  const run = await campaign.again(selected, terminal);
   let kept: KeptRun<Run> = { run, campaign, plan, isShrunk: false };
-  if (isToShrink) {
+  if (shouldShrink) {
     const { shrinkRun } = await import("./shrink_run.ts");
     kept = await shrinkRun(kept, terminal);
   }

@@ -125,24 +125,24 @@ export class KnobSet<Run extends AnyRun> {
   }
 
   /** Returns whether the options set any knob. */
-  isAnyTurned(turned: Turned): boolean {
-    return this.#entries.keys().some((flag) => turned[flag] !== undefined);
+  isAnyTurned(options: Turned): boolean {
+    return this.#entries.keys().some((flag) => options[flag] !== undefined);
   }
 
   /** Returns the run with the given knobs applied. If only one of the two delays is given, the other is
    * adjusted so that the mean is not below the minimum. */
-  turn(run: Run, turned: Turned): Run {
+  turn(run: Run, options: Turned): Run {
     const settings: Record<string, unknown> = {};
     const faults: Record<string, unknown> = {};
     for (const [flag, { key, knob }] of this.#entries) {
-      if (turned[flag] === undefined) continue;
+      if (options[flag] === undefined) continue;
       const target = knob.scope === "fault" ? faults : settings;
-      for (const [field, value] of toFields(key, knob, turned[flag])) target[field] = value;
+      for (const [field, value] of toFields(key, knob, options[flag])) target[field] = value;
     }
     const result = { ...run, ...settings, faults: { ...run.faults, ...faults } };
     const { delayMinMs, delayMeanMs } = result.faults;
     if (delayMeanMs >= delayMinMs) return result;
-    const delayMs = turned["--delay-mean"] === undefined ? delayMinMs : delayMeanMs;
+    const delayMs = options["--delay-mean"] === undefined ? delayMinMs : delayMeanMs;
     return { ...result, faults: { ...result.faults, delayMinMs: delayMs, delayMeanMs: delayMs } };
   }
 
@@ -171,9 +171,9 @@ export class KnobSet<Run extends AnyRun> {
   }
 
   /** Returns the command-line arguments that set the given knobs. */
-  formatTurned(turned: Turned): string[] {
+  formatTurned(options: Turned): string[] {
     return [...this.#entries].flatMap(([flag, { parser }]) =>
-      turned[flag] === undefined ? [] : [flag, parser.format(turned[flag])]
+      options[flag] === undefined ? [] : [flag, parser.format(options[flag])]
     );
   }
 }

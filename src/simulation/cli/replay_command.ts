@@ -1,8 +1,6 @@
 /**
- * The commands that repeat runs. What a seed means changes with the swarm and the protocol, so they
- * name the version that it comes from.
- *
- * @module
+ * Builds the command that replays a run. A seed's meaning changes with the swarm and the protocol,
+ * so the command includes the version that produced it.
  */
 
 import { maybe } from "../../core/cli/options.ts";
@@ -14,12 +12,12 @@ import { commandLine } from "../../core/host/shell_quote.ts";
 import type { CampaignPlan } from "./campaign_plan.ts";
 import type { FinishedRun } from "./finished_run.ts";
 
-/** The option in which these commands name it. */
+/** The option that carries that version. */
 export const seedFrom = maybe(
   "--seed-from",
   valueParser({ metavar: "VERSION", example: "0.1.0", parse: parseVersion, format: String }),
-  "The version of mpcomm that printed the seed, as replay commands say; another version tells " +
-    "you that the seed may mean a different run there",
+  "The version of mpcomm that printed the seed, as given in replay commands; another version " +
+    "warns that the seed may produce a different run",
 );
 
 function parseVersion(text: string): string {
@@ -27,10 +25,13 @@ function parseVersion(text: string): string {
   throw new SyntaxError(`expected a version, such as ${SEED_VERSION}, got ${quote(text)}`);
 }
 
-/** The command line that repeats a run.
+/**
+ * Returns the command line that replays a run.
  *
- * @param settings What says which run it is, besides seed and mistake.
- * @param runs How many there are. Without a number, mistakes are run until they are caught. */
+ * @param settings The arguments that define the run, other than the seed and the bug.
+ * @param runs The value of `--runs`, or null to omit it. Without it, a planted bug runs until it is
+ * caught.
+ */
 export function replayCommand<Run extends FinishedRun>(
   plan: Pick<CampaignPlan<Run>, "protocol" | "mode" | "order" | "bug" | "settings" | "file">,
   seed: number,
@@ -51,7 +52,7 @@ export function replayCommand<Run extends FinishedRun>(
   ]);
 }
 
-/** Tells the user if the seed comes from another version. */
+/** Warns if the seed comes from another version. */
 export function warnOfVersion(from: string | undefined, terminal: Terminal): void {
   if (from === undefined || from === SEED_VERSION) return;
   terminal.warn(

@@ -1,8 +1,4 @@
-/**
- * Repeats a saved run, judges it again, and says whether it went as it did when it was saved.
- *
- * @module
- */
+/** Replays a saved run, checks it again, and reports whether it still matches the recording. */
 
 import type { Command } from "../../core/cli/command.ts";
 import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
@@ -20,16 +16,19 @@ import type { FinishedRun } from "./finished_run.ts";
 import { Turns } from "./turns.ts";
 import { sameUntil } from "./run_marks.ts";
 
-/** Options that don't say what is run. */
-const FREE: ReadonlySet<string> = new Set([
+/** Options that don't affect the run itself. */
+const NON_RUN_OPTIONS: ReadonlySet<string> = new Set([
   ...["replay", "each", "compare", "shrink", "save", "history", "report", "seconds", "jobs"],
   ...["seedFrom", "json", "quiet", "noColor", "help"],
 ]);
 
-/** Repeats the run in a file; returns the exit code.
+/**
+ * Replays the run in a file, and returns the exit code.
  *
- * @param unsaved What runs were like before there were options to say so, as `--OPTION=VALUE`.
- * @throws {UsageError} in one line, if the file or another option prevents that. */
+ * @param legacyDefaults The values, as `--OPTION=VALUE`, that apply to runs saved before those
+ * options existed.
+ * @throws {UsageError} if the file is invalid or another option conflicts with it.
+ */
 export async function replayRun<
   Options extends CampaignOptions & OutputOptions,
   Run extends FinishedRun,
@@ -39,42 +38,49 @@ export async function replayRun<
   options: Options,
   terminal: Terminal,
   load: (options: Options, topology: SavedTopology | null) => Promise<CampaignPlan<Run>>,
-  unsaved: readonly string[] = [],
+  legacyDefaults: readonly string[] = [],
 ): Promise<number> {
   const saved = await readRun(file).catch((error) => {
     throw inputError(error, "--replay");
   });
-  const own = readOptions(saved, file, command, unsaved);
-  refuseOthers(options, own);
-  const free = Object.entries(options).filter(([name]) => FREE.has(name));
-  const all: Options = { ...own, ...Object.fromEntries(free) };
+  const savedOptions = readOptions(saved, file, command, legacyDefaults);
+  rejectConflicts(options, savedOptions);
+  const nonRunOptions = Object.entries(options).filter(([name]) => NON_RUN_OPTIONS.has(name));
+  const all: Options = { ...savedOptions, ...Object.fromEntries(nonRunOptions) };
   const plan = replayPlan(await load(all, saved.topology), saved, file);
-  return await runCampaign(plan, all, terminal, (campaign) => compare(campaign, saved, terminal));
+  return await runCampaign(
+    plan,
+    all,
+    terminal,
+    (campaign) => reportDivergence(campaign, saved, terminal),
+  );
 }
 
-/** The options with which the run was saved. The file may come from anywhere, so they may only
- * describe a run. */
+/**
+ * Parses the options with which the run was saved. The file is untrusted, so only options that
+ * describe a run are accepted.
+ */
 function readOptions<Options extends OutputOptions>(
   { protocol, seed, version, options, topology }: SavedRun,
   file: string,
   command: Command<Options>,
-  unsaved: readonly string[],
+  legacyDefaults: readonly string[],
 ): Options {
   if (!command.usage[0]!.startsWith(`simulate ${protocol} `)) {
     throw new UsageError(`--replay: ${file}: a run of mpcomm simulate ${protocol}`);
   }
   try {
     // The file may use a knob's former name, so look for the knob in the parsed options.
-    const stated = givenOf(parseOptions(command, options));
-    const implied = unsaved.filter((arg) => !stated.has(flagIn(arg)));
-    const own = parseOptions(command, [...options, ...implied]);
-    for (const name of givenOf(own).keys()) {
+    const stated = givenOptions(parseOptions(command, options));
+    const implied = legacyDefaults.filter((arg) => !stated.has(parseFlag(arg)));
+    const savedOptions = parseOptions(command, [...options, ...implied]);
+    for (const name of givenOptions(savedOptions).keys()) {
       const isMissing = name === "topology" && topology === null;
-      if (FREE.has(name) || isMissing) {
-        throw new UsageError(`${flagOf(name)} can't be in such a file`);
+      if (NON_RUN_OPTIONS.has(name) || isMissing) {
+        throw new UsageError(`${toFlag(name)} can't be in such a file`);
       }
     }
-    return { ...own, seed, runs: 1 };
+    return { ...savedOptions, seed, runs: 1 };
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     const origin = version === BUILD
@@ -84,33 +90,35 @@ function readOptions<Options extends OutputOptions>(
   }
 }
 
-/** Refuses options that would make it another run. */
-function refuseOthers(options: object, own: object): void {
-  const saved = givenOf(own);
-  for (const [name, value] of givenOf(options)) {
-    if (FREE.has(name) || JSON.stringify(value) === JSON.stringify(saved.get(name))) continue;
+/** Rejects command-line options that differ from the saved ones. */
+function rejectConflicts(options: object, savedOptions: object): void {
+  const saved = givenOptions(savedOptions);
+  for (const [name, value] of givenOptions(options)) {
+    if (NON_RUN_OPTIONS.has(name) || JSON.stringify(value) === JSON.stringify(saved.get(name))) {
+      continue;
+    }
     throw new UsageError(
-      `${flagOf(name)}: can't be combined with --replay, which repeats a run as it was`,
+      `${toFlag(name)}: can't be combined with --replay, which repeats a run as it was`,
     );
   }
 }
 
-/** The options that are on a command line, with their values. */
-function givenOf(options: object): ReadonlyMap<string, unknown> {
+/** Returns the options that were given, with their values. */
+function givenOptions(options: object): ReadonlyMap<string, unknown> {
   const all = Object.entries(options);
   return new Map(all.filter(([, value]) => value !== undefined && value !== false));
 }
 
-/** The option in `--OPTION=VALUE`. */
-function flagIn(word: string): string {
-  return word.split("=", 1)[0]!;
+/** Returns the flag of `--OPTION=VALUE`. */
+function parseFlag(arg: string): string {
+  return arg.split("=", 1)[0]!;
 }
 
-function flagOf(name: string): string {
+function toFlag(name: string): string {
   return name.startsWith("--") ? name : `--${name}`;
 }
 
-/** The plan with the random numbers of the saved run. */
+/** Returns a plan that uses the recorded random numbers. */
 function replayPlan<Run extends FinishedRun>(
   plan: CampaignPlan<Run>,
   { seed, streams }: SavedRun,
@@ -122,8 +130,8 @@ function replayPlan<Run extends FinishedRun>(
   });
 }
 
-/** Says how the repeated run compares with the saved one. */
-async function compare<Run extends FinishedRun>(
+/** Reports whether the replayed run matches the saved one, or when it diverged. */
+async function reportDivergence<Run extends FinishedRun>(
   { plan, last, stop }: Campaign<Run>,
   saved: SavedRun,
   terminal: Terminal,

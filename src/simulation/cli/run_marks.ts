@@ -1,53 +1,48 @@
-/**
- * Marks along the way of a run, which show from where on a repetition went another way.
- *
- * @module
- */
+/** Records the trace hash at checkpoints during a run, to find where a replay diverges. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { SavedRun } from "../host/trace_file.ts";
 import type { Turns } from "./turns.ts";
 
-/** A run has up to so many marks. */
-const MARKS = 128;
+/** The largest number of checkpoints in a run. */
+const CHECKPOINTS_MAX = 128;
 
-/** A simulation that tells how far it is. */
+/** A simulation that exposes its progress. */
 export interface TracedSimulation {
   /** Processes at most `maxEvents` events; returns whether the run is over. */
   advance(maxEvents: number): boolean;
   readonly virtualMs: Millis;
-  /** Covers everything that has happened so far. */
+  /** The hash of all events so far. */
   readonly traceHash: string;
 }
 
-/** How many events lie between two marks of a run with so many. */
+/** Returns the number of events between two checkpoints of a run with `events` events. */
 export function marksEvery(events: number): number {
-  return Math.max(1, Math.ceil(events / MARKS));
+  return Math.max(1, Math.ceil(events / CHECKPOINTS_MAX));
 }
 
-/** Runs a simulation to its end, and returns its trace hash each time that `every` events have
- * happened. */
+/** Runs a simulation to its end, and returns its trace hash after every `every` events. */
 export async function markRun(
   simulation: TracedSimulation,
   every: number,
-  turns: Turns,
+  yielder: Turns,
 ): Promise<string> {
   const hashes: string[] = [];
-  for (; !simulation.advance(every); await turns.goOn()) hashes.push(simulation.traceHash);
+  for (; !simulation.advance(every); await yielder.goOn()) hashes.push(simulation.traceHash);
   return hashes.join(" ");
 }
 
-/** Until when a run goes the way that these marks show. */
+/** Returns the virtual time of the last checkpoint that a simulation matches. */
 export async function sameUntil(
   simulation: TracedSimulation,
   { every, hashes }: SavedRun["marks"],
-  turns: Turns,
+  yielder: Turns,
 ): Promise<Millis> {
   let sameMs = 0;
   for (const hash of hashes.split(" ")) {
     if (simulation.advance(every) || simulation.traceHash !== hash) break;
     sameMs = simulation.virtualMs;
-    await turns.goOn();
+    await yielder.goOn();
   }
   return sameMs;
 }

@@ -1,28 +1,24 @@
 /**
- * A thread that simulates runs for a campaign in the main thread, and sends back what the campaign
- * counts and prints of them.
- *
- * @module
+ * A worker thread that simulates runs for the campaign in the main thread, and sends back their
+ * summaries.
  */
 
 import type { CampaignPlan } from "./campaign_plan.ts";
 import { type FinishedRun, simulateRun } from "./finished_run.ts";
 import { Turns } from "./turns.ts";
 
-/** The name of all these threads. */
+/** The name of every worker thread. */
 export const RUN_THREAD = "mpcomm runs";
 
-/** Runs to simulate. */
 export interface WantedRuns {
-  /** What the plan is made from. */
+  /** The input from which the worker creates the plan. */
   readonly data: unknown;
   readonly seeds: readonly number[];
 }
 
-/** What came of them. */
 export interface ServedRuns {
   readonly runs: readonly FinishedRun[];
-  /** What was thrown in the next run; undefined if nothing was. */
+  /** The error of the run after those in `runs`, if it threw one. */
   readonly error?: unknown;
 }
 
@@ -30,15 +26,15 @@ export interface ServedRuns {
 interface WorkerScope {
   readonly name?: string;
   onmessage: (message: MessageEvent<WantedRuns>) => void;
-  postMessage(served: ServedRuns): void;
+  postMessage(response: ServedRuns): void;
 }
 
 /**
- * Simulates runs if this is a campaign's thread; does nothing in any other.
+ * Serves run requests if this is a campaign's worker thread, and otherwise does nothing.
  *
- * A module calls this when it is loaded. Campaigns name that module in {@linkcode RunSource}.
+ * The module that {@linkcode RunSource} names calls this when it is loaded.
  *
- * @param plan Makes the plan again from its data.
+ * @param plan Recreates the plan from its data.
  */
 export function serveRuns<Data, Run extends FinishedRun>(
   plan: (data: Data) => CampaignPlan<Run>,
@@ -48,7 +44,7 @@ export function serveRuns<Data, Run extends FinishedRun>(
   scope.onmessage = async ({ data: { data, seeds } }) => {
     scope.postMessage(await simulateAll(plan(data as Data), seeds));
   };
-  // Says that it is ready.
+  // An empty response signals that the worker is ready.
   scope.postMessage({ runs: [] });
 }
 
@@ -57,11 +53,11 @@ async function simulateAll<Run extends FinishedRun>(
   seeds: readonly number[],
 ): Promise<ServedRuns> {
   const runs: FinishedRun[] = [];
-  // The main thread ends this one, which takes effect between two turns.
-  const turns = new Turns(new AbortController().signal, () => {});
+  // The main thread terminates this worker, which takes effect only when the worker yields.
+  const yielder = new Turns(new AbortController().signal, () => {});
   try {
     for (const seed of seeds) {
-      runs.push(summaryOf((await simulateRun(plan, plan.run(seed), turns))!));
+      runs.push(summarize((await simulateRun(plan, plan.run(seed), yielder))!));
     }
     return { runs };
   } catch (error) {
@@ -69,8 +65,11 @@ async function simulateAll<Run extends FinishedRun>(
   }
 }
 
-/** What a campaign needs of a run. All of it would take longer to send than to simulate again. */
-function summaryOf({ options, result, verdict, passed, tookMs }: FinishedRun): FinishedRun {
+/**
+ * Returns the part of a run that the campaign needs. Sending the whole run would take longer than
+ * simulating it again.
+ */
+function summarize({ options, result, verdict, passed, tookMs }: FinishedRun): FinishedRun {
   const { events, virtualMs, faults, traceHash, costs } = result;
   return {
     options: { seed: options.seed },

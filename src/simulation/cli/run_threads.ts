@@ -1,27 +1,24 @@
 /**
- * The threads of a campaign. They simulate ahead, and hand over their runs in the order of the
- * seeds.
- *
- * @module
+ * The worker pool of a campaign. Workers simulate ahead, and their runs are returned in seed order.
  */
 
 import type { RunSource } from "./campaign_plan.ts";
 import { RUN_THREAD, type ServedRuns, type WantedRuns } from "./run_server.ts";
 
-/** Threads take some tenths of a second to start, so short campaigns do without. */
-const ALONE_MS = 300;
-/** How long a thread works before it hands over what it has. */
+/** Workers take a few tenths of a second to start, so shorter campaigns don't use them. */
+const WORKER_DELAY_MS = 300;
+/** The target duration of a batch. */
 const BATCH_MS = 50;
-/** The most runs that it hands over at once. */
+/** The largest number of runs in a batch. */
 const BATCH_MAX = 1000;
-/** How many batches of each thread can wait to be taken. */
-const AHEAD = 4;
+/** The number of batches per worker that may wait to be taken. */
+const BATCHES_AHEAD_MAX = 4;
 
 interface Thread {
   readonly worker: Worker;
-  /** The batch it works on; null if it waits for one. */
+  /** The batch in progress; null if the worker is idle. */
   batch: Batch | null;
-  /** Whether it has loaded its module. */
+  /** Whether the worker has loaded its module. */
   isReady: boolean;
 }
 
@@ -30,7 +27,7 @@ interface Batch extends PromiseWithResolvers<ServedRuns> {
   readonly startedAt: number;
 }
 
-/** The threads of one campaign, until they are disposed of. */
+/** The workers of one campaign. Disposing of the pool terminates them. */
 export class RunThreads implements Disposable {
   readonly #source: RunSource;
   readonly #seedOf: (i: number) => number;
@@ -39,20 +36,20 @@ export class RunThreads implements Disposable {
   readonly #stop: AbortSignal;
   readonly #timer: ReturnType<typeof setTimeout> | undefined;
   readonly #threads: Thread[] = [];
-  /** Those that haven't been taken, in the order of their seeds. */
+  /** The batches not yet taken, in seed order. */
   readonly #batches: Batch[] = [];
   readonly #onStop = () => {
     for (const { batch } of this.#threads) batch?.resolve({ runs: [] });
   };
-  /** The first run that nobody works on. */
+  /** The index of the first unassigned run. */
   #next = 0;
   #batchSize = 1;
 
   /**
-   * Starts threads when the campaign has lasted some time.
+   * Starts the workers once the campaign has run for `WORKER_DELAY_MS`.
    *
-   * @param jobs How many there are; with 1, none.
-   * @param stop Ends all waiting.
+   * @param jobs The number of workers; with 1, the main thread does all the work.
+   * @param stop Resolves all pending batches when aborted.
    */
   constructor(
     { source, seedOf, runs, jobs, stop }: {
@@ -69,17 +66,17 @@ export class RunThreads implements Disposable {
     this.#jobs = jobs;
     this.#stop = stop;
     this.#stop.addEventListener("abort", this.#onStop);
-    if (jobs > 1 && runs > 1) this.#timer = setTimeout(() => this.#start(), ALONE_MS);
+    if (jobs > 1 && runs > 1) this.#timer = setTimeout(() => this.#start(), WORKER_DELAY_MS);
   }
 
-  /** The next runs, if a thread works on them. */
+  /** Returns the next batch, or undefined if no worker has been assigned one. */
   take(): Promise<ServedRuns> | undefined {
     const batch = this.#batches.shift();
-    for (const thread of this.#threads) this.#feed(thread);
+    for (const thread of this.#threads) this.#assignBatch(thread);
     return batch?.promise;
   }
 
-  /** The seed of the next run, which no thread will simulate then; null if there is none left. */
+  /** Reserves the next run for the main thread, and returns its seed; null if no run is left. */
   claim(): number | null {
     return this.#next < this.#runs ? this.#seedOf(this.#next++) : null;
   }
@@ -91,7 +88,7 @@ export class RunThreads implements Disposable {
   }
 
   #start(): void {
-    this.#batchSize = Math.ceil(this.#next * BATCH_MS / ALONE_MS);
+    this.#batchSize = Math.ceil(this.#next * BATCH_MS / WORKER_DELAY_MS);
     const count = Math.min(this.#jobs, this.#runs - this.#next);
     for (let i = 0; i < count; i++) {
       const worker = new Worker(this.#source.module, { type: "module", name: RUN_THREAD });
@@ -100,38 +97,41 @@ export class RunThreads implements Disposable {
       worker.onmessage = ({ data }: MessageEvent<ServedRuns>) => this.#receive(thread, data);
       worker.onerror = (event) => {
         event.preventDefault();
-        this.#lose(thread, event.message);
+        this.#onWorkerError(thread, event.message);
       };
     }
   }
 
-  #receive(thread: Thread, served: ServedRuns): void {
+  #receive(thread: Thread, response: ServedRuns): void {
     const { batch } = thread;
     if (batch !== null) {
       const speed = BATCH_MS / (performance.now() - batch.startedAt);
       this.#batchSize = Math.min(BATCH_MAX, Math.max(1, Math.round(batch.size * speed)));
-      batch.resolve(served);
+      batch.resolve(response);
     }
     thread.batch = null;
     thread.isReady = true;
-    this.#feed(thread);
+    this.#assignBatch(thread);
   }
 
-  /** Gives a thread something to do if it waits, and isn't too far ahead. */
-  #feed(thread: Thread): void {
-    const left = this.#runs - this.#next;
-    const isTooFar = this.#batches.length >= AHEAD * this.#threads.length;
-    if (!thread.isReady || thread.batch !== null || left <= 0 || isTooFar) return;
-    const size = Math.min(this.#batchSize, Math.ceil(left / this.#threads.length));
+  /** Assigns a batch to an idle worker, unless too many batches are already waiting. */
+  #assignBatch(thread: Thread): void {
+    const remaining = this.#runs - this.#next;
+    const isTooFarAhead = this.#batches.length >= BATCHES_AHEAD_MAX * this.#threads.length;
+    if (!thread.isReady || thread.batch !== null || remaining <= 0 || isTooFarAhead) return;
+    const size = Math.min(this.#batchSize, Math.ceil(remaining / this.#threads.length));
     const seeds = Array.from({ length: size }, () => this.#seedOf(this.#next++));
     thread.batch = { ...Promise.withResolvers(), size, startedAt: performance.now() };
     this.#batches.push(thread.batch);
-    const wanted: WantedRuns = { data: this.#source.data, seeds };
-    thread.worker.postMessage(wanted);
+    const request: WantedRuns = { data: this.#source.data, seeds };
+    thread.worker.postMessage(request);
   }
 
-  /** Without a thread that never worked, a campaign only takes longer. */
-  #lose(thread: Thread, reason: string): void {
+  /**
+   * Fails the worker's batch. If the worker never started, it has none, and the campaign only takes
+   * longer.
+   */
+  #onWorkerError(thread: Thread, reason: string): void {
     thread.isReady = false;
     thread.batch?.resolve({ runs: [], error: new Error(`A thread has failed: ${reason}`) });
   }

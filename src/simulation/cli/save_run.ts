@@ -1,7 +1,6 @@
 /**
- * Saves a run, so that it can be repeated without its seed.
- *
- * @module
+ * Saves a run with its random numbers, so that it can be replayed even if the meaning of its seed
+ * changes.
  */
 
 import { oneLine } from "../../core/cli/quote.ts";
@@ -17,21 +16,23 @@ import { Turns } from "./turns.ts";
 import { markRun, marksEvery } from "./run_marks.ts";
 import { allOptions, optionWords } from "./spelling.ts";
 
-/** The kind of file, so that no other one is written over. */
+/** Identifies saved runs, so that `--save` overwrites no other kind of file. */
 export const SAVED_RUN: FileKind = { beginning: TRACE_BEGINNING, name: "a saved run" };
 
-/** Saves a run, and says where.
+/**
+ * Saves a run, and prints the file's name.
  *
- * @throws {Error} naming the file, if that isn't possible. */
+ * @throws {Error} naming the file, if it can't be written.
+ */
 export async function saveRun<Run extends FinishedRun>(
   file: string,
   kept: KeptRun<Run>,
   terminal: Terminal,
 ): Promise<void> {
-  // After an interrupted campaign, the user still wants its results.
-  const nobody = new AbortController().signal;
-  const turns = new Turns(nobody, () => terminal.progress("Saving the run"));
-  const saved = await savedRun(kept, turns);
+  // Not interruptible: the user wants the results of an interrupted campaign too.
+  const neverAborted = new AbortController().signal;
+  const yielder = new Turns(neverAborted, () => terminal.progress("Saving the run"));
+  const saved = await savedRun(kept, yielder);
   terminal.progress("");
   await writeRun(file, saved);
   const { seed } = kept.run.options;
@@ -39,26 +40,32 @@ export async function saveRun<Run extends FinishedRun>(
   terminal.say(`Saved run: ${file}`);
 }
 
-/** Simulates a run again, and notes what it drew. */
+/** Simulates a run again, and records the random numbers that it draws. */
 export async function savedRun<Run extends FinishedRun>(
   { run, plan }: Pick<KeptRun<Run>, "run" | "plan">,
-  turns: Turns,
+  yielder: Turns,
 ): Promise<SavedRun> {
   const { options, result, verdict } = run;
-  const { draws: known } = options;
-  const draws = new TraceDraws(options.seed, known instanceof TraceDraws ? known.noted : {});
+  const { draws: earlierDraws } = options;
+  const draws = new TraceDraws(
+    options.seed,
+    earlierDraws instanceof TraceDraws ? earlierDraws.noted : {},
+  );
   const simulation = plan.simulate({ ...options, draws });
-  const words = optionWords(plan.spelling, allOptions(plan.spelling, options));
+  const args = optionWords(plan.spelling, allOptions(plan.spelling, options));
   const every = marksEvery(result.events);
-  const hashes = await markRun(simulation, every, turns);
-  assert(simulation.traceHash === result.traceHash, "noting what a run draws changes nothing");
+  const hashes = await markRun(simulation, every, yielder);
+  assert(
+    simulation.traceHash === result.traceHash,
+    "recording a run's random numbers doesn't change the run",
+  );
   return {
     version: BUILD,
     protocol: plan.protocol,
     seed: options.seed,
     options: [
       ...(plan.bug === null ? [] : [`--bug=${plan.bug.name}`]),
-      ...words.map((option) => option.join("=")),
+      ...args.map((option) => option.join("=")),
     ],
     topology: plan.spelling.topology?.() ?? null,
     violations: verdict.violations.map(({ property, witness }) => ({

@@ -1,41 +1,41 @@
 /**
- * Looks for a smaller run that still fails: with fewer and plainer options.
+ * Shrinks a failing run: searches for a run with fewer and simpler options that still fails.
  *
- * It knows a run as its command line: a seed and options. An option gets simpler by being left out,
- * which gives it its default; if that doesn't do, by a value nearer to the default. Sizes, such as
- * the number of processes, become as small as possible instead. So a new knob is shrunk without more
- * code.
+ * A run is treated as its command line: a seed and options. The search first omits an option, which
+ * restores its default, and otherwise tries values nearer to the default. Sizes, such as the number
+ * of processes, are minimized instead. A new knob therefore needs no shrinking code.
  *
- * Many options are left out together before single ones are, as in delta debugging (Zeller,
- * Hildebrandt 2002). A smaller run draws other numbers from the same seed, so in the end a few other
- * seeds are tried too.
- *
- * @module
+ * Groups of options are omitted before single ones, as in delta debugging (Zeller and Hildebrandt
+ * 2002). A smaller run draws different numbers from the same seed, so later passes try other seeds
+ * too.
  */
 
 import { seedOf } from "./campaign_plan.ts";
 import type { Turned } from "./knobs.ts";
 
-/** Seeds tried with each smaller run: at first only its own, to get far with few runs. */
+/**
+ * The number of seeds that each pass tries per candidate. The first pass is cheap, and usually
+ * shrinks the most.
+ */
 const SEEDS_TRIED = [1, 8, 40, 200];
 
-/** How much time the checkers allow. With less, a run would fail for no other reason. */
-const ALLOWANCES: ReadonlySet<string> = new Set(["--recovery", "--liveness"]);
+/** The checkers' deadlines are never shrunk: a short deadline alone would make a run fail. */
+const DEADLINE_FLAGS: ReadonlySet<string> = new Set(["--recovery", "--liveness"]);
 
-/** Within this distance, counts are tried one by one. */
-const NEAR = 16;
+/** Within this distance of the goal, counts are also reduced in steps of one. */
+const SINGLE_STEP_DISTANCE = 16;
 
-/** A run as its command line states it. */
+/** A run as its seed and command-line options. */
 export interface StatedRun {
   readonly seed: number;
   readonly turned: Turned;
 }
 
-/** What a simpler run is. */
+/** Defines which values count as simpler. */
 export interface Simplicity {
-  /** The least value of each knob that becomes as small as possible. */
+  /** The smallest value of each knob that is minimized. */
   readonly sizes: Readonly<Record<string, number>>;
-  /** The values of all other knobs if they aren't turned. */
+  /** The default values of the other knobs. */
   readonly defaults: Turned;
   readonly knobs: {
     accepts(flag: string, value: unknown): boolean;
@@ -43,92 +43,92 @@ export interface Simplicity {
   };
 }
 
-/** Whether a run fails in the same way; null ends the search. */
+/** Returns whether a candidate fails in the same way, or null to end the search. */
 export type Fails = (candidate: StatedRun) => Promise<boolean | null>;
 
-/** Finds a smaller run that fails; returns `run` itself if there is none. */
+/** Returns a smaller run that fails, or `run` itself if the search finds none. */
 export async function shrink(
   run: StatedRun,
-  simplicity: Simplicity,
+  rules: Simplicity,
   fails: Fails,
 ): Promise<StatedRun> {
-  const search = new Search(run, simplicity, fails);
+  const search = new Search(run, rules, fails);
   for (const seeds of SEEDS_TRIED) while (await search.pass(seeds));
   return search.smallest;
 }
 
 class Search {
-  readonly #simplicity: Simplicity;
+  readonly #rules: Simplicity;
   readonly #fails: Fails;
-  /** Runs that didn't fail. */
+  /** Candidates that didn't fail. */
   readonly #passed = new Set<string>();
   #isOver = false;
   smallest: StatedRun;
 
-  constructor(run: StatedRun, simplicity: Simplicity, fails: Fails) {
+  constructor(run: StatedRun, rules: Simplicity, fails: Fails) {
     this.smallest = run;
-    this.#simplicity = simplicity;
+    this.#rules = rules;
     this.#fails = fails;
   }
 
-  /** Tries to simplify each option. Returns whether it is worth trying all of them again. */
+  /** Tries to simplify each option. Returns whether another pass could make progress. */
   async pass(seeds: number): Promise<boolean> {
     const before = this.smallest;
-    const { sizes } = this.#simplicity;
-    const flags = Object.keys(before.turned).filter((flag) => !ALLOWANCES.has(flag));
+    const { sizes } = this.#rules;
+    const flags = Object.keys(before.turned).filter((flag) => !DEADLINE_FLAGS.has(flag));
     const isSize = (flag: string) => flag in sizes;
-    await this.#leaveOut(flags.filter((flag) => !isSize(flag)), seeds);
-    // Sizes first: they make all further runs shorter.
+    await this.#omit(flags.filter((flag) => !isSize(flag)), seeds);
+    // Sizes come first, because they make all further runs shorter.
     for (const flag of flags.filter(isSize)) await this.#simplify(flag, seeds);
     for (const flag of flags.filter((flag) => !isSize(flag))) await this.#simplify(flag, seeds);
     return this.smallest !== before && !this.#isOver;
   }
 
-  /** Leaves out as many of these options as possible. */
-  async #leaveOut(flags: readonly string[], seeds: number): Promise<void> {
+  /** Omits as many of these options as possible. */
+  async #omit(flags: readonly string[], seeds: number): Promise<void> {
     if (flags.length === 0) return;
     const rest = Object.entries(this.smallest.turned).filter(([flag]) => !flags.includes(flag));
     if (await this.#try(Object.fromEntries(rest), seeds) || flags.length === 1) return;
     const half = flags.length >> 1;
-    await this.#leaveOut(flags.slice(0, half), seeds);
-    await this.#leaveOut(flags.slice(half), seeds);
+    await this.#omit(flags.slice(0, half), seeds);
+    await this.#omit(flags.slice(half), seeds);
   }
 
   /** Gives an option the simplest value with which the run still fails. */
   async #simplify(flag: string, seeds: number): Promise<void> {
     for (let isSimpler = true; isSimpler;) {
       isSimpler = false;
-      const { turned } = this.smallest;
-      for (const value of this.#simplerValues(flag, turned[flag])) {
-        isSimpler = await this.#try({ ...turned, [flag]: value }, seeds);
+      const { turned: options } = this.smallest;
+      for (const value of this.#simplerValues(flag, options[flag])) {
+        isSimpler = await this.#try({ ...options, [flag]: value }, seeds);
         if (isSimpler) break;
       }
     }
   }
 
   #simplerValues(flag: string, value: unknown): readonly unknown[] {
-    const { sizes, defaults, knobs } = this.#simplicity;
-    const [least, usual] = [sizes[flag], defaults[flag]];
+    const { sizes, defaults, knobs } = this.#rules;
+    const [minimum, defaultValue] = [sizes[flag], defaults[flag]];
     const simpler = Array.isArray(value)
-      ? singlesOf(value)
+      ? singletons(value)
       : isRange(value)
-      ? plainerRanges(value)
+      ? simplerRanges(value)
       : typeof value !== "number"
       ? []
-      : least !== undefined
-      ? smallerThan(value, least, knobs.isCount(flag, value))
+      : minimum !== undefined
+      ? smallerThan(value, minimum, knobs.isCount(flag, value))
       : !knobs.isCount(flag, value)
-      ? plainerThan(value)
-      : typeof usual === "number"
-      ? countsBetween(value, usual)
+      ? rounderThan(value)
+      : typeof defaultValue === "number"
+      ? countsBetween(value, defaultValue)
       : [];
     return simpler.filter((each) => knobs.accepts(flag, each));
   }
 
-  async #try(turned: Turned, seeds: number): Promise<boolean> {
+  async #try(options: Turned, seeds: number): Promise<boolean> {
     const { seed: first } = this.smallest;
     for (let i = 0; i < seeds && !this.#isOver; i++) {
-      const candidate = { seed: seedOf(first, i), turned };
+      const candidate = { seed: seedOf(first, i), turned: options };
       const key = JSON.stringify(candidate);
       if (this.#passed.has(key)) continue;
       const failed = await this.#fails(candidate);
@@ -141,39 +141,43 @@ class Search {
   }
 }
 
-/** Lists of one element each, of a longer one. */
-function singlesOf(list: readonly unknown[]): unknown[][] {
+/** Returns a list for each element; none if the list has only one. */
+function singletons(list: readonly unknown[]): unknown[][] {
   return list.length === 1 ? [] : list.map((element) => [element]);
 }
 
-/** Smaller sizes, down to `least`, the smallest first. */
-function smallerThan(size: number, least: number, isCount: boolean): number[] {
-  if (size <= least) return [];
+/** Returns smaller sizes, starting with `minimum`. */
+function smallerThan(size: number, minimum: number, isCount: boolean): number[] {
+  if (size <= minimum) return [];
   const between = isCount
-    ? countsBetween(size, least)
-    : [size / 2, size * 3 / 4].map(plain).filter((less) => less > least && less < size);
-  return [least, ...between];
+    ? countsBetween(size, minimum)
+    : [size / 2, size * 3 / 4].map(roundToOneDigit).filter((smaller) =>
+      smaller > minimum && smaller < size
+    );
+  return [minimum, ...between];
 }
 
-/** Counts between two, those next to the goal first. */
+/** Returns counts between `count` and `goal`, nearest to the goal first. */
 function countsBetween(count: number, goal: number): number[] {
-  const way = goal - count;
-  const step = Math.sign(way);
-  const steps = [way - step, Math.trunc(way / 2), Math.trunc(way / 4)];
-  if (Math.abs(way) <= NEAR) steps.push(step);
-  return [...new Set(steps)].filter((far) => far !== 0 && far !== way).map((far) => count + far);
+  const distance = goal - count;
+  const step = Math.sign(distance);
+  const steps = [distance - step, Math.trunc(distance / 2), Math.trunc(distance / 4)];
+  if (Math.abs(distance) <= SINGLE_STEP_DISTANCE) steps.push(step);
+  return [...new Set(steps)].filter((offset) => offset !== 0 && offset !== distance).map((offset) =>
+    count + offset
+  );
 }
 
-/** Numbers with one digit around a number that has more. */
-function plainerThan(value: number): number[] {
-  if (plain(value) === value) return [];
+/** Returns nearby numbers with one significant digit; none if `value` has only one. */
+function rounderThan(value: number): number[] {
+  if (roundToOneDigit(value) === value) return [];
   const unit = Number(`1e${value.toExponential().split("e")[1]}`);
   const below = Math.floor(value / unit);
-  return [value / 2, below * unit, (below + 1) * unit].map(plain);
+  return [value / 2, below * unit, (below + 1) * unit].map(roundToOneDigit);
 }
 
-/** With one digit. */
-function plain(value: number): number {
+/** Rounds to one significant digit. */
+function roundToOneDigit(value: number): number {
   return Number(value.toPrecision(1));
 }
 
@@ -186,7 +190,7 @@ function isRange(value: unknown): value is Range {
   return typeof value === "object" && value !== null && "minMs" in value;
 }
 
-function plainerRanges({ minMs, maxMs }: Range): Range[] {
-  const ranges = plainerThan(maxMs).map((max) => ({ minMs: Math.min(minMs, max), maxMs: max }));
+function simplerRanges({ minMs, maxMs }: Range): Range[] {
+  const ranges = rounderThan(maxMs).map((max) => ({ minMs: Math.min(minMs, max), maxMs: max }));
   return minMs === 0 ? ranges : [{ minMs: 0, maxMs }, ...ranges];
 }

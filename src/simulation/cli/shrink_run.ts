@@ -1,7 +1,6 @@
 /**
- * Looks for the smallest run that fails in the same way as another, and prints it.
- *
- * @module
+ * Implements `--shrink`: finds the smallest run that fails in the same way as a given one, and
+ * prints it.
  */
 
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
@@ -12,12 +11,12 @@ import { replayCommand } from "./replay_command.ts";
 import { type Fails, shrink } from "./shrink.ts";
 import { countsOf, fewestOptions, isAllowed, simplicityOf } from "./spelling.ts";
 
-/** The most runs that are tried. */
+/** The largest number of candidates to try. */
 const RUNS_MAX = 2000;
-/** No further run is tried after so many events, unless a plan has cheaper ones: a few seconds. */
+/** The default budget of the search, in simulated events: a few seconds. */
 const EVENTS_MAX = 1_000_000;
 
-/** Looks for a smaller run that violates the same property, and prints it. */
+/** Searches for a smaller run that violates the same property, and prints it. */
 export async function shrinkRun<Run extends FinishedRun>(
   kept: KeptRun<Run>,
   terminal: Terminal,
@@ -31,12 +30,15 @@ export async function shrinkRun<Run extends FinishedRun>(
   let smallest = kept;
   let tried = 0;
   let events = 0;
-  const turns = new Turns(campaign.stop, () => terminal.progress(`Shrinking: ${tried} runs tried`));
+  const yielder = new Turns(
+    campaign.stop,
+    () => terminal.progress(`Shrinking: ${tried} runs tried`),
+  );
   const fails: Fails = async ({ seed, turned }) => {
     if (tried >= RUNS_MAX || events >= shrinkingEvents) return null;
     if (!isAllowed(spelling, turned)) return false;
     const plan = spelling.plan(turned);
-    const run = await simulateRun(plan, plan.run(seed), turns);
+    const run = await simulateRun(plan, plan.run(seed), yielder);
     if (run === null) return null;
     tried++;
     events += run.result.events;
@@ -44,9 +46,9 @@ export async function shrinkRun<Run extends FinishedRun>(
     smallest = { run, campaign, plan, isShrunk: true };
     return true;
   };
-  const stated = { seed: options.seed, turned: fewestOptions(spelling, options) };
-  // A saved run may have had other random numbers than its seed has now.
-  if (await fails(stated)) await shrink(stated, simplicityOf(spelling, stated), fails);
+  const initial = { seed: options.seed, turned: fewestOptions(spelling, options) };
+  // A saved run may no longer fail with the numbers that its seed draws now.
+  if (await fails(initial)) await shrink(initial, simplicityOf(spelling, initial), fails);
   terminal.progress("");
 
   const { run, plan } = smallest;

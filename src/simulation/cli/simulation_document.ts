@@ -1,9 +1,4 @@
-/**
- * The report of a campaign of simulations other than those of ordered multicast: the run shown, and
- * its origin.
- *
- * @module
- */
+/** Builds the HTML report of a campaign's run, for all simulators except ordered multicast. */
 
 import { commandLine } from "../../core/host/shell_quote.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
@@ -18,29 +13,31 @@ import type { KeptRun } from "./keep_run.ts";
 import { replayCommand } from "./replay_command.ts";
 import { fewestWords } from "./spelling.ts";
 
-/** The part of a report about one kind of run. */
+/** The simulator-specific part of a report. */
 export type ReportPart = Partial<Pick<ReportData, "ring" | "gossip" | "persistent" | "story">>;
 
-/** What a report shows of a run. */
+/** Converts a run to the contents of its report. */
 export interface RunDocument<Run> {
-  /** What was run, briefly. */
+  /** Returns a short description of the run. */
   title(run: Run): string;
   part(run: Run, campaign: Omit<ShownRun, "properties">): ReportPart;
 }
 
-/** Writes a report of a campaign's run if the user wants one.
+/**
+ * Writes the report of a campaign's run, if the user asked for one.
  *
- * @throws {Error} naming the file, if that can't be written. */
+ * @throws {Error} naming the file, if it can't be written.
+ */
 export async function reportCampaign<Run extends FinishedRun>(
   { run, plan, campaign: { options: { report: file }, tally }, isShrunk }: KeptRun<Run>,
-  document: RunDocument<Run>,
+  reporter: RunDocument<Run>,
   terminal: Terminal,
 ): Promise<void> {
   if (file === undefined) return;
   const { options: { seed }, result: { faults, traceHash } } = run;
   const { runs, failedRuns } = tally;
   const data = reportData({
-    title: document.title(run),
+    title: reporter.title(run),
     made: {
       version: BUILD,
       command: `${replayCommand(plan, seed)} ${commandLine(["--report", file])}`,
@@ -53,50 +50,54 @@ export async function reportCampaign<Run extends FinishedRun>(
       ],
     },
     story: [describeOutcome(tally, run, isShrunk)],
-    ...document.part(run, { seed, runs, failedRuns, counts: plan.rows(faults) }),
+    ...reporter.part(run, { seed, runs, failedRuns, counts: plan.rows(faults) }),
   });
   await writeReport(file, data, terminal);
 }
 
-/** A report without runs of ordered multicast. */
+/** Returns the data of a report that has no runs of ordered multicast. */
 export function reportData(
   parts: Pick<ReportData, "title" | "made" | "story"> & ReportPart,
 ): ReportData {
-  const nothing = { ring: null, gossip: null, persistent: null };
-  return { format: REPORT_FORMAT, orders: [], ...nothing, ...parts };
+  const emptyParts = { ring: null, gossip: null, persistent: null };
+  return { format: REPORT_FORMAT, orders: [], ...emptyParts, ...parts };
 }
 
-/** The fact that a deliberate mistake was run, if one was. */
+/** Returns the report's row about the planted bug, if there is one. */
 export function mistakeFacts(bug: Mistake | null): [name: string, value: string][] {
   return bug === null ? [] : [["Mistake", `${bug.name}: ${bug.explanation}`]];
 }
 
-/** Says whether the runs kept what was demanded.
+/**
+ * Returns a sentence about how many runs failed, and which run the report shows.
  *
- * @param isShrunk Whether this run was made smaller than those of the campaign.
- * @param demand What that is, such as "promised property". */
+ * @param isShrunk Whether the run shown is the result of shrinking.
+ * @param propertyNoun The term for a checked property, such as "promised property".
+ */
 export function describeOutcome(
   { runs, failedRuns }: Pick<ShownRun, "runs" | "failedRuns">,
   { options: { seed }, verdict: { violations } }: FinishedRun,
   isShrunk: boolean,
-  demand = "promised property",
+  propertyNoun = "promised property",
 ): string {
   const [all, some] = [grouped(runs), grouped(failedRuns)];
   if (isShrunk) {
-    return `${runs === 1 ? "The run" : `${some} of ${all} runs`} violated a ${demand}. This is a ` +
+    return `${
+      runs === 1 ? "The run" : `${some} of ${all} runs`
+    } violated a ${propertyNoun}. This is a ` +
       `smaller run with the same violation, with seed ${seed}.`;
   }
   if (violations.length === 0) {
     return runs === 1
-      ? `The run with seed ${seed} violated no ${demand}.`
-      : `None of the ${all} runs violated a ${demand}. This is the last one, with seed ${seed}.`;
+      ? `The run with seed ${seed} violated no ${propertyNoun}.`
+      : `None of the ${all} runs violated a ${propertyNoun}. This is the last one, with seed ${seed}.`;
   }
   return runs === 1
-    ? `The run with seed ${seed} violated a ${demand}.`
-    : `${some} of ${all} runs violated a ${demand}. This is one of them, with seed ${seed}.`;
+    ? `The run with seed ${seed} violated a ${propertyNoun}.`
+    : `${some} of ${all} runs violated a ${propertyNoun}. This is one of them, with seed ${seed}.`;
 }
 
-/** Says how many runs there were, and how many of them failed. */
+/** Formats the number of runs and of failed runs. */
 export function countRuns(
   { runs, failedRuns }: Pick<ShownRun, "runs" | "failedRuns">,
 ): string {

@@ -1,8 +1,4 @@
-/**
- * How runs are spelled out, as command lines without --swarm.
- *
- * @module
- */
+/** Converts runs to explicit command lines, which need no `--swarm`. */
 
 import { UsageError } from "../../core/cli/exit_codes.ts";
 import type { SavedTopology } from "../host/trace_file.ts";
@@ -12,42 +8,44 @@ import type { FinishedRun } from "./finished_run.ts";
 import type { Turned } from "./knobs.ts";
 import type { Simplicity, StatedRun } from "./shrink.ts";
 
-/** The part of a `KnobSet` that is needed here. */
+/** The part of `KnobSet` that this conversion needs. */
 interface Knobs<Options> {
   read(run: Options): Turned;
-  formatTurned(turned: Turned): string[];
+  formatTurned(options: Turned): string[];
   accepts(flag: string, value: unknown): boolean;
   isCount(flag: string, value: number): boolean;
 }
 
-/** What a protocol says about these command lines. */
+/** Describes how a simulator's runs map to command lines. */
 export interface Spelling<Run extends FinishedRun> {
   readonly knobs: Knobs<Run["options"]>;
-  /** Knobs that are always spelled out, and that make a run smaller the lower they are, with the
-   * least value that makes sense. */
+  /**
+   * The knobs that determine a run's size, each with its smallest useful value. They are always
+   * written out.
+   */
   readonly sizes: Readonly<Record<string, number>>;
-  /** The options of a run that aren't knobs. */
+  /** Returns the options of a run that aren't knobs. */
   others?(run: Run["options"]): Turned;
-  /** The links between regions, if there are any. */
+  /** Returns the links between regions, if the run has any. */
   topology?(): SavedTopology | null;
-  /** After how many events the search for a smaller run ends. */
+  /** The budget for shrinking, in simulated events. */
   readonly shrinkingEvents?: number;
-  /** How large a run is, in a few words. */
+  /** Describes the size of a run in a few words. */
   describe(run: Run["options"]): string;
-  /** Throws a UsageError if knobs contradict each other, besides the delays. */
-  check?(turned: Turned): void;
-  /** The plan of a command line with these options in place of all that describe a run. */
+  /** Throws a UsageError if knobs contradict each other. The delays are checked separately. */
+  check?(options: Turned): void;
+  /** Returns the plan in which these options replace all options that describe a run. */
   plan(options: Turned): CampaignPlan<Run>;
 }
 
-/** Whether the command line accepts these options together. */
+/** Returns whether the command line accepts these options together. */
 export function isAllowed<Run extends FinishedRun>(
   { check }: Spelling<Run>,
-  turned: Turned,
+  options: Turned,
 ): boolean {
   try {
-    checkDelays(turned);
-    check?.(turned);
+    checkDelays(options);
+    check?.(options);
     return true;
   } catch (error) {
     if (error instanceof UsageError) return false;
@@ -55,16 +53,16 @@ export function isAllowed<Run extends FinishedRun>(
   }
 }
 
-/** What is simpler than a run with these options. */
+/** Returns the rules for shrinking a run with these options. */
 export function simplicityOf<Run extends FinishedRun>(
   { knobs, sizes, plan }: Spelling<Run>,
-  { seed, turned }: StatedRun,
+  { seed, turned: options }: StatedRun,
 ): Simplicity {
-  const necessary = Object.fromEntries(Object.keys(sizes).map((flag) => [flag, turned[flag]]));
+  const necessary = Object.fromEntries(Object.keys(sizes).map((flag) => [flag, options[flag]]));
   return { knobs, sizes, defaults: knobs.read(plan(necessary).run(seed)) };
 }
 
-/** The counts among the sizes of a run, for programs. */
+/** Returns the sizes of a run that are counts, for JSON output. */
 export function countsOf<Run extends FinishedRun>(
   { knobs, sizes }: Spelling<Run>,
   run: Run["options"],
@@ -74,7 +72,7 @@ export function countsOf<Run extends FinishedRun>(
   return Object.fromEntries(counts.map(([flag, value]) => [flag.slice(2), value]));
 }
 
-/** The options of a run, with those that have their defaults. */
+/** Returns all options of a run, including those that have their default. */
 export function allOptions<Run extends FinishedRun>(
   { knobs, others }: Spelling<Run>,
   run: Run["options"],
@@ -82,41 +80,41 @@ export function allOptions<Run extends FinishedRun>(
   return { ...knobs.read(run), ...others?.(run) };
 }
 
-/** The words of each option on a command line. */
+/** Returns the command-line arguments of each option. */
 export function optionWords<Run extends FinishedRun>(
   { knobs }: Spelling<Run>,
   options: Turned,
 ): string[][] {
   return Object.entries(options).map(([name, value]) => {
-    const words = knobs.formatTurned({ [name]: value });
-    if (words.length > 0) return words;
+    const args = knobs.formatTurned({ [name]: value });
+    if (args.length > 0) return args;
     return value === true ? [`--${name}`] : [`--${name}`, String(value)];
   });
 }
 
-/** The fewest options that make the same run. */
+/** Returns a minimal set of options that produces the same run. */
 export function fewestOptions<Run extends FinishedRun>(
-  spelling: Spelling<Run>,
+  commandLine: Spelling<Run>,
   run: Run["options"],
 ): Turned {
-  const textOf = (each: Run["options"]) => {
-    const { knobs, others } = spelling;
+  const fingerprint = (each: Run["options"]) => {
+    const { knobs, others } = commandLine;
     return JSON.stringify([knobs.formatTurned(knobs.read(each)), others?.(each)]);
   };
-  const wanted = textOf(run);
-  let options = allOptions(spelling, run);
+  const expected = fingerprint(run);
+  let options = allOptions(commandLine, run);
   for (const flag of Object.keys(options)) {
-    if (flag in spelling.sizes) continue;
+    if (flag in commandLine.sizes) continue;
     const { [flag]: _, ...fewer } = options;
-    if (textOf(spelling.plan(fewer).run(run.seed)) === wanted) options = fewer;
+    if (fingerprint(commandLine.plan(fewer).run(run.seed)) === expected) options = fewer;
   }
   return options;
 }
 
-/** The words of a command line that states a run with as few options as possible. */
+/** Returns the arguments of a minimal command line for a run. */
 export function fewestWords<Run extends FinishedRun>(
-  spelling: Spelling<Run>,
+  commandLine: Spelling<Run>,
   run: Run["options"],
 ): string[] {
-  return optionWords(spelling, fewestOptions(spelling, run)).flat();
+  return optionWords(commandLine, fewestOptions(commandLine, run)).flat();
 }

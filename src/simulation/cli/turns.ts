@@ -1,46 +1,44 @@
-/**
- * Long work in slices, so that signals and the terminal get their turn.
- *
- * @module
- */
+/** Splits long computations into slices, so that the event loop can handle signals and output. */
 
 /** About 10 ms of work. */
 const SLICE_EVENTS = 5000;
-/** How often progress is shown and signals are handled. */
-const TURN_MS = 100;
+/** How often the computation yields to show progress and handle signals. */
+const YIELD_INTERVAL_MS = 100;
 
 /** Yields to the event loop periodically. */
 export class Turns {
   readonly #stop: AbortSignal;
-  readonly #onTurn: () => void;
-  #turnedAt = performance.now();
+  readonly #onYield: () => void;
+  #yieldedAt = performance.now();
 
-  /** Calls `onTurn` at each turn, and ends the work when `stop` is aborted. */
-  constructor(stop: AbortSignal, onTurn: () => void) {
+  /** Calls `onYield` before each yield. Aborting `stop` ends the computation. */
+  constructor(stop: AbortSignal, onYield: () => void) {
     this.#stop = stop;
-    this.#onTurn = onTurn;
+    this.#onYield = onYield;
   }
 
-  /** Yields if it is time to, and returns whether to go on. */
+  /** Yields if it is time to, and returns whether to continue. */
   async goOn(): Promise<boolean> {
-    if (performance.now() - this.#turnedAt >= TURN_MS) {
-      this.#onTurn();
+    if (performance.now() - this.#yieldedAt >= YIELD_INTERVAL_MS) {
+      this.#onYield();
       await new Promise((resolve) => setTimeout(resolve, 0));
-      this.#turnedAt = performance.now();
+      this.#yieldedAt = performance.now();
     }
     return !this.#stop.aborted;
   }
 }
 
-/** Runs a simulation to its end, slice by slice. Returns its duration in milliseconds; null if it
- * was interrupted. */
+/**
+ * Runs a simulation to its end in slices. Returns the real time that it took in milliseconds, or
+ * null if it was interrupted.
+ */
 export async function runInSlices(
   simulation: { advance(maxEvents: number): boolean },
-  turns: Turns,
+  yielder: Turns,
 ): Promise<number | null> {
   let tookMs = 0;
   for (let isOver = false; !isOver;) {
-    if (!await turns.goOn()) return null;
+    if (!await yielder.goOn()) return null;
     const resumedAt = performance.now();
     isOver = simulation.advance(SLICE_EVENTS);
     tookMs += performance.now() - resumedAt;

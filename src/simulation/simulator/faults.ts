@@ -164,21 +164,18 @@ export function faultPeriodOf(
   return Math.max(SHORTEST_FAULT_PERIOD_MS, loadMs);
 }
 
-/** The actual faults of a run. */
+/** The number of faults that occurred in a run. */
 export interface FaultCounts {
   /** Datagrams lost by `lossRate`. */
   lost: number;
-  /** Datagrams that arrived twice. */
   duplicated: number;
   /** Datagrams that arrived after one that the same process had sent later. */
   reordered: number;
-  /** Datagrams with which a stranger did something. */
+  /** Datagrams that an attacker tampered with or replayed. */
   forged: number;
-  /** Processes that crashed. */
+  /** Crashed processes. */
   crashed: number;
-  /** Pauses. */
   paused: number;
-  /** Partitions. */
   partitions: number;
   /** Datagrams lost to a partition. */
   cut: number;
@@ -186,11 +183,10 @@ export interface FaultCounts {
   clogged: number;
   /** Datagrams lost because the queue of a link or a slow receiver's buffer was full. */
   overflowed: number;
-  /** Datagrams that were too large for a link. */
+  /** Datagrams dropped because they exceeded a link's MTU. */
   swallowed: number;
 }
 
-/** All counts at zero. */
 export function noFaultCounts(): FaultCounts {
   return {
     lost: 0,
@@ -207,11 +203,11 @@ export function noFaultCounts(): FaultCounts {
   };
 }
 
-/** Adds `more` to `to`. */
+/** Adds each count of `more` to the same count of `total`. */
 export function addFaultCounts<Counts extends Record<keyof Counts, number>>(
-  to: Counts,
+  total: Counts,
   more: Readonly<Counts>,
 ): void {
-  const sums: Record<keyof Counts, number> = to;
-  for (const key of Object.keys(to) as (keyof Counts)[]) sums[key] += more[key];
+  const sums: Record<keyof Counts, number> = total;
+  for (const key of Object.keys(total) as (keyof Counts)[]) sums[key] += more[key];
 }

@@ -333,10 +333,25 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
 /** Released options that the help now shows under another name. The released name is still accepted. */
 const RENAMED: Readonly<Record<string, string>> = {
   "--store FILE": "--store STORE", // It may be a URL too.
+  "--ambushes N": "--targeted-faults N",
   "--calm-loss PERCENT": "--residual-loss PERCENT",
+  "--drills N": "--detection-tests N",
+  "--echoes PERCENT": "--late-duplicates PERCENT",
+  "--give-up DURATION": "--member-timeout DURATION",
   "--give-ups PERCENT": "--timed-requests PERCENT",
+  "--kept N": "--cached-messages N",
+  "--max-news N": "--max-updates N",
+  "--max-others N": "--max-peers N",
+  "--max-pieces N": "--max-ranges N",
+  "--max-told N": "--max-sent N",
   "--namesakes N": "--name-conflicts N",
   "--patience-max DURATION": "--request-timeout-max DURATION",
+  "--relapses PERCENT": "--repeat-crashes PERCENT",
+  "--remember DURATION": "--dedup-window DURATION",
+  "--remembered N": "--dedup-window N",
+  "--sieges N": "--quorum-restarts N",
+  "--sign-of-life DURATION": "--heartbeat DURATION",
+  "--twins N": "--duplicate-ids N",
   "--wishes PERCENT": "--successor-requests PERCENT",
 };
 
