@@ -7,7 +7,8 @@
 import type { InferValue } from "@optique/core/parser";
 import type { Command } from "../../core/cli/command.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
-import { checkDelays, explainOrRun } from "../../simulation/cli/campaign_options.ts";
+import { explainOrRun } from "../../simulation/cli/campaign_options.ts";
+import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { GOSSIP_BUGS } from "../simulator/gossip_bugs.ts";
 import { checkProbes, parser, type SimulateGossipOptions, swarmParser } from "./gossip_knobs.ts";
 import { checkReaction } from "./mongering_options.ts";

@@ -5,7 +5,8 @@
  */
 
 import type { Command } from "../../core/cli/command.ts";
-import { campaignNotes, checkDelays, explainOrRun } from "../../simulation/cli/campaign_options.ts";
+import { campaignNotes, explainOrRun } from "../../simulation/cli/campaign_options.ts";
+import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { MEMBER_BUGS } from "../simulator/member_bugs.ts";
 import { parser, type SimulateMemberOptions } from "./member_knobs.ts";
 

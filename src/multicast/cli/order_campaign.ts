@@ -14,15 +14,19 @@ import type { Landmark } from "../../core/protocol/landmark.ts";
 import type { Order } from "../../core/protocol/process.ts";
 import { counted } from "../../report/model/formats.ts";
 import { REPORTED_PROPERTIES } from "../../report/run_event.ts";
-import type { CampaignPlan, RunSource } from "../../simulation/cli/campaign_plan.ts";
+import type {
+  CampaignPlan,
+  KeptRun,
+  RunSource,
+  Spelling,
+} from "../../simulation/cli/campaign_plan.ts";
 import { datagramRows } from "../../simulation/cli/campaign_printer.ts";
 import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
-import type { KeptRun } from "../../simulation/cli/keep_run.ts";
 import { replayCommand } from "../../simulation/cli/replay_command.ts";
 import { serveRuns } from "../../simulation/cli/run_server.ts";
 import { faultPeriodOf } from "../../simulation/simulator/faults.ts";
 import type { SimulationTally } from "../../simulation/cli/simulation_tally.ts";
-import { fewestWords, type Spelling } from "../../simulation/cli/spelling.ts";
+import { fewestWords } from "../../simulation/cli/spelling.ts";
 import type { SavedTopology } from "../../simulation/host/trace_file.ts";
 import { promised } from "../checkers/judge.ts";
 import type { Property } from "../checkers/verdict.ts";

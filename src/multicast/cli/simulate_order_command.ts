@@ -6,7 +6,8 @@
 
 import type { Command } from "../../core/cli/command.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
-import { campaignNotes, checkDelays, explainOrRun } from "../../simulation/cli/campaign_options.ts";
+import { campaignNotes, explainOrRun } from "../../simulation/cli/campaign_options.ts";
+import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { ORDER_BUGS } from "../simulator/order_bugs.ts";
 import { checkPlans, parser, type SimulateOrderOptions } from "./order_knobs.ts";
 
@@ -34,7 +35,7 @@ export const command: Command<SimulateOrderOptions> = {
     const { bug, order: wanted } = options;
     const known = ORDER_BUGS.get(bug ?? "");
     if (known !== undefined && wanted !== undefined && wanted !== known.order) {
-      throw new UsageError(`--bug: ${known.name} is a mistake in ${known.order}, not in ${wanted}`);
+      throw new UsageError(`--bug: ${known.name} is a bug in ${known.order}, not in ${wanted}`);
     }
     checkDelays(options);
     checkPlans(options);

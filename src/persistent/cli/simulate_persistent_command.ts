@@ -5,7 +5,8 @@
  */
 
 import type { Command } from "../../core/cli/command.ts";
-import { campaignNotes, checkDelays, explainOrRun } from "../../simulation/cli/campaign_options.ts";
+import { campaignNotes, explainOrRun } from "../../simulation/cli/campaign_options.ts";
+import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { PERSISTENT_BUGS } from "../simulator/persistent_bugs.ts";
 import { parser, type SimulatePersistentOptions } from "./persistent_knobs.ts";
 

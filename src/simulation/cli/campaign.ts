@@ -7,7 +7,12 @@ import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED } from "../../core/cli/exit_c
 import { catchSignals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { refuseUnwritableFile } from "../../report/cli/write_report.ts";
-import { type CampaignPlan, seedOf } from "./campaign_plan.ts";
+import {
+  type CampaignOptions,
+  type CampaignPlan,
+  type CampaignState,
+  seedOf,
+} from "./campaign_plan.ts";
 import { CampaignPrinter } from "./campaign_printer.ts";
 import { compareCosts } from "./compare_costs.ts";
 import { printCosts } from "./cost_table.ts";
@@ -19,30 +24,10 @@ import { RunThreads } from "./run_threads.ts";
 import { SAVED_RUN } from "./save_run.ts";
 import { SimulationTally } from "./simulation_tally.ts";
 
+export type { CampaignOptions };
+
 /** Every planted bug is caught within this many runs. */
 const RUNS_UNTIL_CAUGHT = 1000;
-
-/** The command-line options of a campaign. */
-export interface CampaignOptions {
-  readonly seed?: number | undefined;
-  readonly runs?: number | undefined;
-  /** The number of worker threads; one for each core by default. */
-  readonly jobs?: number | undefined;
-  /** Whether to print each run. */
-  readonly each: boolean;
-  /** A file with an earlier campaign's JSON output, to compare costs with. */
-  readonly compare?: string | undefined;
-  /** Whether to search for a smaller failing run. */
-  readonly shrink?: boolean;
-  /** The file in which to save the run. */
-  readonly save?: string | undefined;
-  /** The folder for the run's logs, if the protocol writes any. */
-  readonly history?: string | undefined;
-  /** The file for an HTML report. */
-  readonly report?: string | undefined;
-  /** Whether to print the run's timeline. */
-  readonly seconds?: boolean;
-}
 
 /**
  * Runs a campaign, prints its results, and returns the exit code.
@@ -83,7 +68,7 @@ function campaignExitCode<Run extends FinishedRun>({ plan, tally }: Campaign<Run
 }
 
 /** The state of a running or finished campaign. */
-export class Campaign<Run extends FinishedRun> {
+export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
   readonly plan: CampaignPlan<Run>;
   readonly options: CampaignOptions;
   /** Aborted when the user interrupts the campaign. */

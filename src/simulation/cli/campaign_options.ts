@@ -3,14 +3,12 @@
 import type { Command } from "../../core/cli/command.ts";
 import { maybe, type OutputOptions, toggle } from "../../core/cli/options.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { UsageError } from "../../core/cli/exit_codes.ts";
 import { file } from "../../core/cli/values/path.ts";
 import { runCount, wholeNumber } from "../../core/cli/values/numbers.ts";
 import { word } from "../../core/cli/values/words.ts";
 import { formatTable } from "../../report/table.ts";
 import type { SavedTopology } from "../host/trace_file.ts";
-import type { CampaignOptions } from "./campaign.ts";
-import type { CampaignPlan, Mistake } from "./campaign_plan.ts";
+import type { CampaignOptions, CampaignPlan, Mistake } from "./campaign_plan.ts";
 import type { FinishedRun } from "./finished_run.ts";
 import { seedFrom, warnOfVersion } from "./replay_command.ts";
 
@@ -43,7 +41,7 @@ export function campaignOptions(bugs: ReadonlyMap<string, Mistake>) {
     each: toggle(["--each"], "Print each run, with its hash"),
     bug: maybe(
       "--bug",
-      word({ metavar: "NAME", noun: "mistake", known: [...bugs.keys(), LIST] }),
+      word({ metavar: "NAME", noun: "bug", known: [...bugs.keys(), LIST] }),
       "Run the protocol with a planted bug; list explains all of them",
     ),
     compare: maybe(
@@ -81,22 +79,6 @@ export function campaignNotes(group: string): string[] {
     "command that replays its run. Exit code 3: a promised property was violated, or the runs " +
     "cost more than the baseline. Exit code 1: no run caught the bug of --bug.",
   ];
-}
-
-/**
- * Checks that the mean delay is not below the minimum.
- *
- * @throws {UsageError} if it is.
- */
-export function checkDelays(
-  { "--delay-min": min, "--delay-mean": mean }: {
-    readonly "--delay-min"?: number | undefined;
-    readonly "--delay-mean"?: number | undefined;
-  },
-): void {
-  if (min !== undefined && mean !== undefined && mean < min) {
-    throw new UsageError("--delay-mean: is below --delay-min");
-  }
 }
 
 /**
@@ -138,7 +120,7 @@ function listBugs(bugs: readonly Mistake[], terminal: Terminal): number {
     terminal.event({ event: "bug", name, order, caughtBy, explanation });
   }
   const hasOrders = bugs.some(({ order }) => order !== undefined);
-  const header = ["mistake", ...(hasOrders ? ["order"] : []), "caught by"];
+  const header = ["bug", ...(hasOrders ? ["order"] : []), "caught by"];
   const rows = bugs.map(({ name, order, caughtBy }) => [
     name,
     ...(hasOrders ? [order ?? ""] : []),

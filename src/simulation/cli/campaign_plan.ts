@@ -1,12 +1,10 @@
 /** The interface between a simulator and the campaign runner. */
 
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import type { Landmark } from "../../core/protocol/landmark.ts";
-import type { CountsOf, FinishedRun, SimulationVerdict } from "./finished_run.ts";
-import type { KeptRun } from "./keep_run.ts";
-import type { TracedSimulation } from "./run_marks.ts";
+import type { SavedTopology } from "../host/trace_file.ts";
+import type { CountsOf, FinishedRun, RunPlan } from "./finished_run.ts";
+import type { Turned } from "./knobs.ts";
 import type { SimulationTally } from "./simulation_tally.ts";
-import type { Spelling } from "./spelling.ts";
 
 /** Seeds wrap around at this value, so that `--seed` accepts all of them. */
 const SEED_COUNT = 2 ** 32;
@@ -30,7 +28,7 @@ export interface RunSource {
 }
 
 /** A simulator's part of a campaign, for one command line. */
-export interface CampaignPlan<Run extends FinishedRun> {
+export interface CampaignPlan<Run extends FinishedRun> extends RunPlan<Run> {
   readonly protocol: string;
   /** The option that selects campaigns, if the command does something else by default. */
   readonly mode?: string;
@@ -49,8 +47,6 @@ export interface CampaignPlan<Run extends FinishedRun> {
   readonly settings: readonly string[];
   /** The file of the saved run, when one is replayed. */
   readonly file?: string;
-  /** The coverage points that a campaign is expected to hit. */
-  readonly landmarks: readonly Landmark[];
   /** The description of each kind of cost. */
   readonly costs: Readonly<Record<string, string>>;
 
@@ -61,10 +57,6 @@ export interface CampaignPlan<Run extends FinishedRun> {
    * Returns the options of the run with this seed. Knobs override the values that a swarm draws.
    */
   run(seed: number): Run["options"];
-  /** Creates a simulation, which runs until `advance` returns true. */
-  simulate(options: Run["options"]): TracedSimulation & { result(): Run["result"] };
-  /** Checks the properties of a finished run. */
-  judge(options: Run["options"], result: Run["result"]): SimulationVerdict;
 
   /** Explains the notation of a witness that was just printed. */
   explain?(witness: string, terminal: Terminal): void;
@@ -86,6 +78,79 @@ export interface CampaignPlan<Run extends FinishedRun> {
   readonly eventfulOptions: string;
   /** A sentence that suggests what to do after a failed run. */
   readonly hintIfFailed?: string;
+}
+
+/** The part of `KnobSet` that this conversion needs. */
+interface Knobs<Options> {
+  read(run: Options): Turned;
+  formatTurned(options: Turned): string[];
+  accepts(flag: string, value: unknown): boolean;
+  isCount(flag: string, value: number): boolean;
+}
+
+/** Describes how a simulator's runs map to command lines. */
+export interface Spelling<Run extends FinishedRun> {
+  readonly knobs: Knobs<Run["options"]>;
+  /**
+   * The knobs that determine a run's size, each with its smallest useful value. They are always
+   * written out.
+   */
+  readonly sizes: Readonly<Record<string, number>>;
+  /** Returns the options of a run that aren't knobs. */
+  others?(run: Run["options"]): Turned;
+  /** Returns the links between regions, if the run has any. */
+  topology?(): SavedTopology | null;
+  /** The budget for shrinking, in simulated events. */
+  readonly shrinkingEvents?: number;
+  /** Describes the size of a run in a few words. */
+  describe(run: Run["options"]): string;
+  /** Throws a UsageError if knobs contradict each other. The delays are checked separately. */
+  check?(options: Turned): void;
+  /** Returns the plan in which these options replace all options that describe a run. */
+  plan(options: Turned): CampaignPlan<Run>;
+}
+
+/** The command-line options of a campaign. */
+export interface CampaignOptions {
+  readonly seed?: number | undefined;
+  readonly runs?: number | undefined;
+  /** The number of worker threads; one for each core by default. */
+  readonly jobs?: number | undefined;
+  /** Whether to print each run. */
+  readonly each: boolean;
+  /** A file with an earlier campaign's JSON output, to compare costs with. */
+  readonly compare?: string | undefined;
+  /** Whether to search for a smaller failing run. */
+  readonly shrink?: boolean;
+  /** The file in which to save the run. */
+  readonly save?: string | undefined;
+  /** The folder for the run's logs, if the protocol writes any. */
+  readonly history?: string | undefined;
+  /** The file for an HTML report. */
+  readonly report?: string | undefined;
+  /** Whether to print the run's timeline. */
+  readonly seconds?: boolean;
+}
+
+/** A campaign as the code that saves and reports its runs sees it. */
+export interface CampaignState<Run extends FinishedRun> {
+  readonly plan: CampaignPlan<Run>;
+  readonly options: CampaignOptions;
+  readonly stop: AbortSignal;
+  readonly tally: SimulationTally<Run>;
+  readonly failed: FinishedRun | null;
+  readonly last: FinishedRun | null;
+  again(run: FinishedRun, terminal: Terminal): Promise<Run>;
+  isCaught(run: FinishedRun): boolean;
+}
+
+/** The run selected for saving and reporting. */
+export interface KeptRun<Run extends FinishedRun> {
+  readonly run: Run;
+  readonly campaign: CampaignState<Run>;
+  /** The plan that repeats the run: the campaign's own, unless the run was shrunk. */
+  readonly plan: CampaignPlan<Run>;
+  readonly isShrunk: boolean;
 }
 
 /** Returns the seed of run `i`, counted from 0. */

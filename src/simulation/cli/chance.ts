@@ -32,7 +32,8 @@ export function chanceOfMore(
   let sum = 0;
   for (let count = found; term > sum * NEGLIGIBLE; count++) {
     sum += term;
-    const [taken, left] = [count + 1, all - marked - sample + count + 1];
+    const taken = count + 1;
+    const left = all - marked - sample + count + 1;
     term *= (marked - count) * (sample - count) / (taken * left);
   }
   return Math.min(1, sum);

@@ -3,6 +3,7 @@
  * regression such as slower repairs.
  */
 
+import { sumBy } from "../../core/protocol/sum.ts";
 import { chanceOfMore } from "./chance.ts";
 import type { CampaignCosts, CostFigures, CostTally } from "./cost_tally.ts";
 
@@ -38,14 +39,16 @@ export interface CostChange {
 export function compareCosts(tally: CostTally, earlier: CampaignCosts): ComparedCost[] {
   const { figures } = tally;
   const kinds = Object.keys(figures).filter((kind) => Object.hasOwn(earlier, kind));
-  const tests = 2 * kinds.reduce((sum, kind) => sum + earlier[kind]!.above.length, 0);
+  const tests = 2 * sumBy(kinds, (kind) => earlier[kind]!.above.length);
   return kinds.map((kind) => {
-    const [now, before] = [figures[kind]!, earlier[kind]!];
+    const now = figures[kind]!;
+    const before = earlier[kind]!;
     let change: CostChange | null = null;
     let lowestPValue = FALSE_ALARM_PROBABILITY / tests;
     for (const [value, runsBefore] of before.above) {
       const runs = tally.above(kind, value);
-      const [marked, all] = [runs + runsBefore, now.runs + before.runs];
+      const marked = runs + runsBefore;
+      const all = now.runs + before.runs;
       const expected = runsBefore / before.runs * now.runs;
       const isMore = runs > expected;
       const [found, sample] = isMore ? [runs, now.runs] : [runsBefore, before.runs];

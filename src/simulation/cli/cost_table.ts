@@ -35,8 +35,9 @@ export function printCosts(
   if (earlier !== null) terminal.event({ event: "comparison", runs, costs: compared });
   if (earlier === null && runs < RUNS_MIN || Object.keys(figures).length === 0) return;
   const header = [
-    ...["median", "p95"],
-    ...(reference === null ? [] : [earlier === null ? "usual" : "before", "p95", ""]),
+    "median",
+    "p95",
+    ...(reference === null ? [] : [earlier === null ? "baseline" : "before", "p95", ""]),
     "costs of a run",
   ];
   const rows: CostRow[] = groupCosts(Object.keys(figures), costs).map((named) => {

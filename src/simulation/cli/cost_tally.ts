@@ -63,7 +63,8 @@ function computeStats(counts: ReadonlyMap<number, number>): CostFigures {
   const runs = sorted.reduce((sum, [, count]) => sum + count, 0);
   const above = new Map<number, number>();
   const values: number[] = [];
-  let [cumulative, next] = [0, 0];
+  let cumulative = 0;
+  let next = 0;
   for (const [value, count] of sorted) {
     cumulative += count;
     for (; next < QUANTILES.length && cumulative >= QUANTILES[next]! * runs; next++) {

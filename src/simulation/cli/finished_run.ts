@@ -1,9 +1,10 @@
 /** Simulates and checks a single run. */
 
+import type { Landmark } from "../../core/protocol/landmark.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { Costs } from "../simulator/costs.ts";
 import type { Seeded } from "../simulator/streams.ts";
-import type { CampaignPlan } from "./campaign_plan.ts";
+import type { TracedSimulation } from "./run_marks.ts";
 import { runInSlices, type Turns } from "./turns.ts";
 
 /** The verdict on a run, with at most one violation of each property. */
@@ -41,11 +42,15 @@ export interface FinishedRun<
 /** The type of a run's fault counts. */
 export type CountsOf<Run extends FinishedRun> = Run["result"]["faults"];
 
-/** The part of a plan that a single run needs. */
-type JudgedPlan<Run extends FinishedRun> = Pick<
-  CampaignPlan<Run>,
-  "simulate" | "judge" | "landmarks"
->;
+/** The part of a campaign's plan that a single run needs. */
+export interface RunPlan<Run extends FinishedRun> {
+  /** The coverage points that a campaign is expected to hit. */
+  readonly landmarks: readonly Landmark[];
+  /** Creates a simulation, which runs until `advance` returns true. */
+  simulate(options: Run["options"]): TracedSimulation & { result(): Run["result"] };
+  /** Checks the properties of a finished run. */
+  judge(options: Run["options"], result: Run["result"]): SimulationVerdict;
+}
 
 /**
  * Simulates a run and checks it. Returns null if it was interrupted.
@@ -53,7 +58,7 @@ type JudgedPlan<Run extends FinishedRun> = Pick<
  * @throws any error of the simulator or a checker, with the seed added to its message.
  */
 export async function simulateRun<Run extends FinishedRun>(
-  plan: JudgedPlan<Run>,
+  plan: RunPlan<Run>,
   options: Run["options"],
   yielder: Turns,
 ): Promise<Run | null> {
@@ -66,7 +71,7 @@ export async function simulateRun<Run extends FinishedRun>(
 }
 
 async function simulateAndCheck<Run extends FinishedRun>(
-  plan: JudgedPlan<Run>,
+  plan: RunPlan<Run>,
   options: Run["options"],
   yielder: Turns,
 ): Promise<Run | null> {

@@ -4,22 +4,12 @@
  */
 
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import type { Campaign } from "./campaign.ts";
-import type { CampaignPlan } from "./campaign_plan.ts";
+import type { CampaignState, KeptRun } from "./campaign_plan.ts";
 import type { FinishedRun } from "./finished_run.ts";
-
-/** The run selected for saving and reporting. */
-export interface KeptRun<Run extends FinishedRun> {
-  readonly run: Run;
-  readonly campaign: Campaign<Run>;
-  /** The plan that repeats the run: the campaign's own, unless the run was shrunk. */
-  readonly plan: CampaignPlan<Run>;
-  readonly isShrunk: boolean;
-}
 
 /** Shrinks, saves and reports the selected run, as the options request. */
 export async function keepRun<Run extends FinishedRun>(
-  campaign: Campaign<Run>,
+  campaign: CampaignState<Run>,
   terminal: Terminal,
 ): Promise<void> {
   const { options: { shrink, save, report, history, seconds = false }, plan, failed, last, stop } =

@@ -7,6 +7,7 @@
 
 import type { NonEmptyString } from "@optique/core/nonempty";
 import type { ValueParser } from "@optique/core/valueparser";
+import { UsageError } from "../../core/cli/exit_codes.ts";
 import { maybe, renamed } from "../../core/cli/options.ts";
 import { quote } from "../../core/cli/quote.ts";
 import { bitRate } from "../../core/cli/values/bit_rate.ts";
@@ -148,10 +149,12 @@ export class KnobSet<Run extends AnyRun> {
 
   /** Returns the values of all knobs in a run, except the optional ones that it omits. */
   read(run: Run): Turned {
-    const values = this.#entries.values().map((
-      { key, knob },
-    ) => [knob.flag, readKnob(key, knob, run)]);
-    return Object.fromEntries(values.filter(([, value]) => value !== undefined));
+    const values: Record<string, unknown> = {};
+    for (const [flag, { key, knob }] of this.#entries) {
+      const value = readKnob(key, knob, run);
+      if (value !== undefined) values[flag] = value;
+    }
+    return values;
   }
 
   /** Returns options that unset every knob when they are spread over other options. */
@@ -175,5 +178,21 @@ export class KnobSet<Run extends AnyRun> {
     return [...this.#entries].flatMap(([flag, { parser }]) =>
       options[flag] === undefined ? [] : [flag, parser.format(options[flag])]
     );
+  }
+}
+
+/**
+ * Checks that the mean delay is not below the minimum.
+ *
+ * @throws {UsageError} if it is.
+ */
+export function checkDelays(
+  { "--delay-min": min, "--delay-mean": mean }: {
+    readonly "--delay-min"?: number | undefined;
+    readonly "--delay-mean"?: number | undefined;
+  },
+): void {
+  if (min !== undefined && mean !== undefined && mean < min) {
+    throw new UsageError("--delay-mean: is below --delay-min");
   }
 }

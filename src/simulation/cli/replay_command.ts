@@ -43,12 +43,14 @@ export function replayCommand<Run extends FinishedRun>(
   if (file !== undefined) return commandLine([...start, "--replay", file]);
   return commandLine([
     ...start,
-    ...["--seed", String(seed)],
+    "--seed",
+    String(seed),
     ...(order === undefined ? [] : ["--order", order]),
     ...(bug === null ? [] : ["--bug", bug.name]),
     ...(runs === null ? [] : ["--runs", String(runs)]),
     ...settings,
-    ...["--seed-from", SEED_VERSION],
+    "--seed-from",
+    SEED_VERSION,
   ]);
 }
 

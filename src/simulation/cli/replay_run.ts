@@ -10,16 +10,28 @@ import { BUILD } from "../../core/cli/version.ts";
 import { readRun, type SavedRun, type SavedTopology } from "../host/trace_file.ts";
 import { TraceDraws } from "../simulator/trace_draws.ts";
 import { withOverrides } from "../simulator/with_overrides.ts";
-import { type Campaign, type CampaignOptions, runCampaign } from "./campaign.ts";
-import type { CampaignPlan } from "./campaign_plan.ts";
+import { type Campaign, runCampaign } from "./campaign.ts";
+import type { CampaignOptions, CampaignPlan } from "./campaign_plan.ts";
 import type { FinishedRun } from "./finished_run.ts";
 import { Turns } from "./turns.ts";
 import { sameUntil } from "./run_marks.ts";
 
 /** Options that don't affect the run itself. */
 const NON_RUN_OPTIONS: ReadonlySet<string> = new Set([
-  ...["replay", "each", "compare", "shrink", "save", "history", "report", "seconds", "jobs"],
-  ...["seedFrom", "json", "quiet", "noColor", "help"],
+  "replay",
+  "each",
+  "compare",
+  "shrink",
+  "save",
+  "history",
+  "report",
+  "seconds",
+  "jobs",
+  "seedFrom",
+  "json",
+  "quiet",
+  "noColor",
+  "help",
 ]);
 
 /**

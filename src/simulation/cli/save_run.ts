@@ -11,7 +11,7 @@ import type { FileKind } from "../../report/cli/write_report.ts";
 import { type SavedRun, TRACE_BEGINNING, writeRun } from "../host/trace_file.ts";
 import { TraceDraws } from "../simulator/trace_draws.ts";
 import type { FinishedRun } from "./finished_run.ts";
-import type { KeptRun } from "./keep_run.ts";
+import type { KeptRun } from "./campaign_plan.ts";
 import { Turns } from "./turns.ts";
 import { markRun, marksEvery } from "./run_marks.ts";
 import { allOptions, optionWords } from "./spelling.ts";

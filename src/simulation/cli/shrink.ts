@@ -107,22 +107,21 @@ class Search {
   }
 
   #simplerValues(flag: string, value: unknown): readonly unknown[] {
+    const { knobs } = this.#rules;
+    return this.#candidateValues(flag, value).filter((each) => knobs.accepts(flag, each));
+  }
+
+  #candidateValues(flag: string, value: unknown): readonly unknown[] {
+    if (Array.isArray(value)) return singletons(value);
+    if (isRange(value)) return simplerRanges(value);
+    if (typeof value !== "number") return [];
     const { sizes, defaults, knobs } = this.#rules;
-    const [minimum, defaultValue] = [sizes[flag], defaults[flag]];
-    const simpler = Array.isArray(value)
-      ? singletons(value)
-      : isRange(value)
-      ? simplerRanges(value)
-      : typeof value !== "number"
-      ? []
-      : minimum !== undefined
-      ? smallerThan(value, minimum, knobs.isCount(flag, value))
-      : !knobs.isCount(flag, value)
-      ? rounderThan(value)
-      : typeof defaultValue === "number"
-      ? countsBetween(value, defaultValue)
-      : [];
-    return simpler.filter((each) => knobs.accepts(flag, each));
+    const isCount = knobs.isCount(flag, value);
+    const minimum = sizes[flag];
+    if (minimum !== undefined) return smallerThan(value, minimum, isCount);
+    if (!isCount) return rounderThan(value);
+    const defaultValue = defaults[flag];
+    return typeof defaultValue === "number" ? countsBetween(value, defaultValue) : [];
   }
 
   async #try(options: Turned, seeds: number): Promise<boolean> {

@@ -5,7 +5,7 @@
 
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { type FinishedRun, simulateRun } from "./finished_run.ts";
-import type { KeptRun } from "./keep_run.ts";
+import type { KeptRun } from "./campaign_plan.ts";
 import { Turns } from "./turns.ts";
 import { replayCommand } from "./replay_command.ts";
 import { type Fails, shrink } from "./shrink.ts";

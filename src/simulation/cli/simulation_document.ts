@@ -6,10 +6,9 @@ import { BUILD } from "../../core/cli/version.ts";
 import { writeReport } from "../../report/cli/write_report.ts";
 import { REPORT_FORMAT, type ReportData } from "../../report/report_data.ts";
 import type { ShownRun } from "../../report/simulated_run.ts";
-import type { Mistake } from "./campaign_plan.ts";
+import type { KeptRun, Mistake } from "./campaign_plan.ts";
 import { grouped } from "../../report/model/event_words.ts";
 import type { FinishedRun } from "./finished_run.ts";
-import type { KeptRun } from "./keep_run.ts";
 import { replayCommand } from "./replay_command.ts";
 import { fewestWords } from "./spelling.ts";
 
@@ -65,7 +64,7 @@ export function reportData(
 
 /** Returns the report's row about the planted bug, if there is one. */
 export function mistakeFacts(bug: Mistake | null): [name: string, value: string][] {
-  return bug === null ? [] : [["Mistake", `${bug.name}: ${bug.explanation}`]];
+  return bug === null ? [] : [["Planted bug", `${bug.name}: ${bug.explanation}`]];
 }
 
 /**
@@ -80,7 +79,8 @@ export function describeOutcome(
   isShrunk: boolean,
   propertyNoun = "promised property",
 ): string {
-  const [all, some] = [grouped(runs), grouped(failedRuns)];
+  const all = grouped(runs);
+  const some = grouped(failedRuns);
   if (isShrunk) {
     return `${
       runs === 1 ? "The run" : `${some} of ${all} runs`

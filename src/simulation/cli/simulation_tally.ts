@@ -1,10 +1,10 @@
 /** The totals of a campaign, and its gaps in coverage. */
 
+import { sum } from "../../core/protocol/sum.ts";
 import { addFaultCounts } from "../simulator/faults.ts";
 import { TraceHash } from "../simulator/trace_hash.ts";
-import type { CampaignPlan } from "./campaign_plan.ts";
 import { CostTally } from "./cost_tally.ts";
-import type { CountsOf, FinishedRun } from "./finished_run.ts";
+import type { CountsOf, FinishedRun, RunPlan } from "./finished_run.ts";
 
 export class SimulationTally<Run extends FinishedRun = FinishedRun> {
   readonly #hash = new TraceHash();
@@ -58,7 +58,7 @@ export class SimulationTally<Run extends FinishedRun = FinishedRun> {
 
   /** The number of violations, counting each property once per run. */
   get violations(): number {
-    return [...this.violationsOf.values()].reduce((sum, count) => sum + count, 0);
+    return sum([...this.violationsOf.values()]);
   }
 
   /** The throughput of all threads together. */
@@ -95,7 +95,7 @@ function increment(counts: Map<string, number>, key: string): void {
  * Returns the faults and other events that never happened, and the coverage points that no run hit.
  */
 export function neverHappened<Run extends FinishedRun>(
-  plan: CampaignPlan<Run>,
+  plan: RunPlan<Run> & { rows(counts: CountsOf<Run>): [name: string, count: number][] },
   { faults, passed }: SimulationTally<Run>,
 ): string[] {
   let parent = "";

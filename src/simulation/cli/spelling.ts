@@ -1,42 +1,10 @@
 /** Converts runs to explicit command lines, which need no `--swarm`. */
 
 import { UsageError } from "../../core/cli/exit_codes.ts";
-import type { SavedTopology } from "../host/trace_file.ts";
-import { checkDelays } from "./campaign_options.ts";
-import type { CampaignPlan } from "./campaign_plan.ts";
+import type { Spelling } from "./campaign_plan.ts";
 import type { FinishedRun } from "./finished_run.ts";
-import type { Turned } from "./knobs.ts";
+import { checkDelays, type Turned } from "./knobs.ts";
 import type { Simplicity, StatedRun } from "./shrink.ts";
-
-/** The part of `KnobSet` that this conversion needs. */
-interface Knobs<Options> {
-  read(run: Options): Turned;
-  formatTurned(options: Turned): string[];
-  accepts(flag: string, value: unknown): boolean;
-  isCount(flag: string, value: number): boolean;
-}
-
-/** Describes how a simulator's runs map to command lines. */
-export interface Spelling<Run extends FinishedRun> {
-  readonly knobs: Knobs<Run["options"]>;
-  /**
-   * The knobs that determine a run's size, each with its smallest useful value. They are always
-   * written out.
-   */
-  readonly sizes: Readonly<Record<string, number>>;
-  /** Returns the options of a run that aren't knobs. */
-  others?(run: Run["options"]): Turned;
-  /** Returns the links between regions, if the run has any. */
-  topology?(): SavedTopology | null;
-  /** The budget for shrinking, in simulated events. */
-  readonly shrinkingEvents?: number;
-  /** Describes the size of a run in a few words. */
-  describe(run: Run["options"]): string;
-  /** Throws a UsageError if knobs contradict each other. The delays are checked separately. */
-  check?(options: Turned): void;
-  /** Returns the plan in which these options replace all options that describe a run. */
-  plan(options: Turned): CampaignPlan<Run>;
-}
 
 /** Returns whether the command line accepts these options together. */
 export function isAllowed<Run extends FinishedRun>(

@@ -38,7 +38,7 @@ ioTest(
       assert.match(html, /<noscript>.* was violated: .*<\/noscript>/);
       assert.equal(made.command, `${violation.replay} --report ${file}`);
       assert.equal(facts.get("Trace hash"), violation.traceHash);
-      assert.match(facts.get("Mistake")!, /^start-twice: each start makes a token/);
+      assert.match(facts.get("Planted bug")!, /^start-twice: each start makes a token/);
       assert.match(title, /^A token ring of \d+ nodes, seed \d+$/);
       assert.match(story.join(" "), /of 4 runs violated a promised property/);
       assert.ok(ring!.focusAt !== null && ring!.requests.total > 0 && ring!.stays.total > 0);

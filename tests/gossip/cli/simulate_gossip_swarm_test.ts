@@ -32,7 +32,7 @@ testCampaign(SWARM, {
   ],
   uneventful: "--plain --seed 1 --nodes 3",
   refused: [
-    ["--bug never-stop", '--bug: There is no mistake "never-stop": did you mean never-stops?'],
+    ["--bug never-stop", '--bug: There is no bug "never-stop": did you mean never-stops?'],
     ["--nodes 1", '--nodes: expected a whole number from 2 to 200, got "1"'],
     ["--k 1..3", '--k: expected a whole number from 1 to 1000, got "1..3"'],
     ["--delay-mean 2ms --delay-min 5ms", "--delay-mean: is below --delay-min"],

@@ -158,8 +158,8 @@ ioTest("Ctrl-C is heard in the middle of a long run", async () => {
 });
 
 testRefusals(ORDER, [
-  ["--bug no-tie-brek", '--bug: There is no mistake "no-tie-brek": did you mean no-tie-break?'],
-  ["--bug no-tie-break --order none", "--bug: no-tie-break is a mistake in lamport, not in none"],
+  ["--bug no-tie-brek", '--bug: There is no bug "no-tie-brek": did you mean no-tie-break?'],
+  ["--bug no-tie-break --order none", "--bug: no-tie-break is a bug in lamport, not in none"],
   ["--runs 0", '--runs: expected a whole number from 1 to 1000000000, or forever, got "0"'],
   ["--runs ever", '--runs: expected a whole number from 1 to 1000000000, or forever, got "ever"'],
   ["--order none,lamport", '--order: expected one order, got "none,lamport"'],

@@ -23,7 +23,7 @@ testCampaign(new SimulateCommand("simulate", "persistent"), {
   refused: [
     [
       "--bug ack-befor-commit",
-      '--bug: There is no mistake "ack-befor-commit": did you mean ack-before-commit?',
+      '--bug: There is no bug "ack-befor-commit": did you mean ack-before-commit?',
     ],
     ["--runs 0", '--runs: expected a whole number from 1 to 1000000000, or forever, got "0"'],
     ["--participants 0", '--participants: expected a whole number from 1 to 100, got "0"'],

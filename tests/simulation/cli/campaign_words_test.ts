@@ -23,7 +23,7 @@ ioTest("a mistake that no run shows is a failure", async () => {
   const line = `${QUIET_WORLD} --bug retry-stored-twice --runs 2`;
   const { code, stdout } = await PERSISTENT.runForPeople(line);
   assert.equal(code, 1, stdout);
-  assert.match(stdout, /^The mistake wasn't caught in these 2 runs\.$/m);
+  assert.match(stdout, /^The bug wasn't caught in these 2 runs\.$/m);
 });
 
 ioTest("a seed from another version may mean another run", async () => {
@@ -88,7 +88,8 @@ Deno.test("runs that cost more than usual are a violation, which takes all of th
   assert.deepEqual([property, violation.replay, now.violations], ["costs", replay, 1]);
   assert.equal(
     lines[0],
-    "All runs together cost more than usual: in 100 of 200 runs instead of the usual 0, this was " +
+    "All runs together cost more than the baseline: in 100 of 200 runs, against 0 in the baseline, " +
+      "this was " +
       "above 9: how long it took.",
   );
 });

@@ -21,7 +21,7 @@ testCampaign(new SimulateCommand("simulate", "tokenring"), {
   ],
   uneventful: "--seed 1 --nodes 2",
   refused: [
-    ["--bug start-twize", '--bug: There is no mistake "start-twize": did you mean start-twice?'],
+    ["--bug start-twize", '--bug: There is no bug "start-twize": did you mean start-twice?'],
     ["--runs 0", '--runs: expected a whole number from 1 to 1000000000, or forever, got "0"'],
     ["--nodes 0", '--nodes: expected a whole number from 1 to 64, got "0"'],
     ["--delay-mean 2ms --delay-min 5ms", "--delay-mean: is below --delay-min"],
