@@ -1,8 +1,6 @@
 /**
- * A leave that reports no error loses nothing: the member's own messages were delivered, and it didn't
- * take the last copy of the state away from a joiner.
- *
- * @module
+ * Checks that a leave without an error loses nothing: the member's own messages were delivered, and
+ * it didn't take the last copy of the state away from a joiner.
  */
 
 import {
@@ -14,12 +12,14 @@ import {
 } from "../history/member_history.ts";
 import type { Checker, ObservedGroup, ObservedProcess } from "./observed_group.ts";
 
-/** Finds leaves that should have waited or failed. */
 export class CleanLeave implements Checker {
   readonly property = "clean-leave";
-  /** The sender of each message that nobody has delivered. */
+  /** The sender of each message that no process has delivered. */
   readonly #undelivered = new Map<MessageNumber, ProcessNumber>();
-  /** Joiners whose last source has left, with the witness unless the state is already on its way. */
+  /**
+   * Joiners whose last source of the state has left. The witness is dropped if the state arrives
+   * after all.
+   */
   readonly #abandoned = new Map<ProcessNumber, { group: number; witness: string }>();
 
   check(event: MemberEvent, group: ObservedGroup): string | null {
@@ -29,7 +29,7 @@ export class CleanLeave implements Checker {
       this.#abandoned.delete(event.process);
     }
     if (event.event === "ended" && event.how === "crashed") this.#abandoned.delete(event.process);
-    if (event.event === "ended" && event.how === "left") this.#noteJoiners(event, group);
+    if (event.event === "ended" && event.how === "left") this.#recordAbandonedJoiner(event, group);
     return null;
   }
 
@@ -37,19 +37,20 @@ export class CleanLeave implements Checker {
     for (const [message, sender] of this.#undelivered) {
       const { ending, label } = group.processes[sender]!;
       if (ending !== "left") continue;
-      return `${label} left without an error, but nobody delivered its message m${message}`;
+      return `${label} left without an error, but no process delivered its message m${message}`;
     }
     return [...this.#abandoned.values()][0]?.witness ?? null;
   }
 
-  #noteJoiners({ process, at }: Ended & MemberEvent, group: ObservedGroup): void {
+  #recordAbandonedJoiner({ process, at }: Ended & MemberEvent, group: ObservedGroup): void {
     const { view, label, sequence } = group.processes[process]!;
     if (view === null || sequence.length === 0) return;
     const hasState = (member: ObservedProcess) =>
       !view.joiners.includes(member.number) ||
       (member.view?.group === view.group && member.view.number >= view.number);
     const members = view.members.map((number) => group.processes[number]!);
-    // The leaver may have relied on a member that has crashed meanwhile, or reported the loss.
+    // The leaving member may have relied on a member that has since crashed, or that reported the
+    // loss.
     if (members.some((member) => hasState(member) && member.ending !== "left")) return;
     const joiner = members.find(({ ending, isLeaving }) => ending === null && !isLeaving);
     if (joiner === undefined) return;

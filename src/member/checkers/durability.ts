@@ -1,12 +1,10 @@
 /**
- * Nothing that was delivered is undone without an error.
+ * Checks that no delivered message is undone without an error.
  *
- * A running program never loses a message that it has delivered: its member stops instead. A group may
- * continue without messages that only ended processes delivered, if somebody was told: by the
- * announcement of a bootstrap, by accepting an operator's removal, by a failed leave, or by the warning
+ * A running program never loses a message that it has delivered: its member stops instead. A group
+ * may continue without messages that only exited processes delivered, provided that the loss is
+ * reported: by the announcement of a bootstrap, an accepted removal, a failed leave, or the warning
  * of a minority that continues.
- *
- * @module
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -26,18 +24,20 @@ interface PendingLoss {
   readonly unless: "minority" | "failed";
 }
 
-/** Finds delivered messages that were undone silently. */
 export class Durability implements Checker {
   readonly property = "durability";
   readonly #sentAt = new Map<MessageNumber, Millis>();
-  /** The processes that have announced a bootstrap, until their views come. */
+  /** Processes that have announced a bootstrap, and haven't installed its view yet. */
   readonly #bootstrapping = new Set<ProcessNumber>();
   readonly #bootstrappedGroups = new Set<number>();
-  /** The processes that have accepted a removal, until their views come. */
+  /** Processes that have accepted a removal, and haven't installed the next view yet. */
   readonly #removing = new Set<ProcessNumber>();
-  /** When a possible loss was last reported. A report doesn't cover what the group agreed on later. */
+  /**
+   * When a possible loss was last reported. A report doesn't cover messages that the group agreed
+   * on later.
+   */
   #reportedAt: Millis = -Infinity;
-  /** What each process has delivered, leaving aside a state transfer in progress. */
+  /** The sequence that each process has delivered, ignoring a state transfer in progress. */
   readonly #delivered = new Map<ProcessNumber, Sequence>();
   /** Losses that are violations unless their process reports them at the same moment. */
   #pending: PendingLoss[] = [];
@@ -45,8 +45,8 @@ export class Durability implements Checker {
   check(event: MemberEvent, group: ObservedGroup, fork: Sequence | null): string | null {
     const [overdue] = this.#pending.filter(({ at }) => event.at > at);
     if (overdue !== undefined) return overdue.witness;
-    this.#noteReport(event);
-    this.#noteRollback(event, group);
+    this.#recordReport(event);
+    this.#recordRollback(event, group);
     const witness = fork && this.#checkFork(fork, group, event.at);
     // The last messages of a view are delivered just before the warning about the next one.
     if (witness !== null) {
@@ -59,7 +59,7 @@ export class Durability implements Checker {
     return this.#pending[0]?.witness ?? null;
   }
 
-  #noteReport(event: MemberEvent): void {
+  #recordReport(event: MemberEvent): void {
     switch (event.event) {
       case "sent":
         this.#sentAt.set(event.message, event.at);
@@ -92,8 +92,11 @@ export class Durability implements Checker {
     );
   }
 
-  /** A state transfer replays a snapshot and a log, and is complete with the view that follows. */
-  #noteRollback(event: MemberEvent, group: ObservedGroup): void {
+  /**
+   * Records a loss if a process's sequence was rolled back. A state transfer replays a snapshot and
+   * a log, so the check waits for the view that completes it.
+   */
+  #recordRollback(event: MemberEvent, group: ObservedGroup): void {
     if (event.event !== "delivered" && event.event !== "view") return;
     const { sequence, label } = group.processes[event.process]!;
     const before = this.#delivered.get(event.process);
@@ -101,8 +104,8 @@ export class Durability implements Checker {
       this.#delivered.set(event.process, sequence);
     } else if (event.event === "view") {
       const witness =
-        `at ${formatTime(event.at)}, ${label} went on without an error with a state ` +
-        `that lacks m${before.message} at position ${before.length}, where it had delivered it`;
+        `at ${formatTime(event.at)}, ${label} continued without an error with a state that is ` +
+        `missing m${before.message}, which it had delivered at position ${before.length}`;
       this.#pending.push({ process: event.process, at: event.at, witness, unless: "failed" });
     }
   }
@@ -111,14 +114,14 @@ export class Durability implements Checker {
     const common = fork.parent!;
     if (common.length === 0 && common.children.length <= this.#bootstrappedGroups.size) return null;
     const lost = common.children.at(-2)!;
-    // A split is another checker's business.
+    // If a member still has the other branch, this is a split, which `OneSequence` checks.
     const members = group.running.filter((process) => !group.isExcluded(process));
     if (members.some(({ sequence }) => sequence.startsWith(lost))) return null;
     const agreedAt = Math.max(0, ...common.messages.map((message) => this.#sentAt.get(message)!));
     if (this.#removing.size > 0 || this.#reportedAt >= agreedAt) return null;
     const [earlier, later] = [lost, fork].map(({ deliveredBy }) => group.processes[deliveredBy]!);
     return `${earlier!.label} had delivered m${lost.message} at position ${lost.length}; at ` +
-      `${formatTime(at)}, ${later!.label} delivered m${fork.message} there, and nobody had been ` +
-      "told of a loss";
+      `${formatTime(at)}, ${later!.label} delivered m${fork.message} there, and no loss had been ` +
+      "reported";
   }
 }

@@ -1,8 +1,4 @@
-/**
- * Judges the history of a group of programs by everything that the group promises.
- *
- * @module
- */
+/** Checks the history of a member group against all of the group's guarantees. */
 
 import {
   formatTime,
@@ -17,7 +13,6 @@ import { Durability } from "./durability.ts";
 import { type Checker, ObservedGroup } from "./observed_group.ts";
 import { OneSequence, SplitDetection } from "./one_sequence.ts";
 
-/** A property that a history violates. */
 export interface MemberViolation {
   readonly property: string;
   /** A sentence without a full stop. */
@@ -31,24 +26,24 @@ export function judgeMembers(history: MemberHistory): MemberViolation[] {
     new SplitDetection(),
     new Durability(),
     new CleanLeave(),
-    new ExactlyOnce(),
-    new SelfRecovery(),
+    new IntegrityChecker(),
+    new SelfRecoveryChecker(),
   ];
   const witnesses = new Map<string, string>();
   const group = new ObservedGroup();
-  const note = ({ property }: Checker, witness: string | null) => {
+  const record = ({ property }: Checker, witness: string | null) => {
     if (witness !== null && !witnesses.has(property)) witnesses.set(property, witness);
   };
   for (const event of history) {
     const fork = group.apply(event);
-    for (const checker of checkers) note(checker, checker.check(event, group, fork));
+    for (const checker of checkers) record(checker, checker.check(event, group, fork));
   }
-  for (const checker of checkers) note(checker, checker.finish?.(group) ?? null);
+  for (const checker of checkers) record(checker, checker.finish?.(group) ?? null);
   return Array.from(witnesses, ([property, witness]) => ({ property, witness }));
 }
 
-/** No sequence has a message twice. */
-class ExactlyOnce implements Checker {
+/** Checks that no sequence contains a message twice. */
+class IntegrityChecker implements Checker {
   readonly property = "integrity";
 
   check(event: MemberEvent, group: ObservedGroup): string | null {
@@ -63,44 +58,49 @@ class ExactlyOnce implements Checker {
   }
 }
 
-/** A healed group needs no operator while a majority of its latest view is running. After a split that
- * must hold on each side, because either may be the one that goes on. */
-class SelfRecovery implements Checker {
+/**
+ * Checks that a healed group needs no operator while a majority of its latest view is running.
+ * After a split, each side must have such a majority, because either side may be the one that
+ * survives.
+ */
+class SelfRecoveryChecker implements Checker {
   readonly property = "self-recovery";
   /** The running members that an operator has declared dead, by view. */
   readonly #removed = new Map<string, Set<ProcessNumber>>();
 
   check(event: MemberEvent, group: ObservedGroup): string | null {
-    if (event.event === "removed" && event.isWrong) this.#noteRemoval(event, group);
+    if (event.event === "removed" && event.isWrong) this.#recordRemoval(event, group);
     if (event.event !== "operator-needed") return null;
     const reachable = event.reachable.map((number) => group.processes[number]!);
     const views = [...group.latestViews.values()].filter((view) =>
-      group.running.some((process) => process.view !== null && keyOf(process.view) === keyOf(view))
+      group.running.some((process) =>
+        process.view !== null && viewKey(process.view) === viewKey(view)
+      )
     );
     const sides = views.map((view) => {
-      const removed = this.#removed.get(keyOf(view));
+      const removed = this.#removed.get(viewKey(view));
       const alive = reachable.filter(({ number }) =>
         view.members.includes(number) && !removed?.has(number)
       );
       const hasState = alive.some((process) => process.view?.group === view.group);
       return { view, alive, canGoOn: hasState && 2 * alive.length > view.members.length };
     });
-    if (sides.length === 0 || sides.some(({ canGoOn }) => !canGoOn)) return null;
+    if (sides.length === 0 || sides.some(({ canGoOn: canContinue }) => !canContinue)) return null;
     const { view, alive } = sides[0]!;
     return `the healed group was still stuck at ${formatTime(event.at)}, although a majority of ` +
       `view ${view.number} was running: ${alive.map(({ label }) => label).join(", ")}`;
   }
 
-  #noteRemoval({ process, name }: Removed, group: ObservedGroup): void {
+  #recordRemoval({ process, name }: Removed, group: ObservedGroup): void {
     const { view } = group.processes[process]!;
     if (view === null) return;
-    const removed = this.#removed.getOrInsertComputed(keyOf(view), () => new Set());
+    const removed = this.#removed.getOrInsertComputed(viewKey(view), () => new Set());
     for (const member of view.members) {
       if (group.processes[member]!.name === name) removed.add(member);
     }
   }
 }
 
-function keyOf({ group, number }: ViewInstalled): string {
+function viewKey({ group, number }: ViewInstalled): string {
   return `${group} ${number}`;
 }

@@ -1,10 +1,9 @@
 /**
- * The state of all processes at one point of a history, as the checkers need it.
+ * The state of all processes at one point of a history, for the checkers.
  *
- * All sequences that were ever delivered form a tree, whose root is the empty sequence. A correct group
- * makes a single path. Each fork is a split or a loss, which the checkers have to explain.
- *
- * @module
+ * All sequences that were ever delivered form a tree, whose root is the empty sequence. A correct
+ * group produces a single path. Each fork is a split or a loss, which the checkers must account
+ * for.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -35,7 +34,7 @@ export class Sequence {
     this.deliveredBy = deliveredBy;
   }
 
-  /** This sequence followed by `message`, which `process` delivers. */
+  /** Returns this sequence followed by `message`, which `process` delivers. */
   append(message: MessageNumber, process: ProcessNumber): Sequence {
     const known = this.children.find((child) => child.message === message);
     if (known !== undefined) return known;
@@ -54,7 +53,6 @@ export class Sequence {
     return !this.startsWith(other) && !other.startsWith(this);
   }
 
-  /** Its messages, in order. */
   get messages(): MessageNumber[] {
     if (this.parent === null) return [];
     const messages = this.parent.messages;
@@ -63,7 +61,7 @@ export class Sequence {
   }
 }
 
-/** What is known of one process. */
+/** The observed state of one process. */
 export interface ObservedProcess {
   readonly number: ProcessNumber;
   readonly name: string;
@@ -77,31 +75,30 @@ export interface ObservedProcess {
   /** Its latest view; null until it has the group's state. */
   view: ViewInstalled | null;
   isLeaving: boolean;
-  /** Null while it runs. */
+  /** How the process exited; null while it runs. */
   ending: Ending | null;
 }
 
-/** Follows a history event by event. */
+/** Tracks the state of a group while its history is replayed. */
 export class ObservedGroup {
   readonly #empty = new Sequence(null, 0, -1);
-  /** By their numbers. */
+  /** Indexed by process number. */
   readonly processes: ObservedProcess[] = [];
-  /** The view with the highest number that anybody has installed, by group. */
+  /** The highest view that any process has installed, by group. */
   readonly latestViews = new Map<number, ViewInstalled>();
 
-  /** The processes that haven't ended. */
   get running(): ObservedProcess[] {
     return this.processes.filter(({ ending }) => ending === null);
   }
 
-  /** Whether its group has installed a later view without this process. */
+  /** Returns whether the process's group has installed a later view without it. */
   isExcluded({ number, view }: ObservedProcess): boolean {
     if (view === null) return false;
     const latest = this.latestViews.get(view.group)!;
     return latest.number > view.number && !latest.members.includes(number);
   }
 
-  /** Takes in the next event. Returns the sequence that it made, if that forks the tree. */
+  /** Applies the next event. Returns the sequence that the event created, if it forks the tree. */
   apply(event: MemberEvent): Sequence | null {
     switch (event.event) {
       case "started":
@@ -152,12 +149,14 @@ export class ObservedGroup {
   }
 }
 
-/** Judges one property while a history is followed. */
+/** Checks one property, event by event. */
 export interface Checker {
   readonly property: string;
-  /** Sees an event after `group` has taken it in. Returns a witness if it violates the property.
+  /**
+   * Checks an event after `group` has applied it. Returns a witness if it violates the property.
    *
-   * @param fork The sequence that the event made, if that forks the tree. */
+   * @param fork The sequence that the event created, if it forks the tree.
+   */
   check(event: MemberEvent, group: ObservedGroup, fork: Sequence | null): string | null;
   /** Returns a witness for a violation that only the end of the history shows. */
   finish?(group: ObservedGroup): string | null;

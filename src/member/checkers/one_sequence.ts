@@ -1,14 +1,14 @@
 /**
- * One sequence per group name: no two running processes have delivered diverging sequences, and nobody
- * starts with empty state while a running process has the group's state.
+ * Checks that a group name has one sequence: no two running processes have delivered diverging
+ * sequences, and no process starts with empty state while a running process has the group's state.
  *
- * No protocol can keep that promise if an operator removes a member that is alive, or if nothing
- * remembers the first group. Then one side must stop with an error soon after the two can talk.
+ * No protocol can guarantee that if an operator removes a live member, or if no record of the first
+ * group survives. In those cases, one side must stop with an error soon after the two can
+ * communicate.
  *
- * A process that its group has excluded is no member: it may outlive the group with an outdated state.
- * But it must deliver nothing new beside another sequence, and it too must stop when it meets one.
- *
- * @module
+ * An excluded process is not a member, and may outlive the group with an outdated state. But it
+ * must not deliver new messages while another sequence exists, and it too must stop when it
+ * encounters one.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -23,19 +23,20 @@ import {
 } from "../history/member_history.ts";
 import type { Checker, ObservedGroup, ObservedProcess } from "./observed_group.ts";
 
-/** A forgotten group may admit a process while another one still has its request to join. */
+/**
+ * A forgotten group may admit a process while another group still has that process's join request.
+ */
 const JUST_JOINED_MS: Millis = 1500;
 
-/** Finds splits that nothing excuses. */
 export class OneSequence implements Checker {
   readonly property = "one-sequence";
   #wasOperatorWrong = false;
-  /** Whether a group has started beside one that it couldn't know of. */
+  /** Whether a group has started while another ran that it had no way to discover. */
   #wasGroupForgotten = false;
-  /** The announcements whose views are still to come, by process. */
+  /** The announced bootstraps whose views haven't been installed yet, by process. */
   readonly #announced = new Map<ProcessNumber, Bootstrapped>();
-  /** The groups whose bootstrap has been judged. */
-  readonly #judged = new Set<number>();
+  /** The groups whose bootstrap has been checked. */
+  readonly #checkedGroups = new Set<number>();
   /** When each process installed its latest view. */
   readonly #viewAt = new Map<ProcessNumber, Millis>();
   /** When the manager lost its state. */
@@ -44,7 +45,7 @@ export class OneSequence implements Checker {
 
   check(event: MemberEvent, group: ObservedGroup): string | null {
     if (event.event === "removed") {
-      this.#wasOperatorWrong ||= event.isWrong || isBlind(event, group);
+      this.#wasOperatorWrong ||= event.isWrong || isUninformedRemoval(event, group);
     }
     if (event.event === "manager-reset") this.#resets.push(event.at);
     if (event.event === "registered") this.#registrations.push(event);
@@ -59,7 +60,7 @@ export class OneSequence implements Checker {
     return isNew ? this.#checkDelivery(process, group, event.at) : null;
   }
 
-  /** Judges a process that is the first to deliver its sequence. */
+  /** Checks a process that is the first to deliver its sequence. */
   #checkDelivery(
     { sequence, label }: ObservedProcess,
     group: ObservedGroup,
@@ -80,8 +81,8 @@ export class OneSequence implements Checker {
   #checkBootstrap(view: ViewInstalled & MemberEvent, group: ObservedGroup): string | null {
     const bootstrap = this.#announced.get(view.process);
     this.#announced.delete(view.process);
-    if (bootstrap === undefined || this.#judged.has(view.group)) return null;
-    this.#judged.add(view.group);
+    if (bootstrap === undefined || this.#checkedGroups.has(view.group)) return null;
+    this.#checkedGroups.add(view.group);
     const others = group.running.filter((other) =>
       other.view !== null && other.view.group !== view.group
     );
@@ -100,7 +101,7 @@ export class OneSequence implements Checker {
       `${holder.sequence.length} messages`;
   }
 
-  /** Whether nothing could tell the bootstrapping process of this one. */
+  /** Returns whether the bootstrapping process had no way to discover this process. */
   #isForgotten(
     { number, name, startedAt }: ObservedProcess,
     { process, listedAt }: Bootstrapped,
@@ -122,9 +123,12 @@ export class OneSequence implements Checker {
   }
 }
 
-/** Whether the group has gone on with a member that this process can't know of, because it was added to
- * the members file later. Removing all the members that it does know revives an outdated view. */
-function isBlind({ process }: Removed, group: ObservedGroup): boolean {
+/**
+ * Returns whether the group has continued with a member that the removing process can't know,
+ * because it was added to the members file later. Removing all the known members then revives an
+ * outdated view.
+ */
+function isUninformedRemoval({ process }: Removed, group: ObservedGroup): boolean {
   const remover = group.processes[process]!;
   const { listed, view } = remover;
   if (listed === null || view === null || !group.isExcluded(remover)) return false;
@@ -133,25 +137,30 @@ function isBlind({ process }: Removed, group: ObservedGroup): boolean {
   );
 }
 
-/** Finds splits that last although both sides can talk to each other. If neither has a quorum, both deliver
- * nothing and wait for an operator. */
+/**
+ * Checks that a split doesn't persist while both sides can communicate. If neither side has a
+ * quorum, both deliver nothing and wait for an operator.
+ */
 export class SplitDetection implements Checker {
   readonly property = "split-detection";
-  /** When each inspection since then has found a split; Infinity if the last one found none. */
+  /** Since when every inspection has found a split; Infinity if the last one found none. */
   #splitSince: Millis = Infinity;
 
   check(event: MemberEvent, group: ObservedGroup): string | null {
     if (event.event !== "inspected") return null;
-    const pair = divergingPair(event.reachable.map((number) => group.processes[number]!), group);
+    const pair = findDivergingPair(
+      event.reachable.map((number) => group.processes[number]!),
+      group,
+    );
     this.#splitSince = pair === null ? Infinity : Math.min(this.#splitSince, event.at);
     if (pair === null || event.at - this.#splitSince < SPLIT_DETECTED_WITHIN_MS) return null;
     return `${pair[0].label} and ${pair[1].label} had delivered diverging sequences and could ` +
-      `talk from ${formatTime(this.#splitSince)} on, but neither had stopped by ` +
+      `communicate from ${formatTime(this.#splitSince)} on, but neither had stopped by ` +
       formatTime(event.at);
   }
 }
 
-function divergingPair(
+function findDivergingPair(
   processes: readonly ObservedProcess[],
   group: ObservedGroup,
 ): readonly [ObservedProcess, ObservedProcess] | null {

@@ -1,8 +1,4 @@
-/**
- * A history as lines for people.
- *
- * @module
- */
+/** Formats a history as a readable timeline. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import {
@@ -12,10 +8,9 @@ import {
   processLabels,
 } from "../history/member_history.ts";
 
-/** One line of a timeline. */
 export interface TimelineEntry {
   readonly at: Millis;
-  /** The same in words. */
+  /** `at`, formatted. */
   readonly time: string;
   readonly text: string;
 }
@@ -67,11 +62,11 @@ function describe(event: MemberEvent, labels: readonly string[]): string {
     case "manager-reset":
       return "the manager restarts without its stored state";
     case "healed":
-      return "the faults are over";
+      return "the faults end";
     case "inspected":
       return "the group is inspected";
     case "operator-needed":
-      return "the group is stuck, and an operator steps in";
+      return "the group is stuck, and an operator intervenes";
     case "note":
       return event.text;
   }

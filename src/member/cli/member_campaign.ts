@@ -1,8 +1,4 @@
-/**
- * A campaign of groups of programs: its runs, how they are judged, and what is reported of them.
- *
- * @module
- */
+/** The campaign plan of `simulate member`. */
 
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { GroupNetwork } from "../../multicast/host/group_network.ts";
@@ -26,11 +22,10 @@ import { plainMemberRun } from "../simulator/member_options.ts";
 import { drawMemberRun } from "../simulator/member_swarm.ts";
 import { MEMBER_KNOBS, MEMBER_SIZES, type SimulateMemberOptions } from "./member_knobs.ts";
 
-/** A finished run of a group of programs. */
 type MemberRun = FinishedRun<MemberSimulationOptions, MemberSimulationResult>;
 
-/** What happens in every run, with or without faults. */
-const ORDINARY: readonly string[] = [
+/** Events that occur in every run, and so don't count as faults. */
+const NON_FAULT_COUNTS: readonly string[] = [
   "delivered",
   "views",
   "bootstraps",
@@ -38,7 +33,7 @@ const ORDINARY: readonly string[] = [
   "snapshots",
 ] satisfies (keyof MemberCounts)[];
 
-/** Plans a campaign as the command line asks for it. */
+/** Returns the plan for these command-line options. */
 export function planMembers(options: SimulateMemberOptions): CampaignPlan<MemberRun> {
   const bug = MEMBER_BUGS.get(options.bug ?? "") ?? null;
   const isDefault = !MEMBER_KNOBS.isAnyTurned(options);
@@ -54,8 +49,8 @@ export function planMembers(options: SimulateMemberOptions): CampaignPlan<Member
       knobs: MEMBER_KNOBS,
       sizes: MEMBER_SIZES,
       describe: ({ members }) => counted(members, "member"),
-      plan: (turned) =>
-        planMembers({ ...options, swarm: false, ...MEMBER_KNOBS.none(), ...turned }),
+      plan: (knobValues) =>
+        planMembers({ ...options, swarm: false, ...MEMBER_KNOBS.none(), ...knobValues }),
     },
     landmarks: [],
     costs: MEMBER_COSTS,
@@ -70,52 +65,54 @@ export function planMembers(options: SimulateMemberOptions): CampaignPlan<Member
     noCounts: noMemberCounts(),
     rows,
     isUneventful: (counts) =>
-      Object.entries(counts).every(([kind, times]) => times === 0 || ORDINARY.includes(kind)),
+      Object.entries(counts).every(([kind, times]) =>
+        times === 0 || NON_FAULT_COUNTS.includes(kind)
+      ),
     eventfulOptions: "--swarm or --crashes 3",
   };
 }
 
 serveRuns(planMembers);
 
-function rows(happened: MemberCounts): [name: string, count: number][] {
+function rows(counts: MemberCounts): [name: string, count: number][] {
   return [
-    ["messages delivered", happened.delivered],
-    ["views installed", happened.views],
-    ["  after a state transfer", happened.transfers],
-    ["  with empty state", happened.bootstraps],
-    ["  with empty state, after a total loss", happened.rebootstraps],
-    ["  with a minority's warning", happened.minorities],
-    ["snapshots", happened.snapshots],
-    ["datagrams lost", happened.lost],
-    ["datagrams duplicated", happened.duplicated],
-    ["datagrams reordered", happened.reordered],
-    ["datagrams cut off by partitions", happened.cut],
-    ["datagrams lost to full buffers", happened.overflowed],
-    ["partitions", happened.partitions],
-    ["  by a rejecting firewall", happened.rejecting],
-    ["one-way faults", happened.oneWay],
-    ["proxies that died", happened.proxyFailures],
-    ["addresses that changed", happened.addressChanges],
-    ["pauses", happened.paused],
-    ["programs that fell behind", happened.slowReads],
-    ["crashes", happened.crashed],
-    ["  of a whole machine", happened.silentCrashes],
-    ["suspicions from closed connections", happened.suspicions],
-    ["proofs from the local kernel", happened.proofs],
-    ["members that left", happened.left],
-    ["leaves that reported an error", happened.failedLeaves],
-    ["leaves during a state transfer", happened.leftMidTransfer],
-    ["members that stopped with an error", happened.failures],
-    ["members replaced while running", happened.replaced],
-    ["changes of the members file", happened.fileChanges],
-    ["restarts of the manager", happened.managerRestarts],
-    ["  without its stored state", happened.managerResets],
-    ["removals accepted", happened.removals],
-    ["  of a member that was alive", happened.wrongRemovals],
+    ["messages delivered", counts.delivered],
+    ["views installed", counts.views],
+    ["  after a state transfer", counts.transfers],
+    ["  with empty state", counts.bootstraps],
+    ["  with empty state, after a total loss", counts.rebootstraps],
+    ["  with a minority's warning", counts.minorities],
+    ["snapshots", counts.snapshots],
+    ["datagrams lost", counts.lost],
+    ["datagrams duplicated", counts.duplicated],
+    ["datagrams reordered", counts.reordered],
+    ["datagrams cut off by partitions", counts.cut],
+    ["datagrams lost to full buffers", counts.overflowed],
+    ["partitions", counts.partitions],
+    ["  by a rejecting firewall", counts.rejecting],
+    ["one-way faults", counts.oneWay],
+    ["proxies that died", counts.proxyFailures],
+    ["addresses that changed", counts.addressChanges],
+    ["pauses", counts.paused],
+    ["programs that fell behind", counts.slowReads],
+    ["crashes", counts.crashed],
+    ["  of a whole machine", counts.silentCrashes],
+    ["suspicions from closed connections", counts.suspicions],
+    ["proofs from the local kernel", counts.proofs],
+    ["members that left", counts.left],
+    ["leaves that reported an error", counts.failedLeaves],
+    ["leaves during a state transfer", counts.leftMidTransfer],
+    ["members that stopped with an error", counts.failures],
+    ["members replaced while running", counts.replaced],
+    ["changes of the members file", counts.fileChanges],
+    ["restarts of the manager", counts.managerRestarts],
+    ["  without its stored state", counts.managerResets],
+    ["removals accepted", counts.removals],
+    ["  of a member that was alive", counts.wrongRemovals],
   ];
 }
 
-/** Everything that was wrong with a run; empty if nothing was. */
+/** Returns the violations of a run: those in its history, and those that the simulator detected. */
 export function findMemberViolations(result: MemberSimulationResult): FoundViolation[] {
   return [...judgeMembers(result.history), ...hiddenViolations(result)];
 }

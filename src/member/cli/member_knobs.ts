@@ -26,7 +26,6 @@ export const parser = merge(
   outputOptions,
 );
 
-/** The options of `mpcomm simulate member`. */
 export type SimulateMemberOptions = InferValue<typeof parser>;
 
 export const MEMBER_KNOBS = new KnobSet<MemberSimulationOptions>(

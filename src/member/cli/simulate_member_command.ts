@@ -1,8 +1,4 @@
-/**
- * `mpcomm simulate member`: a group of programs in a simulated world.
- *
- * @module
- */
+/** `mpcomm simulate member`: simulates a group of `mpcomm member` processes. */
 
 import type { Command } from "../../core/cli/command.ts";
 import { campaignNotes, explainOrRun } from "../../simulation/cli/campaign_options.ts";
@@ -13,12 +9,13 @@ import { parser, type SimulateMemberOptions } from "./member_knobs.ts";
 export const command: Command<SimulateMemberOptions> = {
   usage: ["simulate member [OPTIONS]", "simulate member --bug list"],
   description: [
-    "Runs the protocol of 'mpcomm member' and the manager's registry in virtual time, with what " +
-    "operators meet: firewalls that drop or reject, crashes, leaves, slow state transfers, " +
-    "members replaced while they still run, changed members files, restarted managers, and " +
-    "wrong removals. Every run is judged. A group name must have one sequence of messages, and " +
-    "nothing that was delivered may be undone without an error. After everything has healed, all " +
-    "members must come together, without an operator if a majority has survived.",
+    "Runs the protocol of 'mpcomm member' and the manager's registry in virtual time, with the " +
+    "faults that operators encounter: firewalls that drop or reject, crashes, leaves, slow state " +
+    "transfers, members replaced while they still run, changed members files, restarted " +
+    "managers, and wrong removals. Every run is checked. A group name must have one sequence of " +
+    "messages, and no delivered message may be undone without an error. After everything has " +
+    "healed, all members must converge on one view, without an operator if a majority has " +
+    "survived.",
     ...campaignNotes("group"),
   ],
   parser,

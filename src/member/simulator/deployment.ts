@@ -1,8 +1,6 @@
 /**
- * What a scheduler does for a simulated group: it keeps one process running for each member, moves and
- * replaces them, and rolls out changes of the members file.
- *
- * @module
+ * Simulates a scheduler: it keeps one process running for each member, moves and replaces
+ * processes, and rolls out changes of the members file.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -12,25 +10,25 @@ import { DOMAIN, type Machine } from "./machine_network.ts";
 import type { MemberWorld } from "./member_world.ts";
 import { SimulatedMember } from "./simulated_member.ts";
 
-/** How often a rolling restart looks whether it can go on. */
-const ROLL_EVERY_MS: Millis = 250;
+/** How often a rolling restart checks whether it can continue. */
+const ROLLOUT_POLL_MS: Millis = 250;
 
 /** A process that stopped with an error is restarted no sooner than this. */
 const BACKOFF_MS: Millis = 1000;
 
-/** Ports: a member's own, and the first one that a kernel chooses. */
+/** The first of the members' fixed ports, and the first port that a kernel assigns. */
 const FIRST_FIXED_PORT = 7001;
 const FIRST_EPHEMERAL_PORT = 40_000;
 
 /** A member that the scheduler keeps running. */
 interface Slot {
   name: string;
-  /** Counts names from 0, and determines the fixed port. */
+  /** The member's position among all names so far, which determines its fixed port. */
   index: number;
   machine: Machine;
   /** The latest process; null before the first. */
   process: SimulatedMember | null;
-  /** Whether it is never started again, although it may still be in the members file. */
+  /** Whether the member is never restarted, although it may still be in the members file. */
   isRetired: boolean;
 }
 
@@ -41,14 +39,14 @@ export class Deployment {
   #slots: Slot[] = [];
   /** The latest members file; null with a manager. */
   #file: readonly Contact[] | null = null;
-  #names = 0;
+  #nameCount = 0;
   #isRolling = false;
   #isHealed = false;
 
   /** Called when a process has installed a view. It must not call the protocol. */
   onView: (process: SimulatedMember, view: View) => void = () => {};
 
-  /** Starts the first processes within a moment. */
+  /** Starts the initial processes within 100 ms. */
   constructor(world: MemberWorld, onStart: (process: SimulatedMember) => void) {
     const { options: { members, perMachine }, network, processRandom, time } = world;
     this.#world = world;
@@ -62,30 +60,29 @@ export class Deployment {
     }
   }
 
-  /** All running processes. */
   get running(): SimulatedMember[] {
     return this.#world.processes.filter(({ isRunning }) => isRunning);
   }
 
-  /** The running processes that the scheduler knows of. */
+  /** The running processes that the scheduler manages. */
   get current(): SimulatedMember[] {
     return this.#slots.flatMap(({ process }) => process?.isRunning ? [process] : []);
   }
 
-  /** The running processes that have been replaced, or taken out of the group. */
+  /** The running processes that have been replaced, or removed from the deployment. */
   get superseded(): SimulatedMember[] {
     const { current } = this;
     return this.running.filter((process) => !current.includes(process));
   }
 
-  /** Whether exactly the wanted processes run, with the latest members file. */
+  /** Whether exactly the desired processes are running, all with the latest members file. */
   get isSettled(): boolean {
     const isUpToDate = ({ process, isRetired }: Slot) =>
       process?.isRunning ? process.file === this.#file && !process.isLeaving : isRetired;
     return this.#slots.every(isUpToDate) && this.superseded.length === 0;
   }
 
-  /** Starts another process of this one's name on a new machine, without stopping this one. */
+  /** Starts a process with the same name on a new machine, without stopping this one. */
   replace(process: SimulatedMember): void {
     const slot = this.#slots.find((each) => each.process === process);
     if (slot === undefined || !process.isRunning) return;
@@ -102,7 +99,7 @@ export class Deployment {
     this.#start(slot);
   }
 
-  /** Takes a member out for good, unless it is the last one. */
+  /** Removes a member permanently, unless it is the last one. */
   shrink(process: SimulatedMember): void {
     const rest = this.#slots.filter((slot) => slot.process !== process);
     if (rest.every(({ isRetired }) => isRetired)) return;
@@ -111,7 +108,7 @@ export class Deployment {
     process.leave();
   }
 
-  /** From now on processes are restarted promptly, and where they were. */
+  /** From now on, restarts processes promptly and on the same machine. */
   heal(): void {
     this.#isHealed = true;
     for (const slot of this.#slots) if (!slot.process?.isRunning) this.#startAfter(slot, 0);
@@ -124,12 +121,12 @@ export class Deployment {
   }
 
   #newName(): Pick<Slot, "name" | "index"> {
-    const index = this.#names++;
+    const index = this.#nameCount++;
     const letter = String.fromCharCode("a".charCodeAt(0) + index % 26);
     return { name: index < 26 ? letter : `${letter}${Math.floor(index / 26)}`, index };
   }
 
-  #contactOf({ name, index, machine }: Slot): Contact {
+  #createContact({ name, index, machine }: Slot): Contact {
     const { options: { addressing, discovery, hasFixedPorts }, processes } = this.#world;
     const hosts = { ip: machine.ip, name: name + DOMAIN, forwarded: `192.0.2.${index + 1}` };
     const isFixed = hasFixedPorts || discovery === "file";
@@ -139,7 +136,7 @@ export class Deployment {
 
   #start(slot: Slot): void {
     if (slot.process?.isRunning || slot.isRetired || !this.#slots.includes(slot)) return;
-    const contact = this.#contactOf(slot);
+    const contact = this.#createContact(slot);
     this.#world.network.point(contact.host, slot.machine);
     slot.process = new SimulatedMember(this.#world, {
       contact,
@@ -153,12 +150,12 @@ export class Deployment {
     this.#onStart(slot.process);
   }
 
-  #restart(slot: Slot, ended: SimulatedMember): void {
+  #restart(slot: Slot, exited: SimulatedMember): void {
     if (this.#isHealed) return this.#startAfter(slot, 0);
     const { options: { faults, discovery }, processRandom: random } = this.#world;
     const isLast = this.#slots.every((other) => other === slot || other.isRetired);
     slot.isRetired = !isLast && random.chance(faults.retireRate);
-    if (slot.isRetired) return this.#world.note("is never restarted", ended);
+    if (slot.isRetired) return this.#world.note("is never restarted", exited);
     if (random.chance(faults.moveRate)) {
       if (discovery === "manager" && random.chance(0.5)) Object.assign(slot, this.#newName());
       this.#move(slot);
@@ -183,17 +180,20 @@ export class Deployment {
     const world = this.#world;
     if (world.options.discovery !== "file") return;
     const isChange = this.#file !== null;
-    this.#file = this.#slots.map((slot) => this.#contactOf(slot));
+    this.#file = this.#slots.map((slot) => this.#createContact(slot));
     if (!isChange) return;
     world.counts.fileChanges++;
     world.note(`the members file changes to ${this.#file.map(({ name }) => name).join(", ")}`);
-    if (!this.#isRolling) this.#roll();
+    if (!this.#isRolling) this.#rollOut();
   }
 
-  /** Restarts the processes that have an old file, one at a time, each when the others are ready. */
-  #roll(): void {
+  /**
+   * Restarts the processes that have an old file, one at a time, waiting for the others to be
+   * ready.
+   */
+  #rollOut(): void {
     this.#isRolling = true;
-    this.#world.time.after(ROLL_EVERY_MS, () => {
+    this.#world.time.after(ROLLOUT_POLL_MS, () => {
       const outdated = this.current.filter(({ file }) => file !== this.#file);
       this.#isRolling = outdated.length > 0;
       if (!this.#isRolling) return;
@@ -202,16 +202,17 @@ export class Deployment {
         if (!process.group?.view && process.program.sequence.length === 0) process.leave();
       }
       if (this.#slots.every((slot) => this.#isReady(slot, outdated))) outdated[0]!.leave();
-      this.#roll();
+      this.#rollOut();
     });
   }
 
-  /** Whether a rolling restart need not wait for this member. */
+  /** Returns whether a rolling restart can proceed without waiting for this member. */
   #isReady({ process, isRetired }: Slot, outdated: readonly SimulatedMember[]): boolean {
     if (!process?.isRunning) return isRetired;
     if (process.isLeaving) return false;
     if (process.group?.status(process.now).state === "member") return true;
-    // It may never get ready while an old file has its former address, or its own file another member's.
+    // The process may never become ready while an old file has its former address, or while its own
+    // file has another member's.
     return outdated.some((other) => other.hasStaleAddressOf(process)) ||
       this.current.some((other) => process.hasStaleAddressOf(other));
   }

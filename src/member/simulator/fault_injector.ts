@@ -1,8 +1,4 @@
-/**
- * The faults of a simulated group, each as one method.
- *
- * @module
- */
+/** Injects the faults of a simulated member group. Each kind of fault is one method. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
@@ -16,31 +12,31 @@ import type { MemberWorld } from "./member_world.ts";
 import type { SimulatedMember } from "./simulated_member.ts";
 import { awaitedBy, removeAwaited } from "./simulated_operator.ts";
 
-/** How often an operator who is on duty looks for a stuck member. */
-const OPERATOR_LOOKS_MS: Millis = 1000;
+/** How often an operator checks for a stuck member. */
+const OPERATOR_POLL_MS: Millis = 1000;
 
 /** The group doesn't grow beyond this many members. */
 const MAX_MEMBERS = 7;
 
-/** Makes things go wrong during the fault period. */
+/** Injects faults during the fault period. */
 export class FaultInjector {
   readonly #world: MemberWorld;
   readonly #deployment: Deployment;
   readonly #random: Random;
   readonly #faults: MemberFaults;
-  /** How many of the next state transfers are to be hit. */
-  #aimedAtTransfers = 0;
+  /** The number of upcoming state transfers to disrupt. */
+  #pendingTransferFaults = 0;
 
   constructor(world: MemberWorld, deployment: Deployment, random: Random) {
     this.#world = world;
     this.#deployment = deployment;
     this.#random = random;
     this.#faults = world.options.faults;
-    deployment.onView = (process, view) => this.#watchTransfer(process, view);
+    deployment.onView = (process, view) => this.#disruptTransfer(process, view);
   }
 
-  /** Each fault with how often it strikes. */
-  get plan(): readonly (readonly [count: number, strike: () => void])[] {
+  /** Each fault, with the number of times to inject it. */
+  get plan(): readonly (readonly [count: number, inject: () => void])[] {
     const faults = this.#faults;
     return [
       [faults.partitions, () => this.#partition()],
@@ -48,40 +44,42 @@ export class FaultInjector {
       [faults.proxyFailures, () => this.#failProxy()],
       [faults.addressChanges, () => this.#changeAddress()],
       [faults.pauses, () => this.#pause()],
-      [faults.crashes, () => this.#crash(this.#some(1))],
+      [faults.crashes, () => this.#crash(this.#pickProcesses(1))],
       [faults.massCrashes, () => this.#crashMost()],
-      [faults.leaves, () => this.#some(1)[0]?.leave()],
+      [faults.leaves, () => this.#pickProcesses(1)[0]?.leave()],
       [faults.shutdowns, () => this.#shutDown()],
       [faults.replacements, () => this.#replace()],
       [faults.resizes, () => this.#resize()],
       [faults.transferFaults, () => this.#provokeTransfer()],
       [faults.managerRestarts, () => this.#restartManager()],
       [faults.removals, () => this.#callOperator(this.#random.chance(faults.wrongRemovalRate))],
-      [faults.slowReads, () => this.#slowDown()],
+      [faults.slowReads, () => this.#stallProgram()],
     ];
   }
 
   #partition(): void {
     const { partitionModes, sideCrashRate } = this.#faults;
     const mode = partitionModes[this.#random.below(partitionModes.length)]!;
-    const side = this.#some(mode === "isolate" ? 1 : this.#anyCount());
+    const side = this.#pickProcesses(mode === "isolate" ? 1 : this.#drawCount());
     const durationMs = this.#cutOff(side, mode, this.#random.chance(0.3));
     if (!this.#random.chance(sideCrashRate)) return;
     const machines = side.map(({ machine }) => machine);
     const isInside = this.#random.chance(0.5);
-    this.#later(durationMs * this.#random.float(), () => {
+    this.#injectAfter(durationMs * this.#random.float(), () => {
       const { running } = this.#deployment;
       this.#crash(running.filter(({ machine }) => machines.includes(machine) === isInside));
     });
   }
 
-  /** Puts a firewall between the machines of these processes and all others, including machines that
-   * come later. Returns how long it stays. */
+  /**
+   * Puts a firewall between the machines of these processes and all others, including machines that
+   * are added later. Returns its duration.
+   */
   #cutOff(side: readonly SimulatedMember[], mode: PartitionMode, hasManager: boolean): Millis {
     const { network, counts, manager } = this.#world;
     const inside = new Set(side.map(({ machine }) => machine));
     if (hasManager && manager !== null) inside.add(manager.machine);
-    const durationMs = this.#duration(this.#faults.partitionMaxMs);
+    const durationMs = this.#drawDuration(this.#faults.partitionMaxMs);
     const isOneWay = mode === "one-way";
     const isOutbound = this.#random.chance(0.5);
     network.block((from, to) => {
@@ -92,9 +90,11 @@ export class FaultInjector {
     counts.partitions++;
     if (isOneWay) counts.oneWay++;
     if (isRejecting) this.#reject(inside);
-    const what = !isOneWay ? "to and from" : isOutbound ? "from" : "to";
+    const direction = !isOneWay ? "to and from" : isOutbound ? "from" : "to";
     this.#world.note(
-      `a firewall ${isRejecting ? "rejects" : "drops"} everything ${what} ${listOf(inside)} ` +
+      `a firewall ${isRejecting ? "rejects" : "drops"} everything ${direction} ${
+        formatMachines(inside)
+      } ` +
         `for ${Math.round(durationMs)} ms`,
     );
     return durationMs;
@@ -114,9 +114,9 @@ export class FaultInjector {
   }
 
   #cutLink(): void {
-    const [one, other] = this.#some(2).map(({ machine }) => machine);
+    const [one, other] = this.#pickProcesses(2).map(({ machine }) => machine);
     if (one === undefined || other === undefined || one === other) return;
-    const durationMs = this.#duration(this.#faults.partitionMaxMs);
+    const durationMs = this.#drawDuration(this.#faults.partitionMaxMs);
     this.#world.counts.oneWay++;
     this.#world.network.block((from, to) => from === one && to === other, durationMs);
     this.#world.note(
@@ -127,7 +127,7 @@ export class FaultInjector {
   }
 
   #failProxy(): void {
-    for (const process of this.#some(this.#anyCount())) {
+    for (const process of this.#pickProcesses(this.#drawCount())) {
       this.#world.counts.proxyFailures++;
       this.#world.note("loses the proxy that carried its connections", process);
       closeConnections(this.#world, process, this.#deployment.running);
@@ -135,7 +135,7 @@ export class FaultInjector {
   }
 
   #changeAddress(): void {
-    const [process] = this.#some(1);
+    const [process] = this.#pickProcesses(1);
     if (process === undefined || this.#world.options.addressing !== "name") return;
     process.machine.addressChanges++;
     this.#world.counts.addressChanges++;
@@ -143,19 +143,19 @@ export class FaultInjector {
   }
 
   #pause(): void {
-    const [process] = this.#some(1);
+    const [process] = this.#pickProcesses(1);
     if (process === undefined || process.isPaused) return;
-    const durationMs = this.#duration(this.#faults.pauseMaxMs);
+    const durationMs = this.#drawDuration(this.#faults.pauseMaxMs);
     this.#world.counts.paused++;
     this.#world.note(`is paused for ${Math.round(durationMs)} ms`, process);
     process.pause();
     this.#world.time.after(durationMs, () => process.resume());
   }
 
-  #slowDown(): void {
-    const [process] = this.#some(1);
+  #stallProgram(): void {
+    const [process] = this.#pickProcesses(1);
     if (process === undefined) return;
-    const durationMs = this.#duration(this.#faults.pauseMaxMs);
+    const durationMs = this.#drawDuration(this.#faults.pauseMaxMs);
     this.#world.counts.slowReads++;
     this.#world.note(`has a program that reads nothing for ${Math.round(durationMs)} ms`, process);
     process.after(0, () => process.act((group) => group.fallBehind(true)));
@@ -175,23 +175,26 @@ export class FaultInjector {
   #crashMost(): void {
     const { length } = this.#deployment.running;
     const survivors = this.#random.below(Math.floor(length / 2) + 1);
-    this.#crash(this.#some(length - survivors));
+    this.#crash(this.#pickProcesses(length - survivors));
   }
 
   #shutDown(): void {
     const spreadMs = this.#random.chance(0.5) ? 0 : 500;
     for (const process of this.#deployment.running) {
-      this.#later(this.#random.between(0, spreadMs), () => process.leave());
+      this.#injectAfter(this.#random.between(0, spreadMs), () => process.leave());
     }
   }
 
-  /** A scheduler that can't reach some members starts them again elsewhere. */
+  /** Simulates a scheduler that can't reach some members, and starts them again elsewhere. */
   #replace(): void {
-    const side = this.#some(this.#anyCount());
+    const side = this.#pickProcesses(this.#drawCount());
     const durationMs = this.#cutOff(side, "symmetric", false);
     const delayMs = this.#random.between(0, durationMs / 2);
     for (const process of side) {
-      this.#later(delayMs + this.#random.between(0, 200), () => this.#deployment.replace(process));
+      this.#injectAfter(
+        delayMs + this.#random.between(0, 200),
+        () => this.#deployment.replace(process),
+      );
     }
   }
 
@@ -203,26 +206,29 @@ export class FaultInjector {
   }
 
   #provokeTransfer(): void {
-    this.#aimedAtTransfers++;
-    this.#some(1)[0]?.leave();
+    this.#pendingTransferFaults++;
+    this.#pickProcesses(1)[0]?.leave();
   }
 
-  /** Strikes during the transfer that begins with this view, if one is aimed at and `donor` sends it. */
-  #watchTransfer(donor: SimulatedMember, { members, newcomers }: View): void {
+  /**
+   * Disrupts the state transfer that starts with this view, if a transfer fault is pending and
+   * `donor` sends the state.
+   */
+  #disruptTransfer(donor: SimulatedMember, { members, newcomers }: View): void {
     const holders = members.filter((_, position) => !newcomers.includes(position));
-    if (this.#aimedAtTransfers === 0 || newcomers.length === 0) return;
+    if (this.#pendingTransferFaults === 0 || newcomers.length === 0) return;
     if (holders[0]!.id !== donor.id) return;
-    this.#aimedAtTransfers--;
+    this.#pendingTransferFaults--;
     const spanMs = 2 * this.#world.network.roundTripMs + 5 * this.#faults.transferDelayMs;
-    this.#later(this.#random.between(0, spanMs), () => {
+    this.#injectAfter(this.#random.between(0, spanMs), () => {
       const { running } = this.#deployment;
       const isHolder = ({ id }: SimulatedMember) => holders.some((holder) => holder.id === id);
       const joiners = running.filter((process) => !isHolder(process));
       const choices = [[donor], running.filter(isHolder), running.filter(isHolder), joiners];
       const victims = choices[this.#random.below(choices.length)]!;
-      const how = this.#random.float();
-      if (how < 0.6) { for (const process of victims) process.leave(); }
-      else if (how < 0.8) this.#crash(victims);
+      const draw = this.#random.float();
+      if (draw < 0.6) { for (const process of victims) process.leave(); }
+      else if (draw < 0.8) this.#crash(victims);
       else this.#cutOff(victims, "symmetric", false);
     });
   }
@@ -234,32 +240,32 @@ export class FaultInjector {
     manager?.restart(downMs, this.#random.chance(managerResetRate));
   }
 
-  /** The operator looks again and again, until a removal has been accepted. */
+  /** The operator keeps checking until a removal has been accepted. */
   #callOperator(isCareless: boolean): void {
-    const stuck = this.#some(Infinity).find((process) => awaitedBy(process).length > 0);
-    const judgement = isCareless ? "careless" : "careful";
-    if (stuck !== undefined && removeAwaited(this.#world, stuck, judgement)) return;
-    this.#later(OPERATOR_LOOKS_MS, () => this.#callOperator(isCareless));
+    const stuck = this.#pickProcesses(Infinity).find((process) => awaitedBy(process).length > 0);
+    const policy = isCareless ? "careless" : "careful";
+    if (stuck !== undefined && removeAwaited(this.#world, stuck, policy)) return;
+    this.#injectAfter(OPERATOR_POLL_MS, () => this.#callOperator(isCareless));
   }
 
-  /** Strikes after a delay, unless the faults are over by then. */
-  #later(delayMs: Millis, strike: () => void): void {
+  /** Injects a fault after a delay, unless the fault period has ended by then. */
+  #injectAfter(delayMs: Millis, inject: () => void): void {
     const { time, options: { faultPeriodMs } } = this.#world;
-    if (time.nowMs + delayMs < faultPeriodMs) time.after(delayMs, strike);
+    if (time.nowMs + delayMs < faultPeriodMs) time.after(delayMs, inject);
   }
 
-  /** Most faults last long enough to be noticed, and some are short. */
-  #duration(maxMs: Millis): Millis {
+  /** Draws a duration. Most faults last long enough to be detected, and some are short. */
+  #drawDuration(maxMs: Millis): Millis {
     return this.#random.between(this.#random.chance(0.7) ? maxMs / 2 : 0, maxMs);
   }
 
-  /** From one to all of the running processes. */
-  #anyCount(): number {
+  /** Draws a count from one to the number of running processes. */
+  #drawCount(): number {
     return 1 + this.#random.below(Math.max(1, this.#deployment.running.length));
   }
 
   /** Draws up to `count` running processes. */
-  #some(count: number): SimulatedMember[] {
+  #pickProcesses(count: number): SimulatedMember[] {
     const { running } = this.#deployment;
     return Array.from(
       { length: Math.min(count, running.length) },
@@ -268,7 +274,7 @@ export class FaultInjector {
   }
 }
 
-function listOf(machines: ReadonlySet<Machine>): string {
+function formatMachines(machines: ReadonlySet<Machine>): string {
   const numbers = Array.from(machines, ({ number }) => number).toSorted((a, b) => a - b);
   return `machine${numbers.length === 1 ? "" : "s"} ${numbers.join(", ")}`;
 }

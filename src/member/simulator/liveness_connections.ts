@@ -1,7 +1,6 @@
 /**
- * What the TCP connections between members tell them, as `Lifelines` does: suspicions and proofs.
- *
- * @module
+ * Simulates the liveness connections between members, which yield suspicions and proofs of exit.
+ * The real ones are in `Lifelines`.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -9,18 +8,20 @@ import type { Member } from "../../multicast/protocol/views/view.ts";
 import type { MemberWorld } from "./member_world.ts";
 import type { SimulatedMember } from "./simulated_member.ts";
 
-/** The longest pause between two attempts to connect. */
+/** The longest delay between two connection attempts. */
 const RECONNECT_MS: Millis = 1000;
 
-/** Closes the connections that `watchers` have to a process, and refuses new ones: it has ended, or a
- * firewall or proxy does so. Only a watcher on its machine can tell which. */
+/**
+ * Closes the connections from `watchers` to a process, and refuses new ones. The cause is the
+ * process's exit, a firewall or a proxy; only a watcher on the same machine can distinguish them.
+ */
 export function closeConnections(
   { network, counts }: MemberWorld,
   process: SimulatedMember,
   watchers: readonly SimulatedMember[],
 ): void {
   for (const watcher of watchers) {
-    const member = watchedBy(watcher, process);
+    const member = findWatched(watcher, process);
     if (member === undefined) continue;
     if (!process.isRunning && !network.canConnect(watcher.machine, process.machine)) continue;
     const isLocal = watcher.machine === process.machine;
@@ -32,8 +33,10 @@ export function closeConnections(
   }
 }
 
-/** The watchers of the earlier process at a new one's port connect to the new one, which asks its kernel
- * and tells them that the earlier one has exited. */
+/**
+ * Simulates the watchers of the previous process on this port connecting to the new process, which
+ * asks its kernel and attests that the previous one has exited.
+ */
 export function attestPredecessor(
   { processes, network, processRandom, counts }: MemberWorld,
   process: SimulatedMember,
@@ -44,7 +47,7 @@ export function attestPredecessor(
   );
   if (earlier === undefined || earlier.hasVanished) return;
   const connect = (watcher: SimulatedMember) => {
-    const member = watchedBy(watcher, earlier);
+    const member = findWatched(watcher, earlier);
     if (member === undefined || !process.isRunning || !process.isAddressable) return;
     if (process.isPaused || !network.canConnect(watcher.machine, machine)) {
       return watcher.after(RECONNECT_MS, () => connect(watcher));
@@ -53,13 +56,13 @@ export function attestPredecessor(
     watcher.act((group) => group.end(member));
   };
   for (const watcher of processes) {
-    if (watchedBy(watcher, earlier) === undefined) continue;
+    if (findWatched(watcher, earlier) === undefined) continue;
     watcher.after(processRandom.between(0, RECONNECT_MS), () => connect(watcher));
   }
 }
 
-/** The process as a member of the watcher's view; undefined if it isn't watched. */
-function watchedBy(watcher: SimulatedMember, process: SimulatedMember): Member | undefined {
+/** Returns the process's entry in the watcher's view; undefined if the watcher doesn't watch it. */
+function findWatched(watcher: SimulatedMember, process: SimulatedMember): Member | undefined {
   if (watcher === process || !watcher.isRunning) return undefined;
   return watcher.group?.members.find(({ id }) => id === process.id);
 }

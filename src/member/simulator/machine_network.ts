@@ -10,33 +10,35 @@ import { ArrivalOrder, SimulatedNetwork } from "../../simulation/simulator/simul
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { MemberCounts, MemberFaults } from "./member_options.ts";
 
-/** Only a state transfer fills datagrams beyond this: the programs' messages are small. */
+/** Only a state transfer produces larger datagrams; the programs' messages are small. */
 const BULK_BYTES = 1000;
 
 /** A full datagram that would wait longer than this for its sender's link is dropped. */
 const QUEUE_MS: Millis = 300;
 
-/** A peer is silent after this time, and its name is then resolved this often: see `AddressBook`. */
+/**
+ * A peer counts as silent after the first time, and its name is then resolved at the second
+ * interval, as in `AddressBook`.
+ */
 const SILENCE_MS: Millis = 1000;
 const LOOK_UP_AGAIN_MS: Millis = 2000;
 
-/** Arrival order is tracked for this many machines. Later ones share their counters. */
+/** Arrival order is tracked for this many machines. Further machines share their counters. */
 const TRACKED_MACHINES = 16;
 
 /** All host names end with this. */
 export const DOMAIN = ".example";
 
-/** A machine. */
 export class Machine {
-  /** Counts machines from 1. */
+  /** Machines are numbered from 1. */
   readonly number: number;
-  /** Its first IP address, which goes on leading to it. */
+  /** The machine's first IP address, which keeps routing to it. */
   readonly ip: string;
   /** How often its IP address has changed. */
   addressChanges = 0;
-  /** When its link has sent all full datagrams. */
+  /** When the machine's link will have sent all queued full datagrams. */
   bulkSentAt: Millis = 0;
-  /** Who receives at each bound port. */
+  /** The receiver at each bound port. */
   readonly ports = new Map<number, (datagram: Datagram, from: Socket) => void>();
 
   constructor(number: number) {
@@ -45,7 +47,6 @@ export class Machine {
   }
 }
 
-/** A port of a machine. */
 export interface Socket {
   readonly machine: Machine;
   readonly port: number;
@@ -54,17 +55,17 @@ export interface Socket {
 /** Bytes, or a message that skips the codec. */
 export type Datagram = Uint8Array | object;
 
-/** Whether a firewall blocks the way from one machine to another. */
+/** Returns whether traffic from one machine to another is blocked. */
 export type Firewall = (from: Machine, to: Machine) => boolean;
 
-/** Connects the machines. */
+/** The network between the machines. */
 export class MachineNetwork {
   readonly #time: VirtualTime;
   readonly #faults: MemberFaults;
   readonly #counts: MemberCounts;
   readonly #links: SimulatedNetwork;
   readonly #order = new ArrivalOrder(TRACKED_MACHINES);
-  /** Where each IP address and host name leads now. */
+  /** The machine to which each IP address and host name currently routes. */
   readonly #hosts = new Map<string, Machine>();
   readonly #firewalls = new Set<Firewall>();
   #machines = 0;
@@ -78,12 +79,11 @@ export class MachineNetwork {
     this.#links = new SimulatedNetwork({ size: 1, faults, links: null, random, counts });
   }
 
-  /** How many datagrams have been sent. */
   get sentCount(): number {
     return this.#order.sentCount;
   }
 
-  /** The usual time of a request and its reply. */
+  /** The mean round-trip time. */
   get roundTripMs(): Millis {
     return 2 * this.#faults.delayMeanMs;
   }
@@ -94,23 +94,22 @@ export class MachineNetwork {
     return machine;
   }
 
-  /** Makes a host name or a proxy's address lead to this machine. */
+  /** Routes a host name or a proxy's address to this machine. */
   point(host: string, machine: Machine): void {
     this.#hosts.set(host, machine);
   }
 
-  /** The machine that a host leads to now. */
   lookUp(host: string): Machine | undefined {
     return this.#hosts.get(host);
   }
 
-  /** Raises a firewall for a while, or until the network heals. */
+  /** Adds a firewall for the given time, or until the network heals. */
   block(firewall: Firewall, durationMs: Millis): void {
     this.#firewalls.add(firewall);
     this.#time.after(durationMs, () => this.#firewalls.delete(firewall));
   }
 
-  /** Whether TCP works between two machines, which takes both directions. */
+  /** Returns whether TCP works between two machines, which needs both directions. */
   canConnect(one: Machine, other: Machine): boolean {
     return !this.#isBlocked(one, other) && !this.#isBlocked(other, one);
   }
@@ -130,7 +129,7 @@ export class MachineNetwork {
     this.#links.transmit(0, 0, 0, (micros) => this.#time.after(queuedMs + micros / 1000, arrive));
   }
 
-  /** From now on nothing is blocked, lost or held back. */
+  /** From now on, no datagram is blocked, lost or held back. */
   heal(): void {
     this.#isHealed = true;
     this.#firewalls.clear();
@@ -143,7 +142,7 @@ export class MachineNetwork {
     return false;
   }
 
-  /** How long a datagram waits for its sender's link; null if it is dropped there. */
+  /** Returns how long a datagram waits for its sender's link; null if it is dropped there. */
   #queue(from: Machine, datagram: Datagram): Millis | null {
     const isBulk = datagram instanceof Uint8Array && datagram.length > BULK_BYTES;
     if (!isBulk || this.#isHealed) return 0;
@@ -154,35 +153,38 @@ export class MachineNetwork {
   }
 }
 
-/** What a process has cached of a host name. */
+/** A cached name resolution. */
 interface CachedName {
   readonly machine: Machine;
-  /** Which of the machine's addresses it is. */
+  /** The machine's number of address changes when the name was resolved. */
   readonly addressChanges: number;
   readonly resolvedAt: Millis;
 }
 
-/** One process's cache of host names. It keeps an address for as long as that answers. */
+/** One process's cache of host names. It keeps an address for as long as the peer answers. */
 export class NameCache {
   readonly #network: MachineNetwork;
   readonly #entries = new Map<string, CachedName>();
-  /** When each socket was last heard, by `keyOf`. */
+  /** When each socket was last heard from, by `socketKey`. */
   readonly #heardAt = new Map<number, Millis>();
 
   constructor(network: MachineNetwork) {
     this.#network = network;
   }
 
-  /** A datagram has come from this socket. */
+  /** Records that a datagram has arrived from this socket. */
   hear({ machine, port }: Socket, now: Millis): void {
-    this.#heardAt.set(keyOf(machine, port), now);
+    this.#heardAt.set(socketKey(machine, port), now);
   }
 
-  /** The machine that datagrams for a host name reach; undefined if nobody has the cached address. */
+  /**
+   * Returns the machine that datagrams for a host name reach; undefined if no machine has the
+   * cached address.
+   */
   resolve(host: string, port: number, now: Millis): Machine | undefined {
     const name = `${host}:${port}`;
     let entry = this.#entries.get(name);
-    if (entry === undefined || this.#isDue(entry, port, now)) {
+    if (entry === undefined || this.#needsRefresh(entry, port, now)) {
       const machine = this.#network.lookUp(host);
       if (machine === undefined) return undefined;
       entry = { machine, addressChanges: machine.addressChanges, resolvedAt: now };
@@ -191,13 +193,17 @@ export class NameCache {
     return entry.addressChanges === entry.machine.addressChanges ? entry.machine : undefined;
   }
 
-  #isDue({ machine, addressChanges, resolvedAt }: CachedName, port: number, now: Millis): boolean {
+  #needsRefresh(
+    { machine, addressChanges, resolvedAt }: CachedName,
+    port: number,
+    now: Millis,
+  ): boolean {
     if (now - resolvedAt < LOOK_UP_AGAIN_MS) return false;
-    const heardAt = this.#heardAt.get(keyOf(machine, port)) ?? -Infinity;
+    const heardAt = this.#heardAt.get(socketKey(machine, port)) ?? -Infinity;
     return addressChanges !== machine.addressChanges || now - heardAt >= SILENCE_MS;
   }
 }
 
-function keyOf(machine: Machine, port: number): number {
+function socketKey(machine: Machine, port: number): number {
   return machine.number * 2 ** 16 + port;
 }

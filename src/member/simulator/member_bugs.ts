@@ -1,9 +1,4 @@
-/**
- * Deliberate bugs in a group of programs. Each takes one safeguard out of the real protocol, from
- * outside.
- *
- * @module
- */
+/** Planted bugs for the member simulator. Each wraps the real protocol to remove one safeguard. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { StandingNews } from "../../multicast/protocol/standing/standing_news.ts";
@@ -13,13 +8,12 @@ import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
 import { type Program, ProgramGroup } from "../protocol/program_group.ts";
 import { type MemberParts, REAL_PARTS } from "./member_parts.ts";
 
-/** A small, wrong variation of the real protocol. */
 export interface MemberBug {
-  /** Its name on the command line. */
+  /** The value of `--bug`. */
   readonly name: string;
-  /** One sentence without a full stop: what the bug is, and what goes wrong. */
+  /** One sentence without a full stop that describes the bug and its effect. */
   readonly explanation: string;
-  /** The property that it violates. */
+  /** The property that the bug violates. */
   readonly caughtBy: string;
   readonly parts: Partial<MemberParts>;
 }
@@ -69,8 +63,8 @@ class LeavesWithoutError extends ProgramGroup {
   }
 }
 
-/** A program that isn't told some of the events. */
-function without(isHidden: (news: StandingNews) => boolean, program: Program): Program {
+/** Returns a program from which some events are hidden. */
+function hideEvents(isHidden: (news: StandingNews) => boolean, program: Program): Program {
   return withOverrides(program, {
     news: (news) => {
       if (!isHidden(news)) program.news(news);
@@ -78,14 +72,17 @@ function without(isHidden: (news: StandingNews) => boolean, program: Program): P
   });
 }
 
-/** A group that joins again with a new protocol instance, where the real one stops with an error. */
-const mergingSilently: MemberParts["makeGroup"] = (options, program, outbox, now) => {
+/**
+ * Creates a group that rejoins with a new protocol instance, where the real one stops with an
+ * error.
+ */
+const createSilentlyMergingGroup: MemberParts["makeGroup"] = (options, program, outbox, now) => {
   let hasFailed = false;
-  const trusting = without(({ type }) => {
+  const uninformedProgram = hideEvents(({ type }) => {
     hasFailed ||= type === "failed";
     return type === "failed";
   }, program);
-  let group = new ProgramGroup(options, trusting, outbox, now);
+  let group = new ProgramGroup(options, uninformedProgram, outbox, now);
   let contacts: Parameters<ProgramGroup["meet"]> = [[]];
   const overrides: Partial<ProgramGroup> = {
     meet: (...list) => group.meet(...contacts = list),
@@ -95,10 +92,10 @@ const mergingSilently: MemberParts["makeGroup"] = (options, program, outbox, now
       hasFailed = false;
       const self = { ...group.self, id: (group.self.id + 2 ** 16) % 2 ** 32 };
       program.restore(null, 0);
-      group = new ProgramGroup({ ...options, self }, trusting, outbox, now);
+      group = new ProgramGroup({ ...options, self }, uninformedProgram, outbox, now);
       group.meet(...contacts);
     },
-    // The new instance didn't ask for the snapshots that are still being made.
+    // The new instance didn't request the snapshots that are still in progress.
     snapshot: () => {},
   };
   return new Proxy(group, { get: (_, name) => Reflect.get(withOverrides(group, overrides), name) });
@@ -109,7 +106,7 @@ const BUGS: readonly MemberBug[] = [
     name: "refusal-is-proof",
     explanation:
       "a closed and refused connection counts as proof that a member has died, so both sides of " +
-      "a rejecting firewall go on",
+      "a rejecting firewall continue",
     caughtBy: "one-sequence",
     parts: { makeGroup: (...group) => new RefusalIsProof(...group) },
   },
@@ -124,13 +121,13 @@ const BUGS: readonly MemberBug[] = [
   {
     name: "outdated-continues",
     explanation:
-      "a member that was cut off goes on silently once the others are proven dead, which undoes " +
-      "what they delivered without it",
+      "a member that was cut off continues silently once the others are proven dead, which " +
+      "undoes what they delivered without it",
     caughtBy: "durability",
     parts: {
       makeGroup: (options, program, ...rest) => {
         const isWarning = (news: StandingNews) => news.type === "warning" && !!news.isMinority;
-        return new OutdatedContinues(options, without(isWarning, program), ...rest);
+        return new OutdatedContinues(options, hideEvents(isWarning, program), ...rest);
       },
     },
   },
@@ -144,17 +141,18 @@ const BUGS: readonly MemberBug[] = [
   },
   {
     name: "leave-never-fails",
-    explanation: "a member that gives up and leaves with undelivered messages reports no error",
+    explanation: "a member that times out and leaves with undelivered messages reports no error",
     caughtBy: "clean-leave",
     parts: { makeGroup: (...group) => new LeavesWithoutError(...group) },
   },
   {
     name: "silent-bootstrap",
-    explanation: "programs aren't told that their group starts with empty state after a total loss",
+    explanation:
+      "programs aren't notified that their group starts with empty state after a total loss",
     caughtBy: "durability",
     parts: {
       makeGroup: (options, program, ...rest) =>
-        new ProgramGroup(options, without(({ type }) => type === "bootstrap", program), ...rest),
+        new ProgramGroup(options, hideEvents(({ type }) => type === "bootstrap", program), ...rest),
     },
   },
   {
@@ -163,7 +161,7 @@ const BUGS: readonly MemberBug[] = [
       "when two groups of one name meet, one side takes over the other's state without an " +
       "error, which undoes what it had delivered",
     caughtBy: "durability",
-    parts: { makeGroup: mergingSilently },
+    parts: { makeGroup: createSilentlyMergingGroup },
   },
   {
     name: "new-file-new-group",
@@ -186,8 +184,8 @@ const BUGS: readonly MemberBug[] = [
   {
     name: "no-search-for-second-group",
     explanation:
-      "a running group doesn't announce itself to the contacts outside its view, so two groups of " +
-      "one name run side by side for ever",
+      "a running group doesn't announce itself to the contacts outside its view, so two groups " +
+      "of one name run side by side forever",
     caughtBy: "split-detection",
     parts: {
       makeGroup: (options, program, outbox, now) => {
@@ -200,7 +198,6 @@ const BUGS: readonly MemberBug[] = [
   },
 ];
 
-/** The bugs by their names. */
 export const MEMBER_BUGS: ReadonlyMap<string, MemberBug> = new Map(
   BUGS.map((bug) => [bug.name, bug]),
 );

@@ -1,24 +1,22 @@
-/**
- * What a simulated run of a group of programs cost.
- *
- * @module
- */
+/** The costs of a simulated run of a member group. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import type { MemberHistory } from "../history/member_history.ts";
 import type { MemberSimulationOptions } from "./member_options.ts";
 
-/** What the costs are, in words. */
+/** The description of each cost. */
 export const MEMBER_COSTS = {
-  recovery: "the time from healing until all were in one view without an operator, in seconds",
-  views: "views for each process that was started",
-  datagrams: "datagrams a second for each member",
+  recovery: "time from healing until all members were in one view without an operator, in seconds",
+  views: "views per process started",
+  datagrams: "datagrams per second per member",
 } as const;
 
-/** The costs of a run.
+/**
+ * Returns the costs of a run.
  *
- * @param recoveredMs The time from healing until all were in one view; null if unknown. */
+ * @param recoveredMs The time from healing until all members were in one view; null if unknown.
+ */
 export function memberCosts(
   history: MemberHistory,
   { members }: MemberSimulationOptions,

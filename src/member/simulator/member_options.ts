@@ -1,8 +1,4 @@
-/**
- * What defines a simulated run of a group of programs: its deployment, its load and its faults.
- *
- * @module
- */
+/** The options of a simulated member group: its deployment, its load and its faults. */
 
 import {
   DELIVERY_KNOBS,
@@ -278,7 +274,6 @@ export function plainMemberRun(seed: number): MemberSimulationOptions {
   };
 }
 
-/** All counts at zero. */
 export function noMemberCounts() {
   return {
     ...noFaultCounts(),
@@ -310,5 +305,5 @@ export function noMemberCounts() {
   } satisfies FaultCounts & Record<string, number>;
 }
 
-/** How often each kind of event happened in a run. */
+/** How often each kind of event occurred in a run. */
 export type MemberCounts = ReturnType<typeof noMemberCounts>;

@@ -1,8 +1,4 @@
-/**
- * The real parts that a simulated group is built from. A deliberate bug replaces one of them.
- *
- * @module
- */
+/** The real components of a simulated group. A planted bug replaces one of them. */
 
 import type { Millis, Order } from "../../core/protocol/process.ts";
 import {
@@ -14,26 +10,24 @@ import type { StandingOutbox } from "../../multicast/protocol/standing/standing_
 import type { Member } from "../../multicast/protocol/views/view.ts";
 import { type Program, ProgramGroup, type ProgramGroupOptions } from "../protocol/program_group.ts";
 
-/** What can be replaced. */
 export interface MemberParts {
-  /** Makes a process's protocol. */
+  /** Creates a process's protocol instance. */
   makeGroup(
     options: ProgramGroupOptions,
     program: Program,
     outbox: StandingOutbox,
     now: Millis,
   ): ProgramGroup;
-  /** Makes the registry of a manager that starts. */
+  /** Creates the registry when the manager starts. */
   makeRegistry(options: RegistryOptions): Registry<Registrant>;
 }
 
-/** The parts without a bug. */
 export const REAL_PARTS: MemberParts = {
   makeGroup: (...group) => new ProgramGroup(...group),
   makeRegistry: (options) => new Registry(options),
 };
 
-/** Turns a group's messages into datagrams and back. */
+/** Encodes a group's messages as datagrams, and decodes them. */
 export interface DatagramCodec extends StandingOutbox {
   readonly fragmentBytes: (size: number) => number;
   receive(

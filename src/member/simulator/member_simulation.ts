@@ -1,8 +1,6 @@
 /**
- * A group of programs in a simulated world: faults strike during a first period; then everything heals,
- * and the group must recover.
- *
- * @module
+ * Simulates a member group. Faults occur during a first period; then everything heals, and the
+ * group must recover.
  */
 
 import type { Random } from "../../core/protocol/random.ts";
@@ -35,7 +33,7 @@ import { replacePredecessor } from "./simulated_operator.ts";
 const NETWORK_STREAM = 1;
 const PROCESS_STREAM = 3;
 
-/** The counter for each way in which a process ends. */
+/** The counter for each way in which a process exits. */
 const ENDING_COUNTS = {
   "crashed": "crashed",
   "left": "left",
@@ -43,16 +41,15 @@ const ENDING_COUNTS = {
   "failed": "failures",
 } as const;
 
-/** A finished run. */
 export interface MemberSimulationResult extends WorldResult {
   readonly history: MemberHistory;
   readonly faults: MemberCounts;
-  /** What kept the healed group from recovering; null if nothing did. */
+  /** Why the healed group didn't recover; null if it did. */
   readonly unsettled: string | null;
   readonly costs: Costs;
 }
 
-/** One run. */
+/** One simulated run. */
 export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
   implements MemberWorld {
   readonly parts: MemberParts;
@@ -82,7 +79,7 @@ export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
       process.program.sendWhile(() => this.#recovery?.isLoaded ?? true);
     });
     const injector = new FaultInjector(this, this.#deployment, this.random);
-    for (const [count, strike] of injector.plan) this.schedule(count, strike);
+    for (const [count, inject] of injector.plan) this.schedule(count, inject);
     this.time.at(options.faultPeriodMs, () => this.#heal());
   }
 
@@ -103,7 +100,7 @@ export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
     return ++this.#messages;
   }
 
-  /** What came of the run, once `advance` has returned true. */
+  /** Returns the result, once `advance` has returned true. */
   result(): MemberSimulationResult {
     const { unsettled, recoveredMs } = this.#recovered;
     const history = this.#history;

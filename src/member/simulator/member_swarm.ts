@@ -1,8 +1,4 @@
-/**
- * A swarm of groups of programs: each seed draws its own deployment, load and faults.
- *
- * @module
- */
+/** Swarm testing for member groups: each seed draws its own deployment, load and faults. */
 
 import { Random } from "../../core/protocol/random.ts";
 import {
@@ -15,17 +11,20 @@ import {
 /** Separate from the streams that the run itself uses. */
 const STREAM = 6;
 
-/** What mainly goes wrong in a run, and its share. One kind of fault can hide another.
+/**
+ * The main kind of fault in a run, with its share of runs. Runs specialize because one kind of
+ * fault can mask another.
  *
  * - `anything`: several kinds of faults, each of which may be off.
- * - `firewalls`: partitions and dying proxies; at times one side crashes behind the firewall.
+ * - `firewalls`: partitions and dying proxies; sometimes one side crashes behind the firewall.
  * - `scheduler`: members are replaced while they still run.
  * - `restarts`: crashes and leaves of some and of all members.
  * - `transfers`: slow state transfers, and faults aimed at them.
- * - `resizes`: members are added and taken out.
+ * - `resizes`: members are added and removed.
  * - `manager`: the manager restarts while members can't reach it.
- * - `operator`: an operator removes members, some of which are alive. */
-const STYLES = [
+ * - `operator`: an operator removes members, some of which are alive.
+ */
+const PROFILES = [
   ["anything", 0.2],
   ["firewalls", 0.17],
   ["scheduler", 0.12],
@@ -36,7 +35,7 @@ const STYLES = [
   ["operator", 0.1],
 ] as const;
 
-type Style = typeof STYLES[number][0];
+type Profile = typeof PROFILES[number][0];
 
 /** Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
  * command line can express them exactly. */
@@ -45,16 +44,16 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
   const isOn = (probability = 0.5) => random.chance(probability);
   const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;
   const upTo = (max: number) => 1 + random.below(max);
-  const some = (max: number, probability = 0.4) => isOn(probability) ? upTo(max) : 0;
+  const maybeUpTo = (max: number, probability = 0.4) => isOn(probability) ? upTo(max) : 0;
   const rate = (probability = 0.4) => isOn(probability) ? between(0.2, 1) : 0;
-  const style = drawStyle(random);
+  const profile = drawProfile(random);
   const members = isOn() ? 3 : isOn() ? 2 : isOn(0.95) ? 4 + random.below(2) : 1;
-  const hasState = style === "transfers" || isOn(0.1);
+  const hasState = profile === "transfers" || isOn(0.1);
   const run: MemberSimulationOptions = {
     ...plainMemberRun(seed),
     members,
     perMachine: isOn(0.75) ? 1 : upTo(members),
-    discovery: style === "manager" || (style !== "resizes" && isOn()) || isOn(0.1)
+    discovery: profile === "manager" || (profile !== "resizes" && isOn()) || isOn(0.1)
       ? "manager"
       : "file",
     addressing: isOn() ? "ip" : isOn(0.7) ? "name" : "forwarded",
@@ -66,12 +65,16 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
     logBytes: hasState || isOn() ? 30 + random.below(200) : 16 * 2 ** 20,
     stateBytes: hasState ? 1000 * (2 + random.below(20)) : 0,
     faults: { ...drawNetwork(), ...drawFaults() },
-    faultPeriodMs: 1000 * (style === "manager" ? 14 : 5 + random.below(6)),
+    faultPeriodMs: 1000 * (profile === "manager" ? 14 : 5 + random.below(6)),
   };
-  return { ...run, faults: { ...run.faults, slowReads: some(3, 0.15) }, isReplacing: isOn(0.1) };
+  return {
+    ...run,
+    faults: { ...run.faults, slowReads: maybeUpTo(3, 0.15) },
+    isReplacing: isOn(0.1),
+  };
 
   function drawNetwork(): MemberFaults {
-    const isBad = isOn(style === "anything" ? 0.5 : 0.15);
+    const isBad = isOn(profile === "anything" ? 0.5 : 0.15);
     const delayMinMs = isOn(0.7) ? between(0.1, 1) : between(1, 30);
     return {
       ...NO_MEMBER_FAULTS,
@@ -89,7 +92,7 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
   }
 
   function drawFaults(): Partial<MemberFaults> {
-    switch (style) {
+    switch (profile) {
       case "anything":
         return drawAnything();
       case "firewalls":
@@ -97,44 +100,49 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
           partitions: upTo(3),
           rejectRate: rate(0.7),
           sideCrashRate: rate(0.6),
-          linkCuts: some(3),
-          proxyFailures: some(2),
-          addressChanges: some(2),
-          leaves: some(2),
+          linkCuts: maybeUpTo(3),
+          proxyFailures: maybeUpTo(2),
+          addressChanges: maybeUpTo(2),
+          leaves: maybeUpTo(2),
         };
       case "scheduler":
-        return { replacements: upTo(2), crashes: some(2), moveRate: rate(), rejectRate: rate() };
+        return {
+          replacements: upTo(2),
+          crashes: maybeUpTo(2),
+          moveRate: rate(),
+          rejectRate: rate(),
+        };
       case "restarts":
         return {
-          crashes: some(4, 0.7),
-          massCrashes: some(2, 0.7),
-          leaves: some(4),
-          shutdowns: some(1),
-          pauses: some(2),
+          crashes: maybeUpTo(4, 0.7),
+          massCrashes: maybeUpTo(2, 0.7),
+          leaves: maybeUpTo(4),
+          shutdowns: maybeUpTo(1),
+          pauses: maybeUpTo(2),
           moveRate: rate(0.3),
           retireRate: rate(0.2),
-          removals: some(2),
+          removals: maybeUpTo(2),
         };
       case "transfers":
-        return { transferFaults: upTo(3), resizes: some(1, 0.2) };
+        return { transferFaults: upTo(3), resizes: maybeUpTo(1, 0.2) };
       case "resizes":
-        return { resizes: upTo(3), crashes: some(2, 0.3), partitions: some(1, 0.3) };
+        return { resizes: upTo(3), crashes: maybeUpTo(2, 0.3), partitions: maybeUpTo(1, 0.3) };
       case "manager":
         return {
           managerRestarts: upTo(3),
           managerResetRate: rate(0.6),
-          partitions: some(2, 0.7),
+          partitions: maybeUpTo(2, 0.7),
           partitionMaxMs: 14_000,
-          replacements: some(2, 0.6),
-          resizes: some(2, 0.6),
-          crashes: some(2),
+          replacements: maybeUpTo(2, 0.6),
+          resizes: maybeUpTo(2, 0.6),
+          crashes: maybeUpTo(2),
         };
       case "operator":
         return {
           partitions: upTo(2),
           sideCrashRate: rate(),
-          massCrashes: some(1),
-          replacements: some(1, 0.2),
+          massCrashes: maybeUpTo(1),
+          replacements: maybeUpTo(1, 0.2),
           removals: upTo(3),
           wrongRemovalRate: isOn(0.6) ? 1 : 0,
         };
@@ -143,35 +151,35 @@ export function drawMemberRun(seed: number): MemberSimulationOptions {
 
   function drawAnything(): Partial<MemberFaults> {
     return {
-      partitions: some(3),
+      partitions: maybeUpTo(3),
       rejectRate: rate(),
       sideCrashRate: rate(0.2),
-      linkCuts: some(3),
-      proxyFailures: some(2),
-      addressChanges: some(2),
-      pauses: some(3),
-      crashes: some(3),
-      massCrashes: some(1, 0.2),
-      leaves: some(3),
-      shutdowns: some(1, 0.1),
+      linkCuts: maybeUpTo(3),
+      proxyFailures: maybeUpTo(2),
+      addressChanges: maybeUpTo(2),
+      pauses: maybeUpTo(3),
+      crashes: maybeUpTo(3),
+      massCrashes: maybeUpTo(1, 0.2),
+      leaves: maybeUpTo(3),
+      shutdowns: maybeUpTo(1, 0.1),
       retireRate: rate(0.15),
       moveRate: rate(0.3),
-      replacements: some(1, 0.2),
-      resizes: some(2, 0.3),
-      transferFaults: some(2, 0.2),
-      managerRestarts: some(2),
+      replacements: maybeUpTo(1, 0.2),
+      resizes: maybeUpTo(2, 0.3),
+      transferFaults: maybeUpTo(2, 0.2),
+      managerRestarts: maybeUpTo(2),
       managerResetRate: rate(),
-      removals: some(2, 0.3),
+      removals: maybeUpTo(2, 0.3),
       wrongRemovalRate: rate(0.2),
     };
   }
 }
 
-function drawStyle(random: Random): Style {
-  let left = random.float();
-  for (const [style, share] of STYLES) {
-    left -= share;
-    if (left < 0) return style;
+function drawProfile(random: Random): Profile {
+  let remaining = random.float();
+  for (const [profile, share] of PROFILES) {
+    remaining -= share;
+    if (remaining < 0) return profile;
   }
   return "anything";
 }

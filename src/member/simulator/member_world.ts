@@ -1,8 +1,4 @@
-/**
- * What the parts of a simulated group share.
- *
- * @module
- */
+/** The state that the components of a simulated group share. */
 
 import type { Random } from "../../core/protocol/random.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
@@ -19,20 +15,20 @@ export interface MemberWorld {
   readonly parts: MemberParts;
   readonly Codec: DatagramCodecClass;
   readonly time: VirtualTime;
-  /** For what processes and their supervisors draw. */
+  /** The random stream of processes and their supervisors. */
   readonly processRandom: Random;
   readonly counts: MemberCounts;
   readonly network: MachineNetwork;
-  /** Null if the members are in a file. */
+  /** Null if the members are listed in a file. */
   readonly manager: SimulatedManager | null;
-  /** All processes so far, by their numbers. */
+  /** All processes so far, indexed by number. */
   readonly processes: SimulatedMember[];
   /** Adds an event to the history. */
   record(event: UntimedEvent): void;
-  /** Adds a remark for people to the history. */
+  /** Adds a remark to the history, for the timeline. */
   note(text: string, process?: SimulatedMember): void;
-  /** Numbers a new message. */
+  /** Returns the number of a new message. */
   nextMessage(): MessageNumber;
-  /** Ends the run because of an error that the history doesn't show. */
-  defect(what: string): void;
+  /** Ends the run because of an internal error that the history doesn't show. */
+  defect(description: string): void;
 }

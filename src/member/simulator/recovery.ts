@@ -1,10 +1,10 @@
 /**
- * The end of a run, once everything has healed: the group must come together and deliver all messages.
+ * The last phase of a run: after everything has healed, the group must converge and deliver all
+ * messages.
  *
- * The scheduler stops the processes that it has replaced, and an operator does what `member status` asks
- * for if the group stays stuck. Neither touches a split group before it has had time to notice.
- *
- * @module
+ * The scheduler stops the processes that it has replaced. If the group stays stuck, an operator
+ * does what `member status` recommends. Neither touches a split group before it has had time to
+ * detect the split.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -14,25 +14,29 @@ import type { MemberWorld } from "./member_world.ts";
 import type { SimulatedMember } from "./simulated_member.ts";
 import { removeAwaited } from "./simulated_operator.ts";
 
-/** How often the group is inspected. */
 const INSPECT_EVERY_MS: Millis = 250;
 
-/** A replaced process is asked to leave within this time, and killed if it still runs that much later. */
+/**
+ * A replaced process is asked to leave within the first time, and is killed if it still runs after
+ * the grace period.
+ */
 const STOP_WITHIN_MS: Millis = 3000;
 const GRACE_MS: Millis = 7000;
 
-/** An operator who has stepped in looks again this often. */
-const OPERATOR_LOOKS_MS: Millis = 2000;
+/** After intervening, the operator checks again this often. */
+const OPERATOR_POLL_MS: Millis = 2000;
 
-/** How the end of a run went. */
 export interface RecoveryResult {
-  /** What was still wrong when the time was up; null if nothing was. */
+  /** Why the group hadn't recovered at the deadline; null if it had. */
   readonly unsettled: string | null;
-  /** The time from healing until all were in one view; null if that took an operator, or never came. */
+  /**
+   * The time from healing until all members were in one view; null if that needed an operator or
+   * never happened.
+   */
   readonly recoveredMs: Millis | null;
 }
 
-/** Watches a healed group. */
+/** Monitors a healed group until it has recovered. */
 export class Recovery {
   readonly #world: MemberWorld;
   readonly #deployment: Deployment;
@@ -42,8 +46,8 @@ export class Recovery {
   #splitSince: Millis = Infinity;
   #operatorAt: Millis;
   #hasOperatorActed = false;
-  #togetherAt: Millis | null = null;
-  /** The processes that have sent their last message. */
+  #convergedAt: Millis | null = null;
+  /** The processes that have sent their last message, or have been asked to leave. */
   readonly #finished = new Set<SimulatedMember>();
 
   constructor(world: MemberWorld, deployment: Deployment, onEnd: (result: RecoveryResult) => void) {
@@ -57,12 +61,12 @@ export class Recovery {
     this.#inspect();
   }
 
-  /** Whether programs still send messages at their own pace. */
+  /** Whether programs should keep sending messages. */
   get isLoaded(): boolean {
-    return this.#togetherAt === null;
+    return this.#convergedAt === null;
   }
 
-  /** A process has installed a view or ended: the operator waits to see what comes of it. */
+  /** Postpones the operator's intervention, because a process has installed a view or exited. */
   noteProgress(): void {
     const { time: { nowMs }, options: { recoveryMs } } = this.#world;
     this.#operatorAt = nowMs + recoveryMs;
@@ -81,11 +85,14 @@ export class Recovery {
     if (unsettled !== null && nowMs - this.#healedAt < livenessMs) {
       return time.after(INSPECT_EVERY_MS, () => this.#inspect());
     }
-    const isTimed = this.#togetherAt !== null && !this.#hasOperatorActed;
-    this.#onEnd({ unsettled, recoveredMs: isTimed ? this.#togetherAt! - this.#healedAt : null });
+    const isTimed = this.#convergedAt !== null && !this.#hasOperatorActed;
+    this.#onEnd({ unsettled, recoveredMs: isTimed ? this.#convergedAt! - this.#healedAt : null });
   }
 
-  /** The running processes whose addresses the others have, from the manager or from their files. */
+  /**
+   * Returns the running processes whose addresses the others have, from the manager or from their
+   * files.
+   */
   #reachable(): SimulatedMember[] {
     const { running, current } = this.#deployment;
     const isListed = (process: SimulatedMember) =>
@@ -107,18 +114,21 @@ export class Recovery {
       process.leave();
       world.time.after(GRACE_MS, () => process.end("crashed", "the scheduler kills it"));
     }
-    if (superseded.length > 0 || nowMs < this.#operatorAt || areTogether(running)) return;
+    if (superseded.length > 0 || nowMs < this.#operatorAt || haveConverged(running)) return;
     world.record({ event: "operator-needed", reachable: reachable.map(({ number }) => number) });
     this.#hasOperatorActed = true;
-    this.#operatorAt = nowMs + OPERATOR_LOOKS_MS;
+    this.#operatorAt = nowMs + OPERATOR_POLL_MS;
     for (const process of running) if (process.isRunning) removeAwaited(world, process, "healed");
   }
 
-  /** Has each member send a last message once all are together. Returns what is still to happen. */
+  /**
+   * Makes each member send a last message once the group has converged. Returns the reason why the
+   * run can't end yet, or null.
+   */
   #advance(): string | null {
     const { running, isSettled } = this.#deployment;
-    if (!isSettled || !areTogether(running)) return running.map(describe).join("; ");
-    this.#togetherAt ??= this.#world.time.nowMs;
+    if (!isSettled || !haveConverged(running)) return running.map(describe).join("; ");
+    this.#convergedAt ??= this.#world.time.nowMs;
     for (const process of running) {
       if (!this.#finished.has(process)) process.program.send();
       this.#finished.add(process);
@@ -127,12 +137,14 @@ export class Recovery {
     const behind = running.find(({ program: { sequence, undelivered } }) =>
       undelivered.size > 0 || sequence.length < longest
     );
-    return behind === undefined ? null : `${behind.name}#${behind.number} still lacks messages`;
+    return behind === undefined
+      ? null
+      : `${behind.name}#${behind.number} is still missing messages`;
   }
 }
 
-/** Whether all are in one view that has nobody else, and none is cut off. */
-function areTogether(processes: readonly SimulatedMember[]): boolean {
+/** Returns whether all processes are in one view that has no other members, and none is cut off. */
+function haveConverged(processes: readonly SimulatedMember[]): boolean {
   const first = processes[0]?.group?.view;
   return first?.members.length === processes.length &&
     processes.every(({ group, now }) =>

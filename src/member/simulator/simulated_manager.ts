@@ -1,7 +1,6 @@
 /**
- * A manager: the real registry, on a machine that can be cut off, in a process that can be restarted.
- *
- * @module
+ * Simulates the manager: the real registry, on a machine that can be cut off, in a process that can
+ * be restarted.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -9,10 +8,9 @@ import type { Registrant, Registry, RegistryOptions } from "../../multicast/prot
 import type { Machine } from "./machine_network.ts";
 import type { MemberWorld } from "./member_world.ts";
 
-/** More than any run has. */
+/** More than any run needs. */
 const MAX_MEMBERS = 1000;
 
-/** The manager of a run. */
 export class SimulatedManager {
   readonly #world: MemberWorld;
   #registry: Registry<Registrant>;
@@ -21,27 +19,28 @@ export class SimulatedManager {
 
   readonly machine: Machine;
 
-  /** Starts a manager that has been up for long. */
+  /** Creates a manager that has been up for a long time. */
   constructor(world: MemberWorld) {
     this.#world = world;
     this.machine = world.network.addMachine();
     this.#registry = this.#makeRegistry([]);
   }
 
-  /** How long it has been running. */
   get upMs(): Millis {
     return this.#world.time.nowMs - (this.#upSince ?? Infinity);
   }
 
-  /** The registry, if a request from this machine gets there now. */
+  /** Returns the registry if a request from this machine can reach it now, or else null. */
   reach(from: Machine): Registry<Registrant> | null {
     const isReached = this.#upSince !== null && this.#world.network.canConnect(from, this.machine);
     return isReached ? this.#registry : null;
   }
 
-  /** Stops the manager for a while.
+  /**
+   * Stops the manager, and restarts it after `downMs`.
    *
-   * @param isReset Whether its stored state is lost. */
+   * @param isReset Whether its stored state is lost.
+   */
   restart(downMs: Millis, isReset: boolean): void {
     const world = this.#world;
     if (this.#upSince === null) return;

@@ -1,8 +1,6 @@
 /**
- * One process of `mpcomm member`, from its start to its end: the real protocol and codecs, with
- * simulated sockets and timers in place of `StandingHost` and `ProgramMember`.
- *
- * @module
+ * Simulates one process of `mpcomm member`: the real protocol and codecs, with simulated sockets
+ * and timers in place of `StandingHost` and `ProgramMember`.
  */
 
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
@@ -26,48 +24,48 @@ import { SimulatedRegistration } from "./simulated_registration.ts";
 /** The label of the random streams that the protocols draw from, one for each process. */
 const PROTOCOL_STREAM = 5;
 
-/** A leaving member gives up after this time, as in `StandingHost`. */
+/** A graceful leave times out after this long, as in `StandingHost`. */
 const LEAVE_WITHIN_MS: Millis = 60_000;
 
 /** A paused process's socket holds this many datagrams. */
 const BUFFERED_DATAGRAMS = 100;
 
-/** More turns than this at one moment are an endless loop. */
-const MAX_TURNS_AT_ONCE = 1000;
+/** More turns than this at one instant indicate an endless loop. */
+const MAX_TURNS_PER_INSTANT = 1000;
 
-/** A process that sends this many messages about views within a second floods the network. */
+/** A process that sends this many view messages within a second is flooding the network. */
 const FLOOD_MESSAGES = 3000;
 
-/** Every Nth message about views is encoded. The others skip the codec, which would take a quarter of a
- * run's time. N is prime so that every type gets encoded. */
+/**
+ * Every Nth view message is encoded. The others skip the codec, which would take a quarter of a
+ * run's time. N is prime so that every message type gets encoded.
+ */
 const ENCODED_EVERY = 13;
 
-/** All members have the same title and terms. */
+/** The hash of the group's settings, which is the same for all members. */
 const TERMS = 0x7e57;
 
-/** How a process is started. */
+/** The parameters with which a process is started. */
 export interface Launch {
   readonly contact: Contact;
   readonly machine: Machine;
   /** Its members file; null with a manager. */
   readonly file: readonly Contact[] | null;
-  /** Called when it has installed a view. It must not call the protocol. */
+  /** Called when the process has installed a view. It must not call the protocol. */
   onView(member: SimulatedMember, view: View): void;
-  /** Called when it has ended. */
+  /** Called when the process has exited. */
   onEnd(member: SimulatedMember): void;
 }
 
-/** Who may be in the group, from a members file or the manager. */
+/** The possible members of the group, from a members file or the manager. */
 export interface ContactList {
   readonly contacts: readonly Contact[];
   /** The listed processes that the local kernel proves dead. */
   readonly dead: readonly Contact[];
   readonly isComplete: boolean;
-  /** When the list was made. */
   readonly listedAt: Millis;
 }
 
-/** A process. */
 export class SimulatedMember {
   readonly #world: MemberWorld;
   readonly #launch: Launch;
@@ -82,12 +80,12 @@ export class SimulatedMember {
   #group: ProgramGroup | null = null;
   #listedAt: Millis;
   #timerAt: Millis = Infinity;
-  /** What waits for the end of a pause; null if the process isn't paused. */
+  /** The actions that wait for the end of a pause; null if the process isn't paused. */
   #deferred: (() => void)[] | null = null;
   #failure: string | null = null;
   #isViewAnnounced = false;
   #viewMessages = 0;
-  /** When that count was last a multiple of `FLOOD_MESSAGES`. */
+  /** When `#viewMessages` was last a multiple of `FLOOD_MESSAGES`. */
   #countedSince: Millis = 0;
 
   readonly number: ProcessNumber;
@@ -96,12 +94,12 @@ export class SimulatedMember {
   readonly program: SimulatedProgram;
   /** The last view that it has installed; null until it has the group's state. */
   lastView: View | null = null;
-  /** The latest list of those who may be in the group. */
+  /** The latest list of possible members. */
   contacts: readonly Contact[] = [];
   isLeaving = false;
-  /** Null while it runs. */
+  /** How the process exited; null while it runs. */
   ending: Ending | null = null;
-  /** Whether it ended with its machine, so that no kernel knows of it. */
+  /** Whether the process died with its machine, so that no kernel can attest its exit. */
   hasVanished = false;
 
   /** Starts the process. */
@@ -118,7 +116,7 @@ export class SimulatedMember {
       send: (to, bytes) => this.#send(this.#routes.addressOf(to), bytes),
     });
     this.number = world.processes.push(this) - 1;
-    // IDs are in no order, and the low bits keep them distinct.
+    // IDs are random, and the low bits keep them distinct.
     this.id = world.processRandom.below(2 ** 16) * 2 ** 16 + this.number + 1;
     this.program = new SimulatedProgram(world, this);
     const address = `${formatAddress(contact)} on machine ${machine.number}`;
@@ -157,7 +155,7 @@ export class SimulatedMember {
     return this.#deferred !== null;
   }
 
-  /** Whether its address still leads to it. */
+  /** Whether the process's address still routes to it. */
   get isAddressable(): boolean {
     return this.#world.network.lookUp(this.contact.host) === this.machine;
   }
@@ -167,22 +165,25 @@ export class SimulatedMember {
     return this.#group;
   }
 
-  /** The time on its own clock. */
+  /** The time on the process's own clock. */
   get now(): Millis {
     return this.#world.time.nowMs - this.#startedAt;
   }
 
-  /** Whether its members file has a former address of the other process, which it thus can't reach. */
+  /**
+   * Returns whether this process's members file has a former address of the other process, which it
+   * therefore can't reach.
+   */
   hasStaleAddressOf({ contact: { name, host } }: SimulatedMember): boolean {
     return this.file?.some((listed) => listed.name === name && listed.host !== host) ?? false;
   }
 
-  /** Runs an action of this process later, unless it has ended. A pause delays it further. */
+  /** Runs an action after a delay, unless the process has exited. A pause delays it further. */
   after(delayMs: Millis, action: () => void): void {
     this.#world.time.after(delayMs, () => this.#run(action));
   }
 
-  /** Calls the protocol, and lets it go on. */
+  /** Calls the protocol, and then runs its timers. */
   act(action: (group: ProgramGroup) => void): void {
     const group = this.#group;
     if (group === null || !this.isRunning) return;
@@ -194,7 +195,7 @@ export class SimulatedMember {
     }
   }
 
-  /** Passes on a list of contacts. The first one starts the protocol. */
+  /** Passes a list of contacts to the protocol. The first list starts the protocol. */
   meet({ contacts, dead, isComplete, listedAt }: ContactList): void {
     this.#group ??= this.#makeGroup();
     this.contacts = contacts;
@@ -212,7 +213,10 @@ export class SimulatedMember {
     );
   }
 
-  /** Sends a request over TCP to the process at each contact's address, except for its own name. */
+  /**
+   * Sends a request over TCP to the process at each contact's address, skipping this process's own
+   * name.
+   */
   askContacts(handle: (other: SimulatedMember) => void): void {
     const { network, processes } = this.#world;
     for (const { name, host, port } of this.contacts) {
@@ -250,9 +254,11 @@ export class SimulatedMember {
     for (const action of deferred) this.#run(action);
   }
 
-  /** Ends the process.
+  /**
+   * Terminates the process.
    *
-   * @param isSilent Whether its connections stay open, because the whole machine is gone. */
+   * @param isSilent Whether its connections stay open, because the whole machine is down.
+   */
   end(how: Ending, reason: string | null = null, isSilent = false): void {
     if (!this.isRunning) return;
     const world = this.#world;
@@ -265,37 +271,39 @@ export class SimulatedMember {
     this.#launch.onEnd(this);
   }
 
-  /** Takes in what the protocol tells the program. */
-  hear(news: StandingNews): void {
+  /** Handles an event that the protocol reports to the program. */
+  hear(event: StandingNews): void {
     const world = this.#world;
     const process = this.number;
-    switch (news.type) {
+    switch (event.type) {
       case "view":
         this.#isViewAnnounced = true;
         return this.recordView();
       case "bootstrap":
         return world.record({ event: "bootstrap", process, listedAt: this.#listedAt });
       case "failed":
-        this.#failure = news.reason;
+        this.#failure = event.reason;
         return;
       case "warning":
-        if (news.isTaken) this.#failure = news.reason;
-        else if (news.isMinority) world.record({ event: "minority", process });
-        else world.note(`warns: ${news.reason}`, this);
+        if (event.isTaken) this.#failure = event.reason;
+        else if (event.isMinority) world.record({ event: "minority", process });
+        else world.note(`warns: ${event.reason}`, this);
         return;
       case "waiting":
       case "blocked":
-        if (news.names.length > 0) world.note(`waits for ${news.names} (${news.reason})`, this);
+        if (event.names.length > 0) world.note(`waits for ${event.names} (${event.reason})`, this);
         return;
       case "outside":
-        return world.note("learns that the group went on without it", this);
+        return world.note("learns that the group continued without it", this);
       default:
-        return; // Programs aren't told the rest.
+        return; // Programs don't receive the other events.
     }
   }
 
-  /** Records the view that was announced last. A joiner is told of its first one a moment before the
-   * protocol's getter has it. */
+  /**
+   * Records the view that was announced last. A joiner is notified of its first view just before
+   * the protocol's getter returns it.
+   */
   recordView(): void {
     const { view } = this.#group!;
     if (!this.#isViewAnnounced || view === null) return;
@@ -328,7 +336,7 @@ export class SimulatedMember {
       {
         self: { ...this.contact, id: this.id, life: 0 },
         kind: this.file === null ? "open" : "static",
-        list: listNumber(this.file ?? []),
+        list: hashNames(this.file ?? []),
         terms: TERMS,
         isAddressForwarded: options.addressing === "forwarded",
         order: options.order,
@@ -391,7 +399,7 @@ export class SimulatedMember {
     const { now } = this;
     let deadline = -Infinity;
     for (let turns = 0; deadline <= now && this.#failure === null && !group.left; turns++) {
-      if (turns === MAX_TURNS_AT_ONCE) throw new Error("its deadline never passes");
+      if (turns === MAX_TURNS_PER_INSTANT) throw new Error("its deadline never passes");
       group.tick(now);
       this.recordView();
       deadline = group.deadline;
@@ -413,8 +421,8 @@ export class SimulatedMember {
   }
 }
 
-/** The same number for the same names, as `StandingHost` makes it: 1 to 2^24 - 1. */
-function listNumber(file: readonly Contact[]): number {
+/** Hashes the names to a number from 1 to 2^24 - 1, as `StandingHost` does. */
+function hashNames(file: readonly Contact[]): number {
   let hash = 0x811c9dc5;
   for (const character of file.map(({ name }) => name).toSorted().join()) {
     hash = Math.imul(hash ^ character.charCodeAt(0), 0x01000193);

@@ -1,7 +1,6 @@
 /**
- * An operator who reads `member status` and runs `member remove`, or starts members with `--replace`.
- *
- * @module
+ * Simulates an operator who reads `member status` and runs `member remove`, or starts members with
+ * `--replace`.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -9,20 +8,20 @@ import type { MemberWorld } from "./member_world.ts";
 import type { SimulatedMember } from "./simulated_member.ts";
 import { listedName } from "./simulated_registration.ts";
 
-/** How often a process with `--replace` looks whether its predecessor holds it up. */
-const REPLACE_EVERY_MS: Millis = 250;
+/** How often a process with `--replace` checks whether its predecessor is blocking it. */
+const REPLACE_POLL_MS: Millis = 250;
 
 /**
  * Which of the awaited names the operator removes.
  *
- * - `careful`: those whose running processes, if any, can be reached and have no state yet.
- * - `careless`: all, which is wrong if a member is only cut off.
- * - `healed`: all whose running processes can talk to everybody, so that members can tell them from dead
- *   ones.
+ * - `careful`: the names whose running processes, if any, are reachable and have no state yet.
+ * - `careless`: all names, which is wrong if a member is only cut off.
+ * - `healed`: the names whose running processes can reach all others, so that members can
+ *   distinguish them from dead ones.
  */
 export type Judgement = "careful" | "careless" | "healed";
 
-/** The names that a process waits for, if a removal could help it. */
+/** Returns the names that a process waits for, if a removal could unblock it. */
 export function awaitedBy(process: SimulatedMember): readonly string[] {
   if (process.group === null || process.isPaused) return [];
   const { state, waitingFor, reason } = process.group.status(process.now);
@@ -35,7 +34,7 @@ export function awaitedBy(process: SimulatedMember): readonly string[] {
 export function removeAwaited(
   world: MemberWorld,
   stuck: SimulatedMember,
-  judgement: Judgement,
+  policy: Judgement,
 ): boolean {
   const { processes, network, manager, time } = world;
   const running = processes.filter(({ isRunning }) => isRunning);
@@ -47,10 +46,10 @@ export function removeAwaited(
       process.name === name && (process.lastView !== null || !connected.includes(process))
     );
     const isWrong = alive.some((holder) =>
-      judgement !== "healed" ||
+      policy !== "healed" ||
       running.some((other) => holder.hasStaleAddressOf(other) || other.hasStaleAddressOf(holder))
     );
-    if (isWrong && judgement !== "careless") continue;
+    if (isWrong && policy !== "careless") continue;
     if (isRefused(name, connected)) continue;
     for (const process of reached) {
       process.act((group) => {
@@ -67,8 +66,10 @@ export function removeAwaited(
   return isAccepted;
 }
 
-/** Whether `member remove` refuses, as `GroupSurvey` does: a process of that name answers, and isn't just
- * the successor of one that is missed. */
+/**
+ * Returns whether `member remove` refuses, as `GroupSurvey` does: a process of that name answers,
+ * and it isn't just the successor of a suspected one.
+ */
 function isRefused(name: string, connected: readonly SimulatedMember[]): boolean {
   const reached = connected.filter(({ isPaused }) => !isPaused);
   // A paused process's kernel still accepts the connection.
@@ -97,10 +98,13 @@ function isRefused(name: string, connected: readonly SimulatedMember[]): boolean
   });
 }
 
-/** Has a process declare the earlier one of its name dead whenever it waits for that, as `--replace` does. */
+/**
+ * Makes a process declare its predecessor dead whenever it waits for the predecessor, as
+ * `--replace` does.
+ */
 export function replacePredecessor(world: MemberWorld, process: SimulatedMember): void {
   const { name } = process;
-  const noteRemoval = (at: SimulatedMember) => {
+  const recordRemoval = (at: SimulatedMember) => {
     const isWrong = world.processes.some((other) =>
       other !== process && other.name === name && other.isRunning
     );
@@ -108,9 +112,9 @@ export function replacePredecessor(world: MemberWorld, process: SimulatedMember)
   };
   const remove = (at: SimulatedMember) =>
     at.act((group) => {
-      if (group.remove(name, at.now) === "removed") noteRemoval(at);
+      if (group.remove(name, at.now) === "removed") recordRemoval(at);
     });
-  process.after(REPLACE_EVERY_MS, () => {
+  process.after(REPLACE_POLL_MS, () => {
     replacePredecessor(world, process);
     const status = process.group?.status(process.now);
     if (status?.state !== "joining") return;
@@ -120,6 +124,6 @@ export function replacePredecessor(world: MemberWorld, process: SimulatedMember)
     process.askContacts(remove);
     const request = { by: "replacement", name: listedName(name) } as const;
     const outcome = world.manager?.reach(process.machine)?.forget(request, world.time.nowMs);
-    if (outcome === "forgotten") noteRemoval(process);
+    if (outcome === "forgotten") recordRemoval(process);
   });
 }

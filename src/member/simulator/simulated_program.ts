@@ -18,13 +18,12 @@ const MAX_UNDELIVERED = 3;
 /** The longest time that a program takes for a snapshot. */
 const SNAPSHOT_MAX_MS: Millis = 200;
 
-/** The program of one process. */
 export class SimulatedProgram implements Program {
   readonly #world: MemberWorld;
   readonly #member: SimulatedMember;
-  /** Its state. */
+  /** The program's state. */
   sequence: MessageNumber[] = [];
-  /** Its own messages that it hasn't been told of. */
+  /** The program's own messages that haven't been delivered to it. */
   readonly undelivered = new Set<MessageNumber>();
 
   constructor(world: MemberWorld, member: SimulatedMember) {
@@ -32,17 +31,17 @@ export class SimulatedProgram implements Program {
     this.#member = member;
   }
 
-  /** Sends messages at random intervals while `isWanted` says so. */
-  sendWhile(isWanted: () => boolean): void {
+  /** Sends messages at random intervals while `shouldSend` returns true. */
+  sendWhile(shouldSend: () => boolean): void {
     const { options: { intervalMinMs, intervalMaxMs }, processRandom } = this.#world;
     this.#member.after(Math.max(1, processRandom.between(intervalMinMs, intervalMaxMs)), () => {
-      if (!isWanted()) return;
+      if (!shouldSend()) return;
       if (this.undelivered.size < MAX_UNDELIVERED) this.send();
-      this.sendWhile(isWanted);
+      this.sendWhile(shouldSend);
     });
   }
 
-  /** Multicasts a new message, unless the member can't take one. */
+  /** Multicasts a new message, unless the member is leaving or hasn't started. */
   send(): void {
     if (this.#member.isLeaving) return;
     this.#member.act((group) => {
@@ -78,8 +77,8 @@ export class SimulatedProgram implements Program {
     });
   }
 
-  news(news: StandingNews): void {
-    this.#member.hear(news);
+  news(event: StandingNews): void {
+    this.#member.hear(event);
   }
 }
 

@@ -1,8 +1,6 @@
 /**
- * A process's requests to the manager, as `StandingRegistration` and `Registration` make them: it
- * registers, renews its lease, reports its view, and reads the list.
- *
- * @module
+ * Simulates a process's requests to the manager, as `StandingRegistration` and `Registration` make
+ * them: it registers, renews its lease, reports its view, and reads the member list.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -13,29 +11,30 @@ import type { MemberWorld } from "./member_world.ts";
 import type { SimulatedManager } from "./simulated_manager.ts";
 import type { SimulatedMember } from "./simulated_member.ts";
 
-/** The name of the simulated group. */
 const GROUP = "group";
 
-/** How often the list is read while a process looks for others, and while it is first in a view. */
+/**
+ * How often the list is read while a process searches for others, and while it is the first member
+ * of a view.
+ */
 const SEEKING_READ_MS: Millis = 500;
-const FIRST_READ_MS: Millis = 2000;
+const FIRST_MEMBER_READ_MS: Millis = 2000;
 
-/** A death is repeated in each list while reads are at most this far apart. */
+/** A proven death stays in each list as long as reads are at most this far apart. */
 const DEATHS_KEPT_MS: Millis = 5000;
 
-/** The first and the longest pause after a failed request. */
+/** The first and the longest delay after a failed request. */
 const RETRY_MS: Millis = 250;
 const MAX_RETRY_MS: Millis = 3000;
 
-/** A restarted manager has heard all members that can reach it by then. */
-const KNOWS_ALL_AFTER_MS: Millis = MAX_RETRY_MS + 500;
+/** Within this time, a restarted manager has heard from all members that can reach it. */
+const LIST_COMPLETE_AFTER_MS: Millis = MAX_RETRY_MS + 500;
 
-/** A member's name in the manager's list. */
+/** Returns a member's name in the manager's list. */
 export function listedName(name: string): string {
   return `${GROUP}/${name}`;
 }
 
-/** One process's registration. */
 export class SimulatedRegistration {
   readonly #world: MemberWorld;
   readonly #manager: SimulatedManager;
@@ -43,14 +42,14 @@ export class SimulatedRegistration {
   readonly #registrant: Registrant;
   #lease: string | null = null;
   #leases = 0;
-  /** Whether another process has registered in its place. */
+  /** Whether another process has registered under the same name. */
   #isReplaced = false;
   #failures = 0;
-  /** The proven deaths that each list repeats. */
+  /** The proven deaths that each list includes. */
   #dead: readonly Contact[] = [];
   #readAt: Millis = -Infinity;
 
-  /** Begins to register. */
+  /** Starts registering. */
   constructor(world: MemberWorld, manager: SimulatedManager, member: SimulatedMember) {
     const { contact: { name, host, port }, id, number } = member;
     this.#world = world;
@@ -66,7 +65,7 @@ export class SimulatedRegistration {
     this.#refreshAfter(0);
   }
 
-  /** Tells the manager of the process's new view. */
+  /** Reports the process's new view to the manager. */
   report(): void {
     this.#member.after(this.#world.network.roundTripMs, () => {
       const registry = this.#manager.reach(this.#member.machine);
@@ -74,7 +73,7 @@ export class SimulatedRegistration {
     });
   }
 
-  /** Gives the lease back, if the manager can be reached. */
+  /** Releases the lease, if the manager is reachable. */
   close(): void {
     if (this.#lease === null) return;
     const { name, id } = this.#registrant;
@@ -114,7 +113,7 @@ export class SimulatedRegistration {
     this.#poll(0);
   }
 
-  /** Whether the process that is listed under this name answers. */
+  /** Returns whether the process that is listed under this name answers. */
   #isNameTaken(registry: Registry<Registrant>): boolean {
     const { processes, network } = this.#world;
     const listed = registry.members(this.#now)
@@ -150,46 +149,49 @@ export class SimulatedRegistration {
   #poll(delayMs: Millis): void {
     this.#member.after(delayMs + this.#world.network.roundTripMs, () => {
       const registry = this.#manager.reach(this.#member.machine);
-      if (registry !== null && this.#isListWanted) this.#read(registry);
+      if (registry !== null && this.#needsList) this.#read(registry);
       this.#poll(SEEKING_READ_MS);
     });
   }
 
-  get #isListWanted(): boolean {
+  get #needsList(): boolean {
     const { group, id } = this.#member;
     if (group === null || group.isSeeking || this.#isReplaced) return true;
-    return group.members[0]!.id === id && this.#now - this.#readAt >= FIRST_READ_MS;
+    return group.members[0]!.id === id && this.#now - this.#readAt >= FIRST_MEMBER_READ_MS;
   }
 
   #read(registry: Registry<Registrant>): void {
     const now = this.#now;
     if (now - this.#readAt > DEATHS_KEPT_MS) this.#dead = [];
     this.#readAt = now;
-    const heard = registry.members(now).map(({ registrant }) => registrant);
-    const isNameFree = heard.every(({ name }) => name !== this.#registrant.name);
+    const registered = registry.members(now).map(({ registrant }) => registrant);
+    const isNameFree = registered.every(({ name }) => name !== this.#registrant.name);
     if (this.#isReplaced && isNameFree) this.#register(registry);
-    const entries = [...heard, ...registry.lostIn(GROUP, now)];
+    const entries = [...registered, ...registry.lostIn(GROUP, now)];
     const dead = entries.filter((entry) => this.#isProvenDead(entry));
     for (const { name, udp, id } of dead) registry.forget({ by: "proof", name, udp, id }, now);
     this.#world.counts.proofs += dead.length;
     const contacts = entries.filter((entry) => !dead.includes(entry))
-      .map((entry) => this.#contactOf(entry));
+      .map((entry) => this.#toContact(entry));
     this.#dead = [
       ...this.#dead,
-      ...dead.map(({ name, udp, id }) => this.#contactOf({ name, udp, id })),
+      ...dead.map(({ name, udp, id }) => this.#toContact({ name, udp, id })),
     ];
-    const isComplete = this.#manager.upMs >= KNOWS_ALL_AFTER_MS;
+    const isComplete = this.#manager.upMs >= LIST_COMPLETE_AFTER_MS;
     const list = { contacts, dead: this.#dead, isComplete, listedAt: now };
     this.#member.after(this.#world.network.roundTripMs / 2, () => this.#member.meet(list));
   }
 
-  /** Whether the local kernel says that this process has exited. After a loss of power it can't. */
+  /**
+   * Returns whether the local kernel proves that this process has exited. After a power loss it
+   * can't.
+   */
   #isProvenDead({ id }: GroupProcess): boolean {
     const other = this.#world.processes.find((process) => process.id === id);
     return other?.machine === this.#member.machine && !other.isRunning && !other.hasVanished;
   }
 
-  #contactOf({ name, udp, id, isSuperseded }: GroupProcess): Contact {
+  #toContact({ name, udp, id, isSuperseded }: GroupProcess): Contact {
     const contact = { name: name.slice(GROUP.length + 1), host: udp.host, port: udp.port, id };
     return isSuperseded && id !== this.#member.id ? { ...contact, isSuperseded } : contact;
   }

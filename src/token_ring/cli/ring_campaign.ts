@@ -1,8 +1,4 @@
-/**
- * A campaign of token rings: its runs, how they are judged, and what is reported of them.
- *
- * @module
- */
+/** The campaign plan of `simulate tokenring`. */
 
 import { counted } from "../../report/model/formats.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
@@ -28,10 +24,9 @@ import {
   type SimulateTokenringOptions,
 } from "./ring_knobs.ts";
 
-/** A finished run of a token ring. */
 type RingRun = FinishedRun<RingSimulationOptions, RingSimulationResult>;
 
-/** Plans a campaign as the command line asks for it. */
+/** Returns the plan for these command-line options. */
 export function planRings(options: SimulateTokenringOptions): CampaignPlan<RingRun> {
   const bug = RING_BUGS.get(options.bug ?? "") ?? null;
   const isDefault = !RING_KNOBS.isAnyTurned(options);
@@ -47,7 +42,8 @@ export function planRings(options: SimulateTokenringOptions): CampaignPlan<RingR
       knobs: RING_KNOBS,
       sizes: RING_SIZES,
       describe: ({ nodes }) => counted(nodes, "node"),
-      plan: (turned) => planRings({ ...options, swarm: false, ...RING_KNOBS.none(), ...turned }),
+      plan: (knobValues) =>
+        planRings({ ...options, swarm: false, ...RING_KNOBS.none(), ...knobValues }),
     },
     landmarks: Object.values(RING_LANDMARKS),
     costs: RING_COSTS,
@@ -65,28 +61,28 @@ export function planRings(options: SimulateTokenringOptions): CampaignPlan<RingR
     judge: (_, result) => ({ violations: findRingViolations(result), notDemanded: [] }),
     keep: (kept, terminal) => reportCampaign(kept, RING_DOCUMENT, terminal),
     noCounts: noRingFaultCounts(),
-    rows: (happened) => [
-      ["grants of the lock", happened.grants],
-      ["  ended by a lost lease", happened.leasesLost],
-      ["  received after the lease", happened.late],
-      ["requests withdrawn", happened.withdrawn],
-      ["token hops", happened.hops],
-      ["epochs with a token", happened.epochs],
-      ...datagramRows(happened),
-      ["partitions", happened.partitions],
-      ["  lasting, of a minority", happened.lastingFaults],
-      ["datagrams rejected", happened.rejected],
-      ["nodes back at a new address", happened.moved],
-      ["changes of the machines file", happened.listChanges],
-      ["crashes", happened.crashed],
-      ["  while using the lock", happened.crashedHolding],
-      ["pauses", happened.paused],
-      ["  while using it, beyond the lease", happened.pausedHolding],
-      ["crashes and pauses mid-turn", happened.struckInTurn],
-      ["nodes struck at a chosen moment", happened.ambushed],
-      ["machines that slept", happened.slept],
-      ["nodes that left", happened.left],
-      ["nodes back within a lease", happened.quarantined],
+    rows: (counts) => [
+      ["grants of the lock", counts.grants],
+      ["  ended by a lost lease", counts.leasesLost],
+      ["  received after the lease", counts.late],
+      ["requests withdrawn", counts.withdrawn],
+      ["token hops", counts.hops],
+      ["epochs with a token", counts.epochs],
+      ...datagramRows(counts),
+      ["partitions", counts.partitions],
+      ["  long-lived, of a minority", counts.lastingFaults],
+      ["datagrams rejected", counts.rejected],
+      ["nodes restarted at a new address", counts.moved],
+      ["changes of the machines file", counts.listChanges],
+      ["crashes", counts.crashed],
+      ["  while holding the lock", counts.crashedHolding],
+      ["pauses", counts.paused],
+      ["  while holding it, beyond the lease", counts.pausedHolding],
+      ["crashes and pauses mid-turn", counts.struckInTurn],
+      ["targeted faults", counts.ambushed],
+      ["machines that slept", counts.slept],
+      ["nodes that left", counts.left],
+      ["nodes restarted within a lease", counts.quarantined],
     ],
     isUneventful: ({ grants: _, hops: __, epochs: ___, withdrawn: ____, ...faults }) =>
       Object.values(faults).every((times) => times === 0),
@@ -96,12 +92,11 @@ export function planRings(options: SimulateTokenringOptions): CampaignPlan<RingR
 
 serveRuns(planRings);
 
-/** Everything that was wrong with a run; empty if nothing was. */
+/** Returns the violations of a run: those in its history, and those that the simulator detected. */
 export function findRingViolations(result: RingSimulationResult): readonly FoundViolation[] {
   return [...judgeRing(result.history), ...hiddenViolations(result)];
 }
 
-/** What a report shows of a run. */
 export const RING_DOCUMENT: RunDocument<RingRun> = {
   title: ({ options: { nodes, seed } }) =>
     `A token ring of ${counted(nodes, "node")}, seed ${seed}`,

@@ -25,7 +25,6 @@ export const parser = merge(
   outputOptions,
 );
 
-/** The options of `mpcomm simulate tokenring`. */
 export type SimulateTokenringOptions = InferValue<typeof parser>;
 
 export const RING_KNOBS = new KnobSet<RingSimulationOptions>(

@@ -1,8 +1,4 @@
-/**
- * `mpcomm simulate tokenring`: the token ring in a simulated world.
- *
- * @module
- */
+/** `mpcomm simulate tokenring`: simulates the token ring and its lock. */
 
 import type { Command } from "../../core/cli/command.ts";
 import { campaignNotes, explainOrRun } from "../../simulation/cli/campaign_options.ts";
@@ -13,19 +9,18 @@ import { parser, type SimulateTokenringOptions } from "./ring_knobs.ts";
 export const command: Command<SimulateTokenringOptions> = {
   usage: ["simulate tokenring [OPTIONS]", "simulate tokenring --bug list"],
   description: [
-    "Runs the same nodes as over sockets, but in virtual time, each with its own clock, and " +
-    "with faults drawn from a seed: lost, duplicated and late datagrams, partitions, lasting " +
-    "one-way faults, changes of the machines file, and " +
-    "crashes and pauses between any two steps, even of the node that has the lock. Every run " +
-    "is judged. While there are faults, no two nodes may ever use the lock at the same time. " +
-    "After everything has healed, there must be one token, and every waiting node must get " +
-    "the lock within one rotation.",
+    "Runs the same nodes as over sockets, but in virtual time, each with its own clock, and with " +
+    "faults drawn from a seed: lost, duplicated and late datagrams, partitions, long-lived " +
+    "one-way faults, changes of the machines file, and crashes and pauses between any two steps, " +
+    "even of the node that holds the lock. Every run is checked. While there are faults, no two " +
+    "nodes may ever hold the lock at the same time. After everything has healed, there must be " +
+    "one token, and every waiting node must get the lock within one rotation.",
     ...campaignNotes("ring"),
   ],
   parser,
   examples: {
     "simulate tokenring --swarm --runs 1000": "a thousand rings, loads and faults",
-    "simulate tokenring --bug start-twice": "see a mistake being caught",
+    "simulate tokenring --bug start-twice": "see a bug being caught",
     "simulate tokenring --nodes 5 --holder-crashes 20 --fault-period 60s --seed 7":
       "a ring in which the node with the token keeps crashing",
   },

@@ -1,8 +1,6 @@
 /**
- * Faults that wait for the moment at which they hurt most: several at once, aimed at the few nodes
- * on which the ring depends just then. At random they would hardly ever meet.
- *
- * @module
+ * Targeted faults: combinations of faults that hit the few nodes on which the ring depends, at the
+ * worst moment. Independent random faults would almost never coincide like this.
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
@@ -13,165 +11,179 @@ import type { RingSimulation } from "./ring_simulation.ts";
 import type { RingTroubles } from "./ring_troubles.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 
-/** Moments that a node is struck at: it has voted for another one or told it so, it has won an
- * election, or the token has come and isn't acknowledged yet. */
+/**
+ * The moments at which a node can be hit: it has stored or sent a vote for another node, it has won
+ * an election, or it has received the token and not yet acknowledged it.
+ */
 export const MOMENTS = ["vote", "victory", "arrival"] as const;
 
-/** One of them. */
 export type Moment = typeof MOMENTS[number];
 
-/** How long a ring has to get over the loss of the first node it elects after an outage. */
+/**
+ * The time that a ring has to recover from losing the first node that it elects after an outage.
+ */
 export const SETBACK_LEASES = 6;
 
-/** Aims at nodes. */
 export class RingAmbushes {
   readonly #world: RingSimulation;
   readonly #nodes: readonly SimulatedRingNode[];
-  readonly #troubles: RingTroubles;
+  readonly #injector: RingTroubles;
   readonly #random: Random;
-  /** The moment for which somebody lies in wait; null if nobody does. */
-  #awaited: Moment | null = null;
-  /** When the outage began after which the first node to be elected crashes for good; null if none
-   * will. */
-  #setbackSince: Millis | null = null;
-  /** Those that stay down until everything heals. */
-  readonly #lost = new Set<ProcessId>();
-  /** The holder that is cut off from everybody once its last supporter has gone. */
-  readonly #besieged = new Map<ProcessId, ProcessId>();
+  /** The trigger that the next targeted fault waits for; null if none is armed. */
+  #armedTrigger: Moment | null = null;
+  /**
+   * When the outage started whose first elected node will crash until healing; null if no such
+   * crash is pending.
+   */
+  #outageStartedAt: Millis | null = null;
+  /** The nodes that stay down until everything heals. */
+  readonly #downUntilHealed = new Set<ProcessId>();
+  /**
+   * Maps the last supporter of a holder to that holder, which is isolated once the supporter exits.
+   */
+  readonly #holderBySupporter = new Map<ProcessId, ProcessId>();
 
   constructor(
     world: RingSimulation,
     nodes: readonly SimulatedRingNode[],
-    troubles: RingTroubles,
+    injector: RingTroubles,
     random: Random,
   ) {
     this.#world = world;
     this.#nodes = nodes;
-    this.#troubles = troubles;
+    this.#injector = injector;
     this.#random = random;
   }
 
-  /** Schedules them all. */
   schedule(): void {
     const { nodes, faults } = this.#world.options;
     if (nodes < 2) return;
     if (faults.outageMs > 0) this.#scheduleOutage();
-    this.#troubles.times(faults.ambushes, () => this.#lieInWait());
-    if (nodes >= 3) this.#troubles.times(faults.sieges, () => this.#besiege());
+    this.#injector.times(faults.ambushes, () => this.#armTrigger());
+    if (nodes >= 3) this.#injector.times(faults.sieges, () => this.#restartInBareQuorum());
   }
 
   // --- after an outage
 
-  /** Nobody hears anybody until everything heals, or until a little before: then the ring loses the
-   * first node that it elects, and what the others remember of the outage mustn't hold them up. */
+  /**
+   * Cuts all links until everything heals, or until shortly before. In the second case the ring
+   * then loses the first node that it elects, and state left over from the outage must not delay
+   * the recovery.
+   */
   #scheduleOutage(): void {
     const { time, options: { faults: { outageMs }, faultPeriodMs, leaseMs } } = this.#world;
-    const isSetBack = this.#random.chance(0.7);
-    const endMs = faultPeriodMs - (isSetBack ? SETBACK_LEASES * leaseMs : 0);
+    const crashesWinner = this.#random.chance(0.7);
+    const endMs = faultPeriodMs - (crashesWinner ? SETBACK_LEASES * leaseMs : 0);
     time.at(Math.max(0, endMs - outageMs), () => {
-      // From each one to all others: so every link once.
-      this.#troubles.cutFor(
-        this.#nodes.flatMap(({ self }) => this.#troubles.linksFrom(self)),
+      // The outgoing links of all nodes include every link once.
+      this.#injector.cutFor(
+        this.#nodes.flatMap(({ self }) => this.#injector.linksFrom(self)),
         outageMs,
       );
-      if (!isSetBack) return;
-      this.#setbackSince = time.nowMs;
-      // It could keep the token, and nobody would be elected.
-      this.#nodes[this.#troubles.holder()]!.crash(0);
+      if (!crashesWinner) return;
+      this.#outageStartedAt = time.nowMs;
+      // Otherwise the holder could keep the token, and there would be no election.
+      this.#nodes[this.#injector.holder()]!.crash(0);
     });
   }
 
-  #setBack(node: SimulatedRingNode, since: Millis): void {
-    this.#setbackSince = null;
+  #crashElectionWinner(node: SimulatedRingNode, since: Millis): void {
+    this.#outageStartedAt = null;
     this.#world.counts.ambushed++;
     this.#world.tokenLost(node.self, since);
-    this.#lost.add(node.self);
+    this.#downUntilHealed.add(node.self);
     node.crash(0);
   }
 
-  // --- at a moment
+  // --- at a trigger
 
-  #lieInWait(): void {
-    const moment = MOMENTS[this.#random.below(MOMENTS.length)]!;
-    this.#awaited = moment;
-    if (moment === "arrival") return;
-    // Somebody must be elected; and two who can't hear each other may both want to be.
+  #armTrigger(): void {
+    const trigger = MOMENTS[this.#random.below(MOMENTS.length)]!;
+    this.#armedTrigger = trigger;
+    if (trigger === "arrival") return;
+    // Force an election. Two nodes that can't reach each other may both become candidates.
     const [one, other] = chooseSome(this.#nodes.length, 2, this.#random) as [ProcessId, ProcessId];
-    this.#troubles.cutFor(between(one, [other]), this.#leases(2, 6));
-    this.#nodes[this.#troubles.holder()]!.crash(0);
+    this.#injector.cutFor(linksBetween(one, [other]), this.#drawLeases(2, 6));
+    this.#nodes[this.#injector.holder()]!.crash(0);
   }
 
-  /** A node has come to this moment, which it owes to `partner`: it has done what makes the moment,
-   * and nothing after it. */
-  reached(moment: Moment, node: SimulatedRingNode, partner: ProcessId | null): void {
+  /**
+   * Called right after a node has reached a trigger, before its next step. `partner` is the node
+   * that it voted for, or that passed it the token.
+   */
+  reached(trigger: Moment, node: SimulatedRingNode, partner: ProcessId | null): void {
     if (this.#world.isHealed) return;
-    if (moment === "victory" && this.#setbackSince !== null) {
-      return this.#setBack(node, this.#setbackSince);
+    if (trigger === "victory" && this.#outageStartedAt !== null) {
+      return this.#crashElectionWinner(node, this.#outageStartedAt);
     }
-    if (this.#awaited !== moment) return;
-    this.#awaited = null;
+    if (this.#armedTrigger !== trigger) return;
+    this.#armedTrigger = null;
     this.#world.counts.ambushed++;
-    // It may come to its next step.
+    // The node may complete one more step.
     const steps = this.#random.below(2);
     if (this.#random.chance(0.7)) node.crash(steps);
-    else this.#troubles.pause(node.self, steps);
+    else this.#injector.pause(node.self, steps);
     if (partner === null || partner === node.self || this.#random.chance(0.3)) return;
-    // Nobody else learns what it has done for the partner.
-    this.#troubles.cutFor(this.#troubles.linksFrom(partner), this.#leases(1, 3));
+    // Keep the other nodes from learning what this node did for its partner.
+    this.#injector.cutFor(this.#injector.linksFrom(partner), this.#drawLeases(1, 3));
   }
 
   // --- around the lock
 
-  /** Leaves the lock's user as few supporters as it needs. Then one of them restarts, and the user
-   * hears nothing of what the others do next. */
-  #besiege(): void {
+  /**
+   * Leaves the lock holder with a bare majority of supporters. Then one of them restarts, and the
+   * holder is cut off from all others.
+   */
+  #restartInBareQuorum(): void {
     const { time, options: { nodes } } = this.#world;
     const user = this.#nodes.find(({ users }) => users.some(({ isHolding }) => isHolding));
-    const holder = user?.self ?? this.#troubles.holder();
+    const holder = user?.self ?? this.#injector.holder();
     const others = chooseSome(nodes, nodes, this.#random).filter((node) => node !== holder);
     const supporters = others.splice(0, majorityOf(nodes) - 1);
-    const spanMs = this.#leases(0.8, 2);
-    this.#troubles.cutFor(between(holder, others), spanMs + this.#leases(0.5, 1.5));
+    const spanMs = this.#drawLeases(0.8, 2);
+    this.#injector.cutFor(linksBetween(holder, others), spanMs + this.#drawLeases(0.5, 1.5));
     time.after(spanMs, () => {
       if (this.#world.isHealed) return;
-      if (this.#random.chance(0.3)) return this.#answerLate(holder);
+      if (this.#random.chance(0.3)) return this.#delayAnswers(holder);
       const last = supporters[0]!;
-      this.#besieged.set(last, holder);
-      if (this.#random.chance(0.5)) this.#troubles.leave(last);
+      this.#holderBySupporter.set(last, holder);
+      if (this.#random.chance(0.5)) this.#injector.leave(last);
       else this.#nodes[last]!.crash(0);
     });
   }
 
-  /** The last question of the lock's user is heard at once, but the answers come when its lease is
-   * almost over. */
-  #answerLate(holder: ProcessId): void {
-    const outgoing = this.#troubles.linksFrom(holder);
+  /**
+   * Lets the holder's last renewal request arrive immediately, but delays the answers until its
+   * lease has almost expired.
+   */
+  #delayAnswers(holder: ProcessId): void {
+    const outgoing = this.#injector.linksFrom(holder);
     const incoming = outgoing.map(({ from, to }) => ({ from: to, to: from }));
-    this.#troubles.clogFor(incoming, this.#leases(0.6, 0.8));
-    this.#world.time.after(this.#leases(0, 0.3), () => {
-      this.#troubles.cutFor(outgoing, this.#leases(1, 2.5));
+    this.#injector.clogFor(incoming, this.#drawLeases(0.6, 0.8));
+    this.#world.time.after(this.#drawLeases(0, 0.3), () => {
+      this.#injector.cutFor(outgoing, this.#drawLeases(1, 2.5));
     });
   }
 
-  /** This process has ended. */
+  /** Called when a node's process has exited. */
   ended(node: ProcessId): void {
-    const holder = this.#besieged.get(node);
+    const holder = this.#holderBySupporter.get(node);
     if (holder === undefined) return;
-    this.#besieged.delete(node);
-    this.#troubles.cutFor(this.#troubles.linksOf(holder), this.#leases(0.5, 2));
+    this.#holderBySupporter.delete(node);
+    this.#injector.cutFor(this.#injector.linksOf(holder), this.#drawLeases(0.5, 2));
   }
 
-  /** Whether a node that has ended stays down until everything heals. */
+  /** Returns whether an exited node stays down until everything heals. */
   isLost(node: ProcessId): boolean {
-    return this.#lost.has(node);
+    return this.#downUntilHealed.has(node);
   }
 
-  #leases(min: number, max: number): Millis {
+  #drawLeases(min: number, max: number): Millis {
     return this.#random.between(min, max) * this.#world.options.leaseMs;
   }
 }
 
-/** Between one node and each of the others, both ways. */
-function between(node: ProcessId, others: readonly ProcessId[]): Link[] {
+/** Returns the links between one node and each of the others, in both directions. */
+function linksBetween(node: ProcessId, others: readonly ProcessId[]): Link[] {
   return others.flatMap((other) => [{ from: node, to: other }, { from: other, to: node }]);
 }

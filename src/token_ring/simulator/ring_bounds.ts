@@ -1,8 +1,6 @@
 /**
- * How long things may take in a simulated token ring, given its lease and what its network and its
- * machines did.
- *
- * @module
+ * The time bounds that the checkers apply to a simulated token ring, derived from its lease and its
+ * faults.
  */
 
 import type { FaultSpan } from "../../core/history/network_trace.ts";
@@ -12,23 +10,27 @@ import { GRANTS_PER_EPOCH } from "../protocol/messages.ts";
 import { ringTimes } from "../protocol/ring_options.ts";
 import { RECOVERY_LEASES, type RingSimulationOptions } from "./ring_simulation_options.ts";
 
-/** After a crash of its holder, and nothing else, the token is replaced within this many leases. It
- * hardly ever takes half of that. */
+/**
+ * If the holder's crash is the only fault, the token is replaced within this many leases. It rarely
+ * takes half of that.
+ */
 const REPAIR_LEASES = 3;
 
-/** Clocks that are slow, and rounding. */
+/** Allows for slow clocks and rounding. */
 const MARGIN = 1.2;
 
-/** A network this much faster than a lease explains nothing. */
-const FAST = 50;
+/** Delays that are this many times shorter than a lease are negligible. */
+const NEGLIGIBLE_DELAY_RATIO = 50;
 
-/** Before a crash, nothing else may have gone wrong for this long, if its repair is judged. */
+/** The repair after a crash is checked only if no other fault occurred for this long before it. */
 const CALM_LEASES = 2;
 
-/** The bounds of a run.
+/**
+ * Returns the bounds of a run.
  *
- * @param slowestMs The longest that a datagram took once all was well.
- * @param processes How many there have been. */
+ * @param slowestMs The longest delay of a datagram after healing.
+ * @param processes The number of processes that have run.
+ */
 export function ringBounds(
   { leaseMs, faults: { lateMaxMs } }: RingSimulationOptions,
   slowestMs: Millis,
@@ -38,33 +40,40 @@ export function ringBounds(
   const hopMs = slowestMs + lateMaxMs;
   return {
     hopMs: MARGIN * hopMs,
-    // Supporters are asked, and answer.
+    // One round trip to the supporters.
     grantMs: MARGIN * (askAgainMs + 2 * hopMs),
-    // A token that was on its way didn't hear of the first request.
+    // A token in flight may have missed the first request.
     noticeMs: MARGIN * (Math.max(wantFirstMs, wantLastMs) + flightMs + 2 * hopMs),
     repairMs: REPAIR_LEASES * leaseMs,
     campaigns: { processes, pauseMs: campaignMinMs / MARGIN },
   };
 }
 
-/** Whether the network delays nothing by itself, the list of machines stays the same, and a majority
- * stays if one node goes. */
+/**
+ * Returns whether the network is fast and lossless, the machine list is constant, and a majority
+ * remains if one node fails.
+ */
 export function isGood({ nodes, leaseMs, faults }: RingSimulationOptions): boolean {
   const { lossRate, reorderRate, echoRate, lateMaxMs, delayMeanMs, listChanges } = faults;
-  const isFast = FAST * (delayMeanMs + lateMaxMs) < leaseMs;
+  const isFast = NEGLIGIBLE_DELAY_RATIO * (delayMeanMs + lateMaxMs) < leaseMs;
   return nodes >= 3 && isFast && lossRate + reorderRate + echoRate + listChanges === 0;
 }
 
-/** The crash of a node that had the token, or was about to make it. */
+/** The crash of a node that held the token, or was about to create it. */
 export interface TokenCrash {
   readonly node: ProcessId;
   readonly at: Millis;
-  /** When the outage began that is just over; null if there was none. What went wrong at that moment
-   * is no excuse any more. */
+  /**
+   * When the preceding outage started; null if there was none. The faults that started then don't
+   * excuse a slow repair.
+   */
   readonly outageAt: Millis | null;
 }
 
-/** Crashes that cost the ring its token, each with the time until which nothing else went wrong. */
+/**
+ * Returns the crashes that lost the token and whose repair can be checked, each with the time of
+ * the next fault.
+ */
 export function judgedCrashes(
   crashes: readonly TokenCrash[],
   spans: readonly FaultSpan[],
@@ -84,8 +93,10 @@ export function judgedCrashes(
   });
 }
 
-/** When nothing had gone wrong for a while, except that nodes left properly, one at a time. A token
- * that is lost then was lost by the protocol. */
+/**
+ * Returns the periods without recent faults, apart from graceful leaves of one node at a time. A
+ * token that is lost in such a period was lost by the protocol.
+ */
 export function calmPeriods(
   spans: readonly FaultSpan[],
   options: RingSimulationOptions,

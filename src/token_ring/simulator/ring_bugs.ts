@@ -1,9 +1,4 @@
-/**
- * Deliberate mistakes in a token ring: small variations of the real protocol, each wrong in one
- * way.
- *
- * @module
- */
+/** Planted bugs for the token ring: small variants of the real protocol, each wrong in one way. */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import { GRANTS_PER_EPOCH, type RingMessage, type Token, type Vote } from "../protocol/messages.ts";
@@ -18,63 +13,57 @@ import {
   type TokenRingStatus,
 } from "../protocol/ring_options.ts";
 
-/** A small, wrong variation of the real protocol. */
 export interface RingBug {
-  /** Its name on the command line. */
+  /** The value of `--bug`. */
   readonly name: string;
-  /** One sentence without a full stop: what the mistake is, and what goes wrong. */
+  /** One sentence without a full stop that describes the bug and its effect. */
   readonly explanation: string;
-  /** The property it violates, or `liveness`. */
+  /** The property that the bug violates, or `liveness`. */
   readonly caughtBy: string;
-  /** Makes nodes with the mistake. */
+  /** Creates a node with the bug. */
   readonly makeRing: RingMaker;
 }
 
-/** The mistakes, each with what the real protocol does at that point and what happens here. */
+/** The comment on each bug states what the real protocol does instead. */
 const BUGS: readonly RingBug[] = [
   {
-    // right:  start: ask a majority for its votes in a new epoch; with them, make the token
-    // here:   start: make a token
+    // Correct: `start` creates a token only with the votes of a majority in a new epoch.
     name: "start-twice",
     explanation:
-      "each start makes a token at once, without asking the other nodes, so a second start makes " +
-      "a second token",
+      "each start creates a token immediately, without asking the other nodes, so a second start " +
+      "creates a second token",
     caughtBy: "one-token",
-    makeRing: (...node) => new HastyStarter(...node),
+    makeRing: (...node) => new StartsWithoutElection(...node),
   },
   {
-    // right:  unlock without the lock: nothing
-    // here:   unlock without the lock: the token goes on, from here
+    // Correct: `unlock` does nothing at a node that doesn't hold the lock.
     name: "unlock-forges",
     explanation:
       "unlock passes the token on even if the node doesn't have it, so a node that stops " +
-      "waiting, or has lost its lease, makes a second token",
+      "waiting, or has lost its lease, creates a second token",
     caughtBy: "one-token",
-    makeRing: (...node) => new CarelessUnlocker(...node),
+    makeRing: (...node) => new UnlockForgesToken(...node),
   },
   {
-    // right:  a token is made with the votes of a majority of all machines
-    // here:   a token is made with the candidate's own vote
+    // Correct: a new token needs the votes of a majority of all machines.
     name: "regenerate-without-quorum",
     explanation:
-      "a node that misses the token makes a new one with its own vote alone, so two such nodes " +
-      "make two tokens with the same epoch",
+      "a node that suspects a lost token creates a new one with only its own vote, so two such " +
+      "nodes create two tokens with the same epoch",
     caughtBy: "one-token",
     makeRing: withRules({ votesNeeded: () => 1 }),
   },
   {
-    // right:  a token of a lower epoch is dead
-    // here:   a token is a token
+    // Correct: a token of a lower epoch is discarded.
     name: "no-epoch",
     explanation:
-      "nodes ignore the epoch of a token, so a token that was given up as lost keeps going " +
-      "around next to its replacement",
+      "nodes ignore the epoch of a token, so a token that was presumed lost keeps circulating " +
+      "next to its replacement",
     caughtBy: "exclusion",
     makeRing: withRules({ isDead: () => false }),
   },
   {
-    // right:  the next member is silent: have a token of a higher epoch made
-    // here:   the next member is silent: send the token to the one after
+    // Correct: if the successor is silent, a token of a higher epoch is created.
     name: "skip-silent-successor",
     explanation:
       "if the next member doesn't acknowledge the token, it is sent to the one after that, so " +
@@ -83,42 +72,38 @@ const BUGS: readonly RingBug[] = [
     makeRing: withRules({ afterSilence: "skip" }),
   },
   {
-    // right:  a token no newer than the last one seen is acknowledged and dropped
-    // here:   it is taken
+    // Correct: a token that is no newer than the last one is acknowledged and dropped.
     name: "duplicate-token-taken",
     explanation:
       "a token that arrives again, because the network duplicated it or its acknowledgement was " +
       "lost, is accepted again, so there are two",
     caughtBy: "one-token",
-    makeRing: (...node) => new Collector(...node),
+    makeRing: (...node) => new AcceptsDuplicateToken(...node),
   },
   {
-    // right:  only the process that a token was sent to takes it
-    // here:   the process that replaces it takes it, too
+    // Correct: only the incarnation to which a token was sent accepts it.
     name: "token-to-anybody",
     explanation:
       "a restarted node accepts a token that was sent to its previous process, which may have " +
       "passed it on before it crashed, so there are two",
     caughtBy: "one-token",
-    makeRing: (...node) => new Heir(...node),
+    makeRing: (...node) => new AcceptsPredecessorsToken(...node),
   },
   {
-    // right:  make the vote durable; then send it
-    // here:   send it
+    // Correct: a vote is made durable before it is sent.
     name: "vote-forgotten",
     explanation:
       "votes don't survive a restart, so a node can vote for two candidates in the same epoch, " +
-      "and both make a token",
+      "and both create a token",
     caughtBy: "one-token",
     makeRing: withOutbox(() => ({ store: () => {} })),
   },
   {
-    // right:  make the vote durable; then send it
-    // here:   send it; then make it durable
+    // Correct: a vote is made durable before it is sent.
     name: "promise-before-vote",
     explanation:
-      "votes are stored only after they were sent, so a node that crashes in between can vote for " +
-      "another candidate in the same epoch, and both make a token",
+      "votes are stored only after they were sent, so a node that crashes in between can vote " +
+      "for another candidate in the same epoch, and both create a token",
     caughtBy: "one-token",
     makeRing: withOutbox(({ send, store }) => {
       let cast: Vote | null = null;
@@ -133,28 +118,27 @@ const BUGS: readonly RingBug[] = [
     }),
   },
   {
-    // right:  after a crash: vote for nobody for the time of a lease
-    // here:   after a crash: vote at once
+    // Correct: after a crash, a node doesn't vote for the length of a lease.
     name: "no-quarantine",
     explanation:
-      "a node that was killed votes as soon as it is back, though it may have just promised to " +
-      "support the holder, so a new token is made while the holder's lease lasts",
+      "a node that was killed votes as soon as it restarts, though it may have just promised to " +
+      "support the holder, so a new token is created while the holder's lease is valid",
     caughtBy: "exclusion",
     makeRing: (options, ...world) => new TokenRing({ ...options, isQuarantined: false }, ...world),
   },
   {
-    // right:  after leaving: vote for nobody until all earlier support has run out
-    // here:   after leaving: vote at once
+    // Correct: after a leave, a node doesn't vote until all its earlier support has expired.
     name: "leave-forgets-support",
     explanation:
-      "a node that left properly votes as soon as it is back, though it promised to support the " +
-      "holder just before it left, so a new token is made while the holder's lease lasts",
+      "a node that left gracefully votes as soon as it restarts, though it promised to support " +
+      "the holder just before it left, so a new token is created while the holder's lease is " +
+      "valid",
     caughtBy: "exclusion",
-    makeRing: (...node) => new ForgetfulLeaver(...node),
+    makeRing: (...node) => new ForgetsSupportOnLeave(...node),
   },
   {
-    // right:  the holder uses the lock while its lease lasts
-    // here:   the holder uses the lock until done, as with locks by ephemeral keys
+    // Correct: the holder uses the lock only while its lease is valid. The bug resembles locks that
+    // are built on ephemeral keys.
     name: "no-lease",
     explanation:
       "the holder isn't stopped when its lease expires, so after a pause, a crash or a partition " +
@@ -167,38 +151,34 @@ const BUGS: readonly RingBug[] = [
     })),
   },
   {
-    // right:  the lease runs from when the request was sent
-    // here:   the lease runs from when answers arrive
+    // Correct: the lease runs from when the request was sent.
     name: "lease-from-answer",
     explanation:
       "a lease is counted from the time of the answers instead of the request, so when answers " +
       "are late, it outlasts the majority's promise",
     caughtBy: "exclusion",
-    makeRing: (...node) => new LateCounter(...node),
+    makeRing: (...node) => new CountsLeaseFromAnswer(...node),
   },
   {
-    // right:  a lease is counted two hundredths shorter than the support behind it
-    // here:   it is counted as long
+    // Correct: the holder counts its lease 2 % shorter than the support behind it.
     name: "lease-without-drift",
     explanation:
       "a lease is counted as long as the majority's promise, without a margin, so it outlasts " +
       "the promise if the holder's clock is slower than the others",
     caughtBy: "exclusion",
-    makeRing: (...node) => new TrustingRing(...node),
+    makeRing: (...node) => new IgnoresClockDrift(...node),
   },
   {
-    // right:  after a sleep: answers to earlier questions don't count
-    // here:   after a sleep: they count from now on
+    // Correct: after a sleep, answers to earlier requests are ignored.
     name: "lease-after-sleep",
     explanation:
-      "a machine that has slept takes answers that had been waiting for it for new ones, so it " +
-      "grants the lock by a lease that was over long ago",
+      "a machine that has slept treats the answers that arrived meanwhile as new, so it grants " +
+      "the lock under a lease that expired long ago",
     caughtBy: "fencing",
-    makeRing: (...node) => new Dreamer(...node),
+    makeRing: (...node) => new TrustsAnswersAfterSleep(...node),
   },
   {
-    // right:  fencing number = epoch, then grants within it
-    // here:   fencing number = grants within the epoch
+    // Correct: a fencing number consists of the epoch and the grant's number within it.
     name: "fence-restarts",
     explanation:
       "fencing numbers count the grants of one token, and start again with the next token, so a " +
@@ -209,8 +189,7 @@ const BUGS: readonly RingBug[] = [
     })),
   },
   {
-    // right:  a candidate asks for votes once a majority says that it would vote
-    // here:   it asks at once, and each request makes a voter wait for it again
+    // Correct: a candidate requests votes only after a majority has agreed in a pre-vote.
     name: "no-pre-vote",
     explanation:
       "a candidate gets votes although it can't hear them, and its voters wait for it each time " +
@@ -219,48 +198,43 @@ const BUGS: readonly RingBug[] = [
     makeRing: withRules({ hasPreVote: false }),
   },
   {
-    // right:  a node that no majority answers gives up the token
-    // here:   it keeps the token, and goes on asking for a lease
+    // Correct: a node that no majority answers releases the token.
     name: "no-check-quorum",
     explanation:
-      "a node keeps the token although no majority answers it, so one that can send but not " +
-      "receive keeps the others from making a new token",
+      "a node keeps the token although no majority answers it, so a node that can send but not " +
+      "receive keeps the others from creating a new token",
     caughtBy: "majority",
     makeRing: withRules({ hasCheckQuorum: false }),
   },
   {
-    // right:  the token goes to the next member that answers
-    // here:   the token goes to the next member
+    // Correct: the token goes to the next member that answers.
     name: "token-to-deaf",
     explanation:
-      "the token is passed to the next member even if that doesn't answer, so it is lost again " +
-      "and again over the same broken link",
+      "the token is passed to the next member even if that member doesn't answer, so it is lost " +
+      "repeatedly over the same broken link",
     caughtBy: "majority",
     makeRing: withRules({ checksSuccessor: false }),
   },
   {
-    // right:  a node has a quorum if a majority answers it
-    // here:   a node has a quorum if the token's owner says that it has one
+    // Correct: a node has a quorum only if a majority answers it.
     name: "one-way-quorum",
     explanation:
-      "a node takes the quorum of the token's owner for its own, so one that nobody hears " +
-      "reports that it could get the lock",
+      "a node treats the quorum of the token's owner as its own, so a node that no other can " +
+      "hear reports that it could get the lock",
     caughtBy: "majority",
-    makeRing: (...node) => new Listener(...node),
+    makeRing: (...node) => new TrustsOwnersQuorum(...node),
   },
   {
-    // right:  a rejected datagram is a lost one
-    // here:   a machine that rejects a datagram is dead, and needn't agree
+    // Correct: a rejected datagram counts only as lost.
     name: "rejected-means-dead",
     explanation:
-      "a machine whose port rejects datagrams is taken for dead and left out of the majority, so " +
-      "both sides of a rejecting firewall grant the lock",
+      "a machine whose port rejects datagrams is presumed dead and excluded from the majority, " +
+      "so both sides of a rejecting firewall grant the lock",
     caughtBy: "exclusion",
-    makeRing: (...node) => new Undertaker(...node),
+    makeRing: (...node) => new PresumesRejectingDead(...node),
   },
   {
-    // right:  with a new list: wait until a majority of the previous one has it too
-    // here:   with a new list: take part at once
+    // Correct: a node with a new list waits until a majority of the previous list has it too.
     name: "previous-list-ignored",
     explanation:
       "a node with a new machines file doesn't wait for a majority of the previous one, so " +
@@ -269,8 +243,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: withChangedList(({ history }) => ({ history: { ...history!, previous: [] } })),
   },
   {
-    // right:  with a new list: epochs go on above those of the previous one
-    // here:   with a new list: epochs begin again
+    // Correct: the epochs of a new list continue above those of the previous list.
     name: "new-list-forgets-epochs",
     explanation:
       "a node with a new machines file forgets its votes, so fencing numbers start again when a " +
@@ -282,29 +255,30 @@ const BUGS: readonly RingBug[] = [
     })),
   },
   {
-    // right:  report from the new list once the support of the old one's token has expired
-    // here:   report at once
+    // Correct: a node reports from the new list only after its support for the old list's token has
+    // expired.
     name: "new-list-forgets-support",
     explanation:
-      "a node with a new machines file doesn't wait until its support of the previous holder " +
-      "has expired, so the new list grants the lock while that holder's lease lasts",
+      "a node with a new machines file doesn't wait until its support of the previous holder has " +
+      "expired, so the new list grants the lock while that holder's lease is valid",
     caughtBy: "exclusion",
     makeRing: withChangedList(() => ({ isQuarantined: false })),
   },
 ];
 
-/** The mistakes in a token ring, by name. */
 export const RING_BUGS: ReadonlyMap<string, RingBug> = new Map(BUGS.map((bug) => [bug.name, bug]));
 
-/** On any clock, after every run. */
+/** Later than the end of any run, on any clock. */
 const FOREVER_MS = 1e12;
 
-/** The real protocol, other rules. */
+/** Returns a factory for the real protocol with some rules replaced. */
 function withRules(rules: Partial<RingRules>): RingMaker {
   return (...node) => new TokenRing(...node, { ...RING_RULES, ...rules });
 }
 
-/** The real protocol, with other options if the node has a previous list. */
+/**
+ * Returns a factory for the real protocol that changes the options of nodes with a previous list.
+ */
 function withChangedList(
   change: (options: TokenRingOptions) => Partial<TokenRingOptions>,
 ): RingMaker {
@@ -314,14 +288,14 @@ function withChangedList(
   };
 }
 
-/** The real protocol, but the host hears something else. */
+/** Returns a factory for the real protocol with some of its outputs replaced. */
 function withOutbox(change: (outbox: TokenRingOutbox) => Partial<TokenRingOutbox>): RingMaker {
   return (options, outbox, ...world) =>
     new TokenRing(options, { ...outbox, ...change(outbox) }, ...world);
 }
 
-/** The real protocol, for mistakes that need its options or make their own tokens. */
-class MistakenRing extends TokenRing {
+/** The base class for bugs that need the node's options or forge tokens. */
+class BuggyRing extends TokenRing {
   protected readonly options: TokenRingOptions;
 
   constructor(...node: Parameters<RingMaker>) {
@@ -329,7 +303,7 @@ class MistakenRing extends TokenRing {
     this.options = node[0];
   }
 
-  /** Makes the node believe that this token came. */
+  /** Makes the node believe that it has received this token. */
   protected forge(token: Pick<Token, "epoch" | "sequence">, now: Millis): void {
     const { self, size, incarnation: to, next } = this.options;
     const { view } = this.status;
@@ -346,7 +320,7 @@ class MistakenRing extends TokenRing {
   }
 }
 
-class HastyStarter extends MistakenRing {
+class StartsWithoutElection extends BuggyRing {
   override start(now: Millis): void {
     const { epoch, sequence } = this.status;
     this.forge({ epoch: Math.max(1, epoch), sequence: sequence + 1 }, now);
@@ -354,7 +328,7 @@ class HastyStarter extends MistakenRing {
   }
 }
 
-class CarelessUnlocker extends MistakenRing {
+class UnlockForgesToken extends BuggyRing {
   override unlock(request: LockRequest, now: Millis): void {
     const { epoch, sequence, owner } = this.status;
     super.unlock(request, now);
@@ -364,7 +338,7 @@ class CarelessUnlocker extends MistakenRing {
   }
 }
 
-class Collector extends TokenRing {
+class AcceptsDuplicateToken extends TokenRing {
   override receive(from: ProcessId, message: RingMessage, now: Millis): void {
     if (message.type !== "token") return super.receive(from, message, now);
     const { token } = message;
@@ -375,14 +349,14 @@ class Collector extends TokenRing {
   }
 }
 
-class Heir extends MistakenRing {
+class AcceptsPredecessorsToken extends BuggyRing {
   override receive(from: ProcessId, message: RingMessage, now: Millis): void {
     const to = this.options.incarnation;
     super.receive(from, message.type === "token" ? { ...message, to } : message, now);
   }
 }
 
-class Listener extends TokenRing {
+class TrustsOwnersQuorum extends TokenRing {
   #ownerHasQuorum = false;
 
   override get status(): TokenRingStatus {
@@ -396,8 +370,8 @@ class Listener extends TokenRing {
   }
 }
 
-/** Answers in the name of the machines that it takes for dead. */
-class Undertaker extends TokenRing {
+/** Forges answers from the machines that it presumes dead. */
+class PresumesRejectingDead extends TokenRing {
   rejected(to: ProcessId, message: RingMessage, now: Millis): void {
     if (message.type === "renew") {
       const { epoch, incarnation, sentAt, isLease } = message;
@@ -406,19 +380,19 @@ class Undertaker extends TokenRing {
   }
 }
 
-class ForgetfulLeaver extends TokenRing {
+class ForgetsSupportOnLeave extends TokenRing {
   override get status(): TokenRingStatus {
     return { ...super.status, supportsUntil: -Infinity };
   }
 }
 
-class LateCounter extends TokenRing {
+class CountsLeaseFromAnswer extends TokenRing {
   override receive(from: ProcessId, message: RingMessage, now: Millis): void {
     super.receive(from, message.type === "support" ? { ...message, sentAt: now } : message, now);
   }
 }
 
-class Dreamer extends TokenRing {
+class TrustsAnswersAfterSleep extends TokenRing {
   #wokeAt: Millis = -Infinity;
 
   override slept(sleptMs: Millis, now: Millis): void {
@@ -432,27 +406,29 @@ class Dreamer extends TokenRing {
   }
 }
 
-/** The latest lease as the mistaken node counts it, but over for the real protocol. */
+/**
+ * The latest lease as the buggy node counts it. `over` is set once the real protocol has ended it.
+ */
 interface LongLease {
   until: Millis;
   over: { readonly request: LockRequest; readonly until: Millis } | null;
 }
 
-/** Reports longer leases than the real protocol has, and their ends later. */
-class TrustingRing extends TokenRing {
+/** Reports longer leases than the real protocol computes, and reports their expiry later. */
+class IgnoresClockDrift extends TokenRing {
   readonly #outbox: TokenRingOutbox;
   readonly #lease: LongLease;
 
   constructor(...[options, outbox, ...world]: Parameters<RingMaker>) {
     const lease: LongLease = { until: -Infinity, over: null };
     const longer = (until: Millis) => lease.until = until + options.leaseMs * MAX_DRIFT;
-    const trusting: TokenRingOutbox = {
+    const extendingOutbox: TokenRingOutbox = {
       ...outbox,
       granted: (request, fence, until) => outbox.granted(request, fence, longer(until)),
       extended: (request, until) => outbox.extended(request, longer(until)),
       lost: (request) => lease.over = { request, until: lease.until },
     };
-    super(options, trusting, ...world);
+    super(options, extendingOutbox, ...world);
     this.#outbox = outbox;
     this.#lease = lease;
   }

@@ -1,8 +1,4 @@
-/**
- * What a simulated run of a token ring cost.
- *
- * @module
- */
+/** The costs of a simulated run of a token ring. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
@@ -10,19 +6,21 @@ import { lockWaits } from "../history/lock_waits.ts";
 import type { RingEvent, RingHistory, TokenArrived } from "../history/ring_history.ts";
 import type { RingSimulationOptions } from "./ring_simulation_options.ts";
 
-/** What the costs of a token ring are, in words. */
+/** The description of each cost. */
 export const RING_COSTS = {
-  wait: "the wait for a free lock, in datagrams one after another",
-  hops: "hops of the token for each grant of the lock",
-  datagrams: "datagrams for each hop and grant",
-  repair: "the time without a token after a crash and nothing else, in leases",
-  recovery: "the time until a lost token was replaced in a healed network, in leases",
-  elections: "epochs asked for, for each that got a token",
+  wait: "wait for a free lock, in one-way delays",
+  hops: "token hops per grant of the lock",
+  datagrams: "datagrams per hop and grant",
+  repair: "time without a token after an isolated crash, in leases",
+  recovery: "time until a lost token was replaced in a healed network, in leases",
+  elections: "epochs requested per epoch that got a token",
 } as const;
 
-/** The costs of a run. Those of a good network come from the time after the faults.
+/**
+ * Returns the costs of a run. The fault-free costs are measured after the recovery time.
  *
- * @param datagrams How many were sent then, until nobody asked for the lock any more. */
+ * @param datagrams The number sent from then until the last request for the lock.
+ */
 export function ringCosts(
   history: RingHistory,
   { leaseMs, faults, faultPeriodMs }: RingSimulationOptions,
@@ -39,7 +37,7 @@ export function ringCosts(
   const { hops, grants } = countSince(events, settledAt);
   if (grants > 0) costs.hops = hops / grants;
   if (hops + grants > 0) costs.datagrams = datagrams / (hops + grants);
-  const repairs = repairsOf(history);
+  const repairs = repairTimes(history);
   if (repairs.length > 0) costs.repair = median(repairs) / leaseMs;
   const made = firstArrivals(events);
   const last = made.at(-1);
@@ -63,15 +61,15 @@ function countSince(events: readonly RingEvent[], since: Millis) {
   return counts;
 }
 
-/** How long it took after each crash until a token came somewhere, if nothing else went wrong. */
-function repairsOf({ events, crashes }: RingHistory): Millis[] {
+/** Returns the time from each isolated crash until a node received a token. */
+function repairTimes({ events, crashes }: RingHistory): Millis[] {
   return crashes.flatMap(({ at, calmUntil }) => {
     const next = events.find((event) => event.event === "arrived" && event.at > at);
     return next === undefined || next.at > calmUntil ? [] : [next.at - at];
   });
 }
 
-/** Where the token of each epoch was made. */
+/** Returns the first arrival of each epoch's token, which is its creation. */
 function firstArrivals(events: readonly RingEvent[]): TokenArrived[] {
   const first: TokenArrived[] = [];
   for (const event of events) {

@@ -126,23 +126,23 @@ export type RingFaults = FaultValues<typeof RING_FAULT_KNOBS>;
 
 export const NO_RING_FAULTS: RingFaults = faultDefaults(RING_FAULT_KNOBS);
 
-/** Counts of all that can happen in a run, good and bad, initially zero. */
+/** Returns the counts of a run's faults and other events, all zero. */
 export function noRingFaultCounts() {
   return {
     ...noFaultCounts(),
-    /** Crashes and pauses that struck in mid-turn, not between two turns. */
+    /** Crashes and pauses in the middle of a turn. */
     struckInTurn: 0,
-    /** How many struck a node using the lock. */
+    /** Crashes of a node that held the lock. */
     crashedHolding: 0,
-    /** How many pauses struck a node using the lock and outlasted the lease. */
+    /** Pauses of a node that held the lock, which outlasted the lease. */
     pausedHolding: 0,
-    /** Nodes that were struck at a chosen moment. */
+    /** Targeted faults. */
     ambushed: 0,
-    /** Faults of a minority that lasted until the healing. */
+    /** Faults of a minority that lasted until healing. */
     lastingFaults: 0,
-    /** Datagrams whose senders were told that nobody listens. */
+    /** Datagrams that were rejected as by a closed port. */
     rejected: 0,
-    /** Nodes that came back at a new address. */
+    /** Restarts at a new address. */
     moved: 0,
     /** Changes of the machines file. */
     listChanges: 0,
@@ -150,24 +150,22 @@ export function noRingFaultCounts() {
     slept: 0,
     /** Datagrams that arrived again much later. */
     echoed: 0,
-    /** Processes that left properly. */
+    /** Graceful leaves. */
     left: 0,
-    /** Processes that began while an earlier one's support might still last. */
+    /** Processes that started while their predecessor's support might still be valid. */
     quarantined: 0,
     /** Leases that could not be extended, which ended the use of the lock. */
     leasesLost: 0,
-    /** Grants that reached their user after the lease. */
+    /** Grants that reached their user after the lease had expired. */
     late: 0,
-    /** Requests that were given up. */
+    /** Requests that were withdrawn before a grant. */
     withdrawn: 0,
     /** Epochs that had a token. */
     epochs: 0,
-    /** Grants. */
     grants: 0,
-    /** Hops of the token. */
+    /** Token hops. */
     hops: 0,
   };
 }
 
-/** What really happened in a run. */
 export type RingFaultCounts = ReturnType<typeof noRingFaultCounts>;

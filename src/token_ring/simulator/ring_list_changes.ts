@@ -1,11 +1,9 @@
 /**
- * An operator who adds machines to a simulated token ring and removes some, one restart at a time,
- * and doesn't wait for one change to finish before the next. In the end the file lists all machines.
+ * Simulates an operator who adds and removes machines by rolling restarts, and starts a change
+ * before the previous one has finished. In the end the file lists all machines.
  *
- * The operator keeps the one rule that the protocol needs: machines that have never taken part don't
- * start a ring that they are a majority of.
- *
- * @module
+ * The operator follows the one rule that the protocol needs: machines that have never taken part
+ * must not start a ring in which they are a majority.
  */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
@@ -19,28 +17,27 @@ import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 /** The longest time from a change of the file to the restart of a node, in leases. */
 const ROLLING_LEASES = 6;
 
-/** Changes the machines file. */
 export class RingListChanges {
   readonly #world: RingSimulation;
   readonly #nodes: readonly SimulatedRingNode[];
-  readonly #troubles: RingTroubles;
+  readonly #injector: RingTroubles;
   readonly #random: Random;
-  /** The files so far, as indexes into the world's. */
+  /** The files used so far, as indexes into the world's `files`. */
   readonly #used: number[] = [];
-  /** The share of changes that leave out the stragglers. */
+  /** The share of changes that skip the stragglers. */
   #unfinishedRate = 0;
-  /** A majority of the first file, which can go on with it for as long as it isn't restarted. */
+  /** A majority of the first file, which can keep using that file until it is restarted. */
   #stragglers: ReadonlySet<ProcessId> = new Set();
 
   constructor(
     world: RingSimulation,
     nodes: readonly SimulatedRingNode[],
-    troubles: RingTroubles,
+    injector: RingTroubles,
     random: Random,
   ) {
     this.#world = world;
     this.#nodes = nodes;
-    this.#troubles = troubles;
+    this.#injector = injector;
     this.#random = random;
   }
 
@@ -48,22 +45,25 @@ export class RingListChanges {
   schedule(starters: ReadonlySet<ProcessId>): void {
     const { listChanges } = this.#world.options.faults;
     if (listChanges === 0) return;
-    const first = this.#fileOf([...new Set([...starters, ...this.#drawMachines()])]);
+    const first = this.#useFile([...new Set([...starters, ...this.#drawMachines()])]);
     for (const node of this.#nodes) node.nextFile = first;
     this.#unfinishedRate = this.#random.chance(0.4) ? 0.9 : 0.1;
     const machines = this.#world.files[first]!;
     this.#stragglers = new Set(machines.slice(0, majorityOf(machines.length)));
-    this.#troubles.times(listChanges, () => this.#change());
+    this.#injector.times(listChanges, () => this.#change());
   }
 
-  /** Whether the user of a machine may type `start`. */
+  /** Returns whether the user of a machine may type `start`. */
   mayStart(node: SimulatedRingNode): boolean {
     const isFirstFile = this.#used.length === 0 || node.nextFile === this.#used[0];
     return isFirstFile || !node.isNew || this.#isSafe(this.#world.files[node.nextFile]!) ||
       this.#nodes.every(({ isNew }) => isNew);
   }
 
-  /** Gives a machine the file that lists all, and ends its process if that has another. */
+  /**
+   * Gives a machine the file that lists all machines, and kills its process if that uses another
+   * list.
+   */
   finish(node: SimulatedRingNode): void {
     node.nextFile = 0;
     if (node.machines.length < this.#nodes.length) node.crash(0);
@@ -76,11 +76,11 @@ export class RingListChanges {
       : this.#drawMachines();
     if (!this.#isSafe(machines)) return;
     counts.listChanges++;
-    const file = this.#fileOf(machines);
+    const file = this.#useFile(machines);
     const rollingMs = this.#random.between(0, ROLLING_LEASES * leaseMs);
     const isUnfinished = this.#random.chance(this.#unfinishedRate);
     for (const node of this.#nodes) {
-      // A machine that is removed is often forgotten, and goes on with its old file.
+      // Operators often forget a removed machine, which then keeps running with its old file.
       if (!machines.includes(node.self) && this.#random.chance(0.7)) continue;
       if (isUnfinished && this.#stragglers.has(node.self)) continue;
       time.after(this.#random.between(0, rollingMs), () => this.#restart(node, file));
@@ -91,7 +91,7 @@ export class RingListChanges {
     if (this.#world.isHealed || node.nextFile === file) return;
     node.nextFile = file;
     if (!node.isUp) this.#world.start(node.self);
-    else if (this.#random.chance(0.5)) this.#troubles.leave(node.self);
+    else if (this.#random.chance(0.5)) this.#injector.leave(node.self);
     else node.crash(0);
   }
 
@@ -105,8 +105,8 @@ export class RingListChanges {
     return chooseSome(length, 1 + this.#random.below(length), this.#random);
   }
 
-  /** The world's file with these machines, which is added if there is none. */
-  #fileOf(machines: readonly ProcessId[]): number {
+  /** Returns the index of the file with these machines, adding the file if it is new. */
+  #useFile(machines: readonly ProcessId[]): number {
     const { files } = this.#world;
     const sorted = machines.toSorted((one, other) => one - other);
     const known = files.findIndex((file) => file.join() === sorted.join());

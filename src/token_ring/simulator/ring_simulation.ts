@@ -1,11 +1,10 @@
 /**
- * A token ring in a simulated world: the same nodes that run on sockets, in virtual time, each with
- * its own clock, under faults, all drawn from one seed.
+ * Simulates a token ring: the same nodes that run on sockets, in virtual time, each with its own
+ * clock, under faults that are drawn from one seed.
  *
- * During the fault period, the lock must never be used twice at a time (safety). Then everything
- * heals, all nodes are up, and after some recovery time requests are served in turn (liveness).
- *
- * @module
+ * During the fault period, two users must never hold the lock at the same time (safety). Then
+ * everything heals and all nodes start. After a recovery time, requests must be served in turn
+ * (liveness).
  */
 
 import type {
@@ -49,18 +48,18 @@ const STREAM = {
   firewalls: 10,
 } as const;
 
-const LIST_MAX_MS: Millis = 300;
+const LIST_FETCH_MAX_MS: Millis = 300;
 
-/** The longest time until a datagram comes again. */
-const ECHO_LEASES = 2;
+/** The longest delay of a late duplicate. */
+const LATE_DUPLICATE_LEASES = 2;
 
-/** How often to check at the end if all is done. */
+/** How often to check whether the run can end. */
 const CHECK_MS: Millis = 50;
 
-/** Multiplying tokens would fill the memory. */
-const DATAGRAMS_UNDER_WAY_MAX = 20_000;
+/** Limits memory use if a bug makes tokens multiply. */
+const DATAGRAMS_IN_FLIGHT_MAX = 20_000;
 
-/** The longest pause between `want`s. */
+/** The longest interval between `want` messages. */
 const WANT_MS: Millis = 500;
 
 const EVENT_NUMBER: Readonly<Record<RingEvent["event"], number>> = {
@@ -71,22 +70,23 @@ const EVENT_NUMBER: Readonly<Record<RingEvent["event"], number>> = {
   arrived: 5,
 };
 
-/** The outcome of a run. */
 export interface RingSimulationResult extends WorldResult {
   readonly history: RingHistory;
   readonly faults: RingFaultCounts;
   readonly costs: Costs;
-  /** Why it didn't settle in time after everything had healed; null if it did. */
+  /** Why the run didn't settle in time after healing; null if it did. */
   readonly unsettled: string | null;
 }
 
-/** The world shared by its machines. */
+/** One simulated run. */
 export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
   readonly counts = noRingFaultCounts();
-  /** Machines in the sequence of each file; the first has that of their numbers here. Those
-   * beyond `FILES` list only some. */
+  /**
+   * The machines of each machines file, in that file's order. The first file has them in numerical
+   * order. Files from index `FILES` on list only some machines.
+   */
   readonly files: (readonly ProcessId[])[];
-  /** Faults that are told what nodes do. */
+  /** Nodes report their triggers here. */
   readonly ambushes: RingAmbushes;
   readonly #network: SimulatedNetwork;
   readonly #nodes: SimulatedRingNode[] = [];
@@ -95,29 +95,27 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
   /** The machines whose firewalls reject. */
   readonly #rejecting: ReadonlySet<ProcessId>;
   readonly #listChanges: RingListChanges;
-  readonly #lastingFault: RingLastingFault;
-  #lasting: LastingFault | null = null;
+  readonly #minorityFault: RingLastingFault;
+  #minorityOutcome: LastingFault | null = null;
   readonly #epochs = new Set<number>();
   readonly #arrivals: ArrivalOrder;
-  readonly #echoes: Random;
-  #underWay = 0;
-  /** Crashes of nodes that had the token, or were about to make it. */
+  readonly #duplicateRandom: Random;
+  #inFlight = 0;
+  /** Crashes of nodes that held the token, or were about to create it. */
   readonly #tokenCrashes: TokenCrash[] = [];
-  /** The longest that a datagram took after the healing. */
+  /** The longest delay of a datagram after healing. */
   #slowestMs: Millis = 0;
-  /** How many datagrams had been sent when all was well, and when nobody asked for the lock. */
-  #sentBefore = 0;
-  #sentUntil = 0;
+  /** The number of datagrams sent by the start and by the end of the load phase. */
+  #sentAtLoadStart = 0;
+  #sentAtLoadEnd = 0;
   #lastRequest = 0;
   #settledAt: Millis = Infinity;
   #quietAt: Millis = Infinity;
   #unsettled: string | null = null;
-  /** Whether the faults are over. */
   override isHealed = false;
-  /** No new requests for the lock are made. */
+  /** Whether users have stopped making new requests. */
   isQuiet = false;
 
-  /** A world where nothing has happened yet. */
   constructor(options: RingSimulationOptions) {
     const { nodes, faults, starters, lateNodes, faultPeriodMs } = options;
     super(options);
@@ -128,7 +126,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
       ...Array.from({ length: FILES - 1 }, () => chooseSome(nodes, nodes, random)),
     ];
     this.#arrivals = new ArrivalOrder(nodes);
-    this.#echoes = streamOf(options, STREAM.echoes);
+    this.#duplicateRandom = streamOf(options, STREAM.echoes);
     this.#network = new SimulatedNetwork({
       size: nodes,
       links: null,
@@ -137,7 +135,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
       counts: this.counts,
       stranger: {
         random: streamOf(options, STREAM.stranger),
-        onDefect: (what) => this.defect(what),
+        onDefect: (description) => this.defect(description),
       },
     });
     const firewalls = streamOf(options, STREAM.firewalls);
@@ -151,25 +149,25 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
       this.time.after(startMs, () => this.start(node));
       if (late.has(node)) this.spans.begin("late", node);
     }
-    const troubles = new RingTroubles(this, this.#nodes, this.#network, this.random);
-    this.ambushes = new RingAmbushes(this, this.#nodes, troubles, this.random);
-    troubles.schedule();
+    const injector = new RingTroubles(this, this.#nodes, this.#network, this.random);
+    this.ambushes = new RingAmbushes(this, this.#nodes, injector, this.random);
+    injector.schedule();
     this.ambushes.schedule();
-    this.#lastingFault = new RingLastingFault(this, this.#nodes, troubles, this.random);
-    this.#lastingFault.schedule();
-    this.#listChanges = new RingListChanges(this, this.#nodes, troubles, this.random);
+    this.#minorityFault = new RingLastingFault(this, this.#nodes, injector, this.random);
+    this.#minorityFault.schedule();
+    this.#listChanges = new RingListChanges(this, this.#nodes, injector, this.random);
     this.#listChanges.schedule(this.#starters);
     this.time.after(faultPeriodMs, () => this.#heal());
   }
 
-  // --- shared by the machines
+  // --- used by the machines
 
-  /** A request number unique in this run. */
+  /** Returns a request number that is unique in this run. */
   newRequest(): number {
     return ++this.#lastRequest;
   }
 
-  /** Records an observation. */
+  /** Adds an event to the history and to the trace hash. */
   observe(observation: Untimed<RingEvent>): void {
     const event: RingEvent = { ...observation, at: this.time.nowMs };
     this.#events.push(event);
@@ -178,28 +176,29 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
     if (event.event === "granted") this.time.note(event.fence);
   }
 
-  /** A process has been started on a machine. */
+  /** Called when a process has started on a machine. */
   begun(node: ProcessId): void {
     this.#network.begun(node);
   }
 
-  /** Sends a datagram. */
-  transmit(from: ProcessId, to: ProcessId, parcel: RingParcel): void {
+  transmit(from: ProcessId, to: ProcessId, packet: RingParcel): void {
     const number = this.#arrivals.sent();
     this.#network.transmit(from, to, Math.round(this.time.nowMs * 1000), (at) => {
-      if (++this.#underWay > DATAGRAMS_UNDER_WAY_MAX) this.defect("the network is flooded");
+      if (++this.#inFlight > DATAGRAMS_IN_FLIGHT_MAX) this.defect("the network is flooded");
       if (this.isHealed) this.#slowestMs = Math.max(this.#slowestMs, at / 1000 - this.time.nowMs);
       this.time.at(at / 1000, () => {
-        this.#underWay--;
+        this.#inFlight--;
         if (this.#arrivals.isOvertaken(number, from, to)) this.counts.reordered++;
-        this.#nodes[to]!.receive(parcel, this.#nodes[from]!);
-        this.#echo(from, to, parcel);
+        this.#nodes[to]!.receive(packet, this.#nodes[from]!);
+        this.#duplicateLate(from, to, packet);
       });
     });
   }
 
-  /** Whether a datagram that is sent now is rejected. A firewall's answer looks like that of a machine
-   * on which no process runs. */
+  /**
+   * Returns whether a datagram sent now is rejected. A firewall's rejection looks like that of a
+   * closed port.
+   */
   isRejected(from: ProcessId, to: ProcessId): boolean {
     if (!this.#rejecting.has(to)) return false;
     const isRejected = this.#network.isCut(from, to) || !this.#nodes[to]!.isRunning;
@@ -207,24 +206,24 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
     return isRejected;
   }
 
-  /** The same datagram may come again much later. */
-  #echo(from: ProcessId, to: ProcessId, parcel: RingParcel): void {
+  /** Sometimes delivers the same datagram again much later. */
+  #duplicateLate(from: ProcessId, to: ProcessId, packet: RingParcel): void {
     const { faults: { echoRate }, leaseMs } = this.options;
-    if (echoRate === 0 || this.isHealed || !this.#echoes.chance(echoRate)) return;
+    if (echoRate === 0 || this.isHealed || !this.#duplicateRandom.chance(echoRate)) return;
     this.counts.echoed++;
-    this.time.after(this.#echoes.between(0, ECHO_LEASES * leaseMs), () => {
-      this.#nodes[to]!.receive(parcel, this.#nodes[from]!);
+    this.time.after(this.#duplicateRandom.between(0, LATE_DUPLICATE_LEASES * leaseMs), () => {
+      this.#nodes[to]!.receive(packet, this.#nodes[from]!);
     });
   }
 
-  /** The longest time that a node needs to learn what another one's file lists. */
+  /** The longest time that a node needs to fetch another node's machine list. */
   get listMaxMs(): Millis {
-    return this.isHealed ? 0 : LIST_MAX_MS;
+    return this.isHealed ? 0 : LIST_FETCH_MAX_MS;
   }
 
   // --- the run
 
-  /** The outcome, once it is over. */
+  /** Returns the result, once the run is over. */
   result(): RingSimulationResult {
     const { options, counts: { crashed, left } } = this;
     const processes = options.nodes + crashed + left;
@@ -238,10 +237,10 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
       bounds: ringBounds(options, this.#slowestMs, processes),
       crashes: judgedCrashes(this.#tokenCrashes, this.spans.all, options),
       calm: calmPeriods(this.spans.all, options),
-      ...(this.#lasting !== null && { lasting: this.#lasting }),
+      ...(this.#minorityOutcome !== null && { lasting: this.#minorityOutcome }),
       knowledge: this.#nodes.map(({ knowledge }) => knowledge),
     };
-    const datagrams = this.#sentUntil - this.#sentBefore;
+    const datagrams = this.#sentAtLoadEnd - this.#sentAtLoadStart;
     return {
       ...this.outcome,
       history,
@@ -251,14 +250,16 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
     };
   }
 
-  /** Waiting nodes repeat themselves, and nothing is lost any more; a tail of delays exceeds twenty
-   * times its mean once in half a billion times. */
+  /**
+   * The time within which a request is noticed after healing: waiting nodes repeat it, and nothing
+   * is lost. An exponential delay exceeds twenty times its mean once in half a billion draws.
+   */
   get #noticeMs(): Millis {
     const { delayMinMs, delayMeanMs, lateMaxMs } = this.options.faults;
     return WANT_MS + delayMinMs + 20 * (delayMeanMs - delayMinMs) + lateMaxMs;
   }
 
-  /** The longest it takes for each user to use the lock once. */
+  /** The longest time that all users together need to hold the lock once each. */
   get #usesMs(): Millis {
     const { nodes, users, holdMaxMs, longHoldRate, longHoldMaxMs } = this.options;
     const longestMs = longHoldRate > 0 ? Math.max(holdMaxMs, longHoldMaxMs) : holdMaxMs;
@@ -268,8 +269,8 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
   #addNode(self: ProcessId): void {
     const { nodes, wishRate, users } = this.options;
     const random = streamOf(this.options, STREAM.node, self);
-    const isWishing = nodes > 1 && random.chance(wishRate);
-    const next = isWishing ? (self + 1 + random.below(nodes - 1)) % nodes : null;
+    const hasPreferredNext = nodes > 1 && random.chance(wishRate);
+    const next = hasPreferredNext ? (self + 1 + random.below(nodes - 1)) % nodes : null;
     const node = new SimulatedRingNode(this, streamOf(this.options, STREAM.ring, self), self, next);
     for (let user = 0; user < users; user++) {
       const random = streamOf(this.options, STREAM.workload, self, user);
@@ -278,7 +279,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
     this.#nodes.push(node);
   }
 
-  /** Starts a process on a machine, unless one runs there or its file doesn't list it. */
+  /** Starts a process on a machine, unless one is running or the machine's file doesn't list it. */
   start(self: ProcessId): void {
     const node = this.#nodes[self]!;
     node.start();
@@ -289,14 +290,16 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
     });
   }
 
-  /** The process that has the token, or makes it, is about to crash.
+  /**
+   * Called just before the process that holds or is creating the token crashes.
    *
-   * @param outageAt When the outage began that has just ended; null if there was none. */
+   * @param outageAt When the preceding outage started; null if there was none.
+   */
   tokenLost(node: ProcessId, outageAt: Millis | null): void {
     this.#tokenCrashes.push({ node, at: this.time.nowMs, outageAt });
   }
 
-  /** A process has ended, and is restarted after a while. */
+  /** Schedules the restart of a process that has exited. */
   ended(self: ProcessId): void {
     const { downMaxMs } = this.options.faults;
     this.ambushes.ended(self);
@@ -304,11 +307,11 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
     this.time.after(this.random.between(0, downMaxMs), () => this.start(self));
   }
 
-  // --- the end
+  // --- the end of the run
 
   #heal(): void {
     const { recoveryMs, loadMs } = this.options;
-    this.#lasting = this.#lastingFault.outcome();
+    this.#minorityOutcome = this.#minorityFault.outcome();
     this.isHealed = true;
     this.#network.heal();
     for (const node of this.#nodes) {
@@ -318,34 +321,32 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
     }
     this.time.after(recoveryMs, () => {
       this.#settledAt = this.time.nowMs;
-      this.#sentBefore = this.#arrivals.sentCount;
+      this.#sentAtLoadStart = this.#arrivals.sentCount;
     });
     this.time.after(recoveryMs + loadMs, () => {
       this.isQuiet = true;
-      this.#sentUntil = this.#arrivals.sentCount;
-      this.#lookUntil(this.time.nowMs + this.options.livenessMs + this.#usesMs);
+      this.#sentAtLoadEnd = this.#arrivals.sentCount;
+      this.#awaitSettling(this.time.nowMs + this.options.livenessMs + this.#usesMs);
     });
   }
 
-  /** Ends the run when all are served and the token has then been everywhere. */
-  #lookUntil(endMs: Millis): void {
+  /** Ends the run once all users have been served and the token has then visited every node. */
+  #awaitSettling(endMs: Millis): void {
     const missing = this.#nodes.filter(({ users }) => users.some(({ isIdle }) => !isIdle));
     this.#unsettled = missing.length === 0
       ? null
-      : `at node ${
-        missing.map(({ self }) => self).join(", ")
-      } somebody still waits for the lock, ` +
-        `or uses it`;
+      : `at node ${missing.map(({ self }) => self).join(", ")} a user still waits for the lock, ` +
+        "or holds it";
     if (this.#unsettled === null && this.#quietAt === Infinity) this.#quietAt = this.time.nowMs;
-    if (this.#unsettled === null) this.#unsettled = this.#whereNoToken();
+    if (this.#unsettled === null) this.#unsettled = this.#describeUnvisited();
     if (this.#unsettled === null || this.time.nowMs >= endMs) this.end();
-    else this.time.after(CHECK_MS, () => this.#lookUntil(endMs));
+    else this.time.after(CHECK_MS, () => this.#awaitSettling(endMs));
   }
 
-  #whereNoToken(): string | null {
+  #describeUnvisited(): string | null {
     const missing = new Set(this.#nodes.keys());
     for (const { node } of arrivalsSince(this.#events, this.#quietAt)) missing.delete(node);
-    return missing.size === 0 ? null : `the token has not come to node ${[...missing].join(", ")}`;
+    return missing.size === 0 ? null : `the token has not reached node ${[...missing].join(", ")}`;
   }
 }
 

@@ -1,8 +1,4 @@
-/**
- * Options of a simulated token ring run.
- *
- * @module
- */
+/** The options of a simulated token ring. */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
@@ -24,7 +20,7 @@ import type { TokenRing } from "../protocol/token_ring.ts";
 import type { RingFaults } from "./ring_faults.ts";
 import type { TokenRingOptions } from "../protocol/ring_options.ts";
 
-/** Makes a node, or a variation of it. */
+/** Creates a node, or a variant of it. */
 export type RingMaker = (
   options: TokenRingOptions,
   outbox: TokenRingOutbox,
@@ -32,14 +28,17 @@ export type RingMaker = (
   now: Millis,
 ) => SimulatedRing;
 
-/** A node as the simulator calls it. */
+/** A node as the simulator sees it. */
 export interface SimulatedRing extends TokenRing {
   /** A message was rejected by a closed port or a firewall. The real node has no such input. */
   rejected?(to: ProcessId, message: RingMessage, now: Millis): void;
 }
 
-/** After this many good leases, a ring has a token, whatever went wrong before. Old promises last
- * for one, the new token may be missed for another, and candidates may split the votes a few times. */
+/**
+ * After this many leases without faults, a ring has a token, whatever happened before. Old promises
+ * last for one lease, detecting the missing token may take another, and candidates may split the
+ * vote a few times.
+ */
 export const RECOVERY_LEASES = 10;
 
 /** All waiting users must be served within this time after the last request. */

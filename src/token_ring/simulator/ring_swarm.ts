@@ -1,8 +1,4 @@
-/**
- * A swarm of token rings: each seed draws its own ring, load and faults.
- *
- * @module
- */
+/** Swarm testing for token rings: each seed draws its own ring, load and faults. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import { Random } from "../../core/protocol/random.ts";
@@ -21,17 +17,20 @@ import {
 /** Separate from the streams that the run itself uses. */
 const STREAM = 6;
 
-/** What mainly goes wrong in a run, and its share. One kind of fault can hide another.
+/**
+ * The main kind of fault in a run, with its share of runs. Runs specialize because one kind of
+ * fault can mask another.
  *
  * - `anything`: several kinds of faults, each of which may be off.
- * - `overrun`: leases run out while in use, and hardly anything else.
- * - `patchy`: nodes come and go, and each sees another part of the network.
- * - `siege`: the lock's user keeps just enough supporters, and loses one of them.
- * - `ambush`: nodes are struck at the worst moment.
- * - `lasting`: a minority loses links for good, mostly in one direction.
+ * - `overrun`: leases expire while the lock is held, and little else.
+ * - `patchy`: nodes leave and rejoin, and each sees a different part of the network.
+ * - `bare-quorum`: the lock holder keeps just enough supporters, and loses one of them.
+ * - `targeted`: faults hit nodes at the worst moment.
+ * - `minority`: a minority loses links until healing, mostly in one direction.
  * - `changing`: machines are added and removed, while others are cut off.
- * - `calm`: the token is lost, while everything else is well. */
-const STYLES = [
+ * - `calm`: the token is lost, and there is no other fault.
+ */
+const PROFILES = [
   ["anything", 0.28],
   ["overrun", 0.08],
   ["patchy", 0.06],
@@ -42,13 +41,13 @@ const STYLES = [
   ["calm", 0.06],
 ] as const;
 
-type Style = typeof STYLES[number][0];
+type Profile = typeof PROFILES[number][0];
 
-function drawStyle(random: Random): Style {
-  let left = random.float();
-  for (const [style, share] of STYLES) {
-    left -= share;
-    if (left < 0) return style;
+function drawProfile(random: Random): Profile {
+  let remaining = random.float();
+  for (const [profile, share] of PROFILES) {
+    remaining -= share;
+    if (remaining < 0) return profile;
   }
   return "anything";
 }
@@ -60,10 +59,10 @@ export function drawRingRun(seed: number): RingSimulationOptions {
   const isOn = (probability = 0.6) => random.chance(probability);
   const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;
   const leaseMs = isOn() ? 1500 : 500 + random.below(2500);
-  const style = drawStyle(random);
-  const isUsedLong = style === "overrun" || style === "patchy" || style === "siege" ||
-    (style === "changing" && isOn());
-  const isBusy = isUsedLong || (style !== "calm" && isOn(0.2));
+  const profile = drawProfile(random);
+  const hasLongHolds = profile === "overrun" || profile === "patchy" || profile === "siege" ||
+    (profile === "changing" && isOn());
+  const isBusy = hasLongHolds || (profile !== "calm" && isOn(0.2));
   const nodes = drawNodes();
   const faults = drawFaults();
   return {
@@ -73,17 +72,17 @@ export function drawRingRun(seed: number): RingSimulationOptions {
     paceMs: isOn(0.7) ? 1000 : between(20, 1000),
     starters: isOn() ? 1 : 1 + random.below(nodes),
     startMaxMs: isOn(0.5) ? 0 : between(0, 500),
-    lateNodes: style !== "calm" && style !== "lasting" && isOn(0.3) ? random.below(nodes) : 0,
+    lateNodes: profile !== "calm" && profile !== "lasting" && isOn(0.3) ? random.below(nodes) : 0,
     wishRate: isOn(0.3) ? 0.5 : 0,
     users: isOn() ? 1 : isOn(0.9) ? 1 + random.below(3) : 10 + random.below(20),
     pauseMinMs: 0,
     pauseMaxMs: isBusy ? between(0, 5) : between(5, 2000),
     holdMaxMs: isBusy ? between(5, 50) : between(0, 200),
-    longHoldRate: isUsedLong ? between(0.5, 1) : isOn() ? between(0, 0.3) : 0,
+    longHoldRate: hasLongHolds ? between(0.5, 1) : isOn() ? between(0, 0.3) : 0,
     longHoldMaxMs: 2 * leaseMs,
     giveUpRate: isOn() ? 0.2 : 0,
     patienceMaxMs: between(1, 1000),
-    grantsPerEpoch: style !== "lasting" && isOn(0.1) ? 2 + random.below(50) : GRANTS_PER_EPOCH,
+    grantsPerEpoch: profile !== "lasting" && isOn(0.1) ? 2 + random.below(50) : GRANTS_PER_EPOCH,
     faults,
     faultPeriodMs: drawPeriodLeases(faults) * leaseMs + faults.outageMs + faults.oneWayMs,
     recoveryMs: RECOVERY_LEASES * leaseMs,
@@ -93,9 +92,9 @@ export function drawRingRun(seed: number): RingSimulationOptions {
   };
 
   function drawNodes(): number {
-    // One node alone has nobody to disagree with.
+    // A single node can't violate much, so it is rare.
     if (isOn(0.003)) return 1;
-    switch (style) {
+    switch (profile) {
       case "patchy":
         return 3;
       case "siege":
@@ -113,7 +112,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
   }
 
   function drawPeriodLeases({ outageMs }: RingFaults): number {
-    switch (style) {
+    switch (profile) {
       case "patchy":
         return 30;
       case "siege":
@@ -133,7 +132,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
   }
 
   function drawFaults(): RingFaults {
-    switch (style) {
+    switch (profile) {
       case "anything":
         return drawAnything();
       case "overrun":
@@ -183,7 +182,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
   }
 
   function drawAnything(): RingFaults {
-    const some = (max: number) => isOn() ? 1 + random.below(max) : 0;
+    const maybeUpTo = (max: number) => isOn() ? 1 + random.below(max) : 0;
     const delayMinMs = isOn() ? between(0.1, 1) : between(1, leaseMs / 100);
     return {
       delayMinMs,
@@ -192,26 +191,26 @@ export function drawRingRun(seed: number): RingSimulationOptions {
       duplicateRate: isOn() ? between(0, 0.5) : 0,
       reorderRate: isOn() ? between(0, 0.3) : 0,
       strangerRate: drawStrangerRate(seed),
-      clogs: some(4),
+      clogs: maybeUpTo(4),
       clogMaxMs: 5000,
-      partitions: some(4),
+      partitions: maybeUpTo(4),
       partitionMaxMs: 4 * leaseMs,
       partitionModes: PARTITION_MODES,
-      pauses: some(4),
+      pauses: maybeUpTo(4),
       pauseMaxMs: isOn() ? 3 * leaseMs : leaseMs / 2,
       bufferBytes: isOn(0.8) ? NO_RING_FAULTS.bufferBytes : 2000 + random.below(10_000),
-      crashes: some(5),
-      holderCrashes: some(4),
+      crashes: maybeUpTo(5),
+      holderCrashes: maybeUpTo(4),
       downMaxMs: isOn() ? between(1, 500) : between(1, 3 * leaseMs),
-      holderPauses: some(4),
-      holderCuts: some(4),
-      ambushes: some(3),
-      sieges: some(2),
-      sleeps: some(3),
+      holderPauses: maybeUpTo(4),
+      holderCuts: maybeUpTo(4),
+      ambushes: maybeUpTo(3),
+      sieges: maybeUpTo(2),
+      sleeps: maybeUpTo(3),
       echoRate: isOn(0.3) ? between(0, 0.3) : 0,
       outageMs: isOn(0.1) ? between(3, 40) * leaseMs : 0,
-      linkCuts: some(6),
-      leaves: some(4),
+      linkCuts: maybeUpTo(6),
+      leaves: maybeUpTo(4),
       driftRate: isOn() ? MAX_DRIFT : 0,
       lateMaxMs: isOn(0.3) ? between(0, 20) : 0,
       oneWayMs: isOn(0.1) ? between(1, 8) * leaseMs : 0,
@@ -221,7 +220,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
     };
   }
 
-  /** The network is fast, so little of a lease is lost on the way. */
+  /** Draws a fast network, so that delays use up little of a lease. */
   function drawFast(): RingFaults {
     const delayMinMs = between(0.1, 0.5);
     return {

@@ -1,8 +1,4 @@
-/**
- * What goes wrong in a simulated token ring, when and where.
- *
- * @module
- */
+/** Injects the random faults of a simulated token ring. */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
@@ -18,16 +14,18 @@ import type { RingSimulation } from "./ring_simulation.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 
 /** A crash or pause happens within this many steps. */
-const STRIKE_STEPS = 12;
+const FAULT_STEPS_MAX = 12;
 
-/** The longest time until a node has looked up the new address of a silent one. */
+/** The longest time until a node has looked up the new address of a silent node. */
 const LOOK_UP_MAX_MS: Millis = 4000;
 
-/** What happens to a cut-off node. `late`: it is mute, after hearing the others late for a
- * while. */
+/**
+ * How a node is cut off. `deaf`: it can't receive. `mute`: it can't send. `late`: it first receives
+ * late for a while, and then can't send.
+ */
 const CUT_MODES = ["both", "deaf", "mute", "late"] as const;
 
-/** Strikes nodes, and cuts links between them. */
+/** Crashes and pauses nodes, and cuts the links between them. */
 export class RingTroubles {
   readonly #world: RingSimulation;
   readonly #nodes: readonly SimulatedRingNode[];
@@ -46,75 +44,75 @@ export class RingTroubles {
     this.#random = random;
   }
 
-  /** Schedules all troubles of the run. */
+  /** Schedules all random faults of the run. */
   schedule(): void {
     const { options: { nodes, faults, faultPeriodMs }, time } = this.#world;
-    // Crashes and pauses work differently here.
+    // Crashes and pauses are scheduled below, because here they can occur in the middle of a turn.
     const network = { ...NO_FAULTS, ...faults, crashes: 0, pauses: 0 };
     for (const fault of scheduleFaults(network, nodes, faultPeriodMs, this.#random)) {
-      time.at(fault.at / 1000, () => this.#begin(fault));
+      time.at(fault.at / 1000, () => this.#startFault(fault));
       time.at(fault.end / 1000, () => this.#recover(fault));
     }
-    this.times(faults.crashes, () => this.#crash(this.#any()));
+    this.times(faults.crashes, () => this.#crash(this.#randomNode()));
     this.times(faults.holderCrashes, () => this.#crash(this.holder()));
-    this.times(faults.pauses, () => this.pause(this.#any(), this.#steps()));
-    this.times(faults.holderPauses, () => this.pause(this.holder(), this.#steps()));
+    this.times(faults.pauses, () => this.pause(this.#randomNode(), this.#drawSteps()));
+    this.times(faults.holderPauses, () => this.pause(this.holder(), this.#drawSteps()));
     this.times(faults.holderCuts, () => this.#cutOff(this.holder()));
     this.times(faults.linkCuts, () => this.#cutLink());
-    this.times(faults.leaves, () => this.leave(this.#any()));
+    this.times(faults.leaves, () => this.leave(this.#randomNode()));
     this.times(faults.sleeps, () => this.#sleep(this.holder()));
-    this.times(faults.moves, () => this.#move(this.#any()));
+    this.times(faults.moves, () => this.#move(this.#randomNode()));
   }
 
-  /** Schedules so many at random times of the fault period. */
-  times(count: number, trouble: () => void): void {
+  /** Schedules a fault `count` times, at random times in the fault period. */
+  times(count: number, inject: () => void): void {
     const { time, options: { faultPeriodMs } } = this.#world;
     for (let i = 0; i < count; i++) {
       time.at(this.#random.between(0, faultPeriodMs), () => {
-        if (!this.#world.isHealed) trouble();
+        if (!this.#world.isHealed) inject();
       });
     }
   }
 
-  #begin(fault: Fault): void {
+  #startFault(fault: Fault): void {
     if (fault.kind === "partition") this.#cut(fault.links, fault.end / 1000);
     else if (fault.kind === "clog") this.#clog(fault.links, fault.end);
   }
 
   /** Clogs end by themselves. */
   #recover(fault: Fault): void {
-    if (fault.kind === "partition") this.#join(fault.links);
+    if (fault.kind === "partition") this.#restore(fault.links);
   }
 
   // --- nodes
 
-  #any(): ProcessId {
+  #randomNode(): ProcessId {
     return this.#random.below(this.#nodes.length);
   }
 
-  /** The node that has the token, as far as it knows, or any node. */
+  /** Returns a node that believes it holds the token, or else any node. */
   holder(): ProcessId {
     const holders = this.#nodes.filter(({ isOwner }) => isOwner);
-    if (holders.length === 0) return this.#any();
+    if (holders.length === 0) return this.#randomNode();
     return holders[this.#random.below(holders.length)]!.self;
   }
 
   #crash(self: ProcessId): void {
-    this.#nodes[self]!.crash(this.#steps());
+    this.#nodes[self]!.crash(this.#drawSteps());
   }
 
-  /** Pauses a node after so many steps. */
-  pause(self: ProcessId, steps: number): void {
+  /** Pauses a node after `steps` steps. */
+  pause(self: ProcessId, drawSteps: number): void {
     const { options: { faults, leaseMs }, counts, time } = this.#world;
     const node = this.#nodes[self]!;
     const spanMs = this.#random.between(0, faults.pauseMaxMs);
     counts.paused++;
     if (node.users.some(({ isHolding }) => isHolding) && spanMs > leaseMs) counts.pausedHolding++;
-    node.pause(steps);
+    node.pause(drawSteps);
     time.after(spanMs, () => node.resume());
   }
 
-  /** The machine sleeps, and its clock with it. */
+  /** Suspends the machine, which stops its clock. */
   #sleep(self: ProcessId): void {
     const node = this.#nodes[self]!;
     if (node.isAsleep || !node.isUp) return;
@@ -122,8 +120,10 @@ export class RingTroubles {
     node.sleep(this.#random.between(0, pauseMaxMs), this.#random.chance(0.7));
   }
 
-  /** Restarts a node at a new address. It reaches the others at once, but each of them sends to the
-   * old address for a while. */
+  /**
+   * Restarts a node at a new address. It reaches the others immediately, but each of them sends to
+   * the old address for a while.
+   */
   #move(self: ProcessId): void {
     const node = this.#nodes[self]!;
     if (!node.isUp || node.isAsleep) return;
@@ -134,7 +134,7 @@ export class RingTroubles {
     }
   }
 
-  /** Tells a node to leave. */
+  /** Makes a node leave gracefully. */
   leave(self: ProcessId): void {
     const node = this.#nodes[self]!;
     if (!node.isUp) return;
@@ -142,14 +142,14 @@ export class RingTroubles {
     node.leave();
   }
 
-  /** Half of all strikes come between turns. */
-  #steps(): number {
-    return this.#random.chance(0.5) ? 0 : this.#random.below(STRIKE_STEPS);
+  /** Draws the number of steps until a fault hits. Half of the faults hit between turns. */
+  #drawSteps(): number {
+    return this.#random.chance(0.5) ? 0 : this.#random.below(FAULT_STEPS_MAX);
   }
 
   // --- links
 
-  /** Cuts a node off, at once or a while after its incoming messages became late. */
+  /** Cuts a node off, immediately or after delaying its incoming messages for a while. */
   #cutOff(self: ProcessId): void {
     const { options: { leaseMs }, time } = this.#world;
     const mode = CUT_MODES[this.#random.below(CUT_MODES.length)]!;
@@ -160,25 +160,25 @@ export class RingTroubles {
     if (mode === "late") {
       this.clogFor(this.linksOf(self).filter(({ to }) => to === self), lateMs);
     }
-    time.after(this.#random.between(0, lateMs), () => this.#cutAWhile(links));
+    time.after(this.#random.between(0, lateMs), () => this.#cutForRandomTime(links));
   }
 
   #cutLink(): void {
     const { nodes } = this.#world.options;
-    if (nodes >= 2) this.#cutAWhile(drawBrokenPair(nodes, this.#random));
+    if (nodes >= 2) this.#cutForRandomTime(drawBrokenPair(nodes, this.#random));
   }
 
-  #cutAWhile(links: readonly Link[]): void {
+  #cutForRandomTime(links: readonly Link[]): void {
     this.cutFor(links, this.#random.between(0, this.#world.options.faults.partitionMaxMs));
   }
 
-  /** Cuts links for so long, but not beyond the healing. */
+  /** Cuts links for `spanMs`, but not beyond the fault period. */
   cutFor(links: readonly Link[], spanMs: Millis): void {
     const { options: { faultPeriodMs }, time, isHealed } = this.#world;
     if (isHealed) return;
     const endMs = Math.min(faultPeriodMs, time.nowMs + spanMs);
     this.#cut(links, endMs);
-    time.at(endMs, () => this.#join(links));
+    time.at(endMs, () => this.#restore(links));
   }
 
   #cut(links: readonly Link[], endMs: Millis): void {
@@ -187,11 +187,11 @@ export class RingTroubles {
     for (const { from, to } of links) this.#network.cut(from, to);
   }
 
-  #join(links: readonly Link[]): void {
+  #restore(links: readonly Link[]): void {
     for (const { from, to } of links) this.#network.join(from, to);
   }
 
-  /** Delays what is sent over these links for so long. */
+  /** Holds back the datagrams on these links for `spanMs`. */
   clogFor(links: readonly Link[], spanMs: Millis): void {
     this.#clog(links, Math.round((this.#world.time.nowMs + spanMs) * 1000));
   }
@@ -201,12 +201,12 @@ export class RingTroubles {
     for (const { from, to } of links) this.#network.clog(from, to, endMicros);
   }
 
-  /** To and from all others. */
+  /** Returns the links to and from all other nodes. */
   linksOf(self: ProcessId): Link[] {
     return this.linksFrom(self).flatMap((link) => [link, { from: link.to, to: self }]);
   }
 
-  /** To all others. */
+  /** Returns the links to all other nodes. */
   linksFrom(self: ProcessId): Link[] {
     const others = [...this.#nodes.keys()].filter((node) => node !== self);
     return others.map((to) => ({ from: self, to }));

@@ -1,11 +1,9 @@
 /**
- * A user at a node of a simulated token ring who keeps requesting the lock, and the guard of
- * whatever uses it.
+ * Simulates a user who keeps requesting the lock at one node, together with the guard of the
+ * command that runs under the lock.
  *
- * The guard is a separate process: it ends the use when the lease is over by the machine's clock,
- * even while the node's process is paused or gone.
- *
- * @module
+ * The guard is a separate process: it stops the command when the lease expires by the machine's
+ * clock, even while the node's process is paused or dead.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -14,28 +12,30 @@ import type { LockRequest } from "../protocol/outbox.ts";
 import type { RingSimulation } from "./ring_simulation.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 
-/** How long a use may outlast the crash of its process, unless its lease ends before. */
+/**
+ * How long the lock may stay in use after its node's process has crashed, unless the lease expires
+ * first.
+ */
 const ORPHAN_MAX_MS: Millis = 1000;
 
-/** A use of the lock. */
-interface Use {
+/** One holding of the lock. */
+interface Hold {
   readonly request: LockRequest;
   /** On the machine's clock. */
   leaseUntil: Millis;
 }
 
-/** A user. */
 export class SimulatedLockUser {
   readonly #world: RingSimulation;
   readonly #random: Random;
   readonly #node: SimulatedRingNode;
-  /** Its open request. */
+  /** The pending request. */
   #waiting: LockRequest | null = null;
-  #use: Use | null = null;
-  /** Whether it stops waiting when the token comes, and not after some time. */
-  #isFickle = false;
-  /** A new plan replaces the old one. */
-  #plan = 0;
+  #hold: Hold | null = null;
+  /** Whether the user cancels its request when the token arrives, rather than after a timeout. */
+  #cancelsOnToken = false;
+  /** Identifies the latest scheduled action; scheduling a new one cancels the previous one. */
+  #actionId = 0;
 
   constructor(world: RingSimulation, random: Random, node: SimulatedRingNode) {
     this.#world = world;
@@ -43,146 +43,145 @@ export class SimulatedLockUser {
     this.#node = node;
   }
 
-  /** Whether it neither waits for nor uses the lock. */
+  /** Whether the user neither waits for the lock nor holds it. */
   get isIdle(): boolean {
-    return this.#waiting === null && this.#use === null;
+    return this.#waiting === null && this.#hold === null;
   }
 
-  /** Whether it uses the lock. */
   get isHolding(): boolean {
-    return this.#use !== null;
+    return this.#hold !== null;
   }
 
-  /** Whether this is its request. */
+  /** Returns whether this request belongs to the user. */
   has(request: LockRequest): boolean {
-    return this.#waiting === request || (this.#use !== null && this.#use.request === request);
+    return this.#waiting === request || (this.#hold !== null && this.#hold.request === request);
   }
 
-  /** There is a process to ask: does so repeatedly, after pauses. */
+  /** Starts requesting the lock repeatedly, with pauses in between. */
   begin(): void {
     const { pauseMinMs, pauseMaxMs } = this.#world.options;
-    this.#after(this.#random.between(pauseMinMs, pauseMaxMs), () => this.#ask());
+    this.#after(this.#random.between(pauseMinMs, pauseMaxMs), () => this.#request());
   }
 
-  /** The process is about to leave: finishes and stops waiting. */
+  /** Releases the lock and withdraws any request, because the process is about to leave. */
   leave(): void {
-    this.#plan++;
+    this.#actionId++;
     this.#withdraw();
-    this.#end();
+    this.#endHold();
   }
 
-  /** The process has crashed: there is nobody to ask, and the guard ends the use. */
+  /** Called when the process has crashed. The guard then stops the command. */
   crashed(): void {
-    this.#plan++;
+    this.#actionId++;
     this.#withdraw();
-    if (this.#use === null) return;
+    if (this.#hold === null) return;
     this.#world.counts.crashedHolding++;
-    // It may take any amount of time.
-    const use = this.#use;
+    // Stopping may be quick, or take until the lease expires.
+    const hold = this.#hold;
     if (this.#random.chance(0.5)) {
       this.#world.time.after(this.#random.between(0, ORPHAN_MAX_MS), () => {
-        if (this.#use === use) this.#end();
+        if (this.#hold === hold) this.#endHold();
       });
     }
   }
 
-  /** It has the lock, unless the news is late. */
+  /** Takes the lock, unless the grant arrives after its lease has expired. */
   granted(request: LockRequest, fence: number, leaseUntil: Millis): void {
     const { counts } = this.#world;
     if (this.#node.clock.now >= leaseUntil) {
       counts.late++;
       this.#withdraw();
-      this.#after(0, () => this.#letGo(request));
+      this.#after(0, () => this.#release(request));
       return;
     }
     counts.grants++;
     this.#waiting = null;
     this.#world.observe({ event: "granted", node: this.#node.self, request, fence });
-    const use = { request, leaseUntil };
-    this.#use = use;
-    this.#guard(use);
-    this.#after(this.#holdMs(), () => {
-      this.#end();
-      this.#letGo(request);
+    const hold = { request, leaseUntil };
+    this.#hold = hold;
+    this.#guard(hold);
+    this.#after(this.#drawHoldMs(), () => {
+      this.#endHold();
+      this.#release(request);
     });
   }
 
-  /** The token has come to its node, and asks for a lease there. */
+  /** Called when the token has arrived at the node, which now requests a lease. */
   tokenCame(): void {
-    if (this.#waiting === null || !this.#isFickle) return;
-    this.#isFickle = false;
+    if (this.#waiting === null || !this.#cancelsOnToken) return;
+    this.#cancelsOnToken = false;
     const request = this.#waiting;
     const leaseMs = 3 * this.#world.options.faults.delayMeanMs;
     this.#after(this.#random.between(0, leaseMs), () => {
       this.#withdraw();
-      this.#letGo(request);
+      this.#release(request);
     });
   }
 
-  /** Tells the guard about the extension. */
+  /** Passes a lease extension to the guard. */
   extended(request: LockRequest, leaseUntil: Millis): void {
-    if (this.#use?.request === request) this.#use.leaseUntil = leaseUntil;
+    if (this.#hold?.request === request) this.#hold.leaseUntil = leaseUntil;
   }
 
-  /** The machine has slept: its guard compares the clocks, too. */
+  /** Called after the machine has slept. The guard detects that too, by comparing clocks. */
   slept(missedMs: Millis): void {
-    if (this.#use !== null) this.#use.leaseUntil -= missedMs;
+    if (this.#hold !== null) this.#hold.leaseUntil -= missedMs;
   }
 
-  /** The lease is over: there is nothing to release. */
+  /** Called when the lease has expired, so there is nothing to release. */
   lost(request: LockRequest): void {
-    if (!this.has(request)) return; // The guard was faster.
+    if (!this.has(request)) return; // The guard has already stopped the command.
     this.#withdraw();
-    this.#end();
+    this.#endHold();
     this.begin();
   }
 
-  #ask(): void {
+  #request(): void {
     if (!this.#node.isUp || this.#world.isQuiet) return;
     const { giveUpRate, patienceMaxMs } = this.#world.options;
     // A grant from a crashed process may not have ended yet.
-    if (!this.isIdle) return this.#after(ORPHAN_MAX_MS, () => this.#ask());
+    if (!this.isIdle) return this.#after(ORPHAN_MAX_MS, () => this.#request());
     const request = this.#world.newRequest();
     this.#waiting = request;
     this.#world.observe({ event: "asked", node: this.#node.self, request });
-    const isImpatient = this.#random.chance(giveUpRate);
-    this.#isFickle = isImpatient && this.#random.chance(0.3);
-    if (isImpatient && !this.#isFickle) {
+    const mayCancel = this.#random.chance(giveUpRate);
+    this.#cancelsOnToken = mayCancel && this.#random.chance(0.3);
+    if (mayCancel && !this.#cancelsOnToken) {
       this.#after(this.#random.between(0, patienceMaxMs), () => {
         this.#withdraw();
-        this.#letGo(request);
+        this.#release(request);
       });
     }
     this.#node.lock(request);
   }
 
-  /** Ends the use when its lease is over, unless extended meanwhile. */
-  #guard(use: Use): void {
+  /** Stops the command when its lease expires, unless the lease is extended first. */
+  #guard(hold: Hold): void {
     const { time, counts } = this.#world;
-    const endsAt = this.#lastMicros(use);
+    const endsAt = this.#lastMicros(hold);
     time.at(endsAt / 1000, () => {
-      if (this.#use !== use) return;
-      if (this.#lastMicros(use) > endsAt) return this.#guard(use);
+      if (this.#hold !== hold) return;
+      if (this.#lastMicros(hold) > endsAt) return this.#guard(hold);
       counts.leasesLost++;
-      this.#end();
+      this.#endHold();
     });
   }
 
-  /** The last microsecond before its lease is over. */
-  #lastMicros({ leaseUntil }: Use): number {
+  /** Returns the last microsecond before the lease expires. */
+  #lastMicros({ leaseUntil }: Hold): number {
     return Math.floor(this.#node.clock.trueTime(leaseUntil) * 1000);
   }
 
-  /** Tells the process that this request, granted or not, is over. */
-  #letGo(request: LockRequest): void {
+  /** Notifies the process that this request, granted or not, is finished. */
+  #release(request: LockRequest): void {
     this.#node.unlock(request);
     if (this.isIdle) this.begin();
   }
 
-  #end(): void {
-    if (this.#use === null) return;
-    const { request } = this.#use;
-    this.#use = null;
+  #endHold(): void {
+    if (this.#hold === null) return;
+    const { request } = this.#hold;
+    this.#hold = null;
     this.#world.observe({ event: "ended", node: this.#node.self, request });
   }
 
@@ -193,16 +192,16 @@ export class SimulatedLockUser {
     this.#waiting = null;
   }
 
-  #holdMs(): Millis {
+  #drawHoldMs(): Millis {
     const { holdMaxMs, longHoldRate, longHoldMaxMs } = this.#world.options;
     const maxMs = this.#random.chance(longHoldRate) ? longHoldMaxMs : holdMaxMs;
     return this.#random.between(0, maxMs);
   }
 
   #after(delayMs: Millis, action: () => void): void {
-    const plan = ++this.#plan;
+    const actionId = ++this.#actionId;
     this.#world.time.after(delayMs, () => {
-      if (plan === this.#plan) action();
+      if (actionId === this.#actionId) action();
     });
   }
 }

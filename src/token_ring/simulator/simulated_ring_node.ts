@@ -1,11 +1,9 @@
 /**
- * A machine of a simulated token ring: its clock, its disk, and the process that sometimes runs on
- * it: the real protocol behind the real codec.
+ * Simulates one machine of a token ring: its clock, its disk, and its process, which runs the real
+ * protocol and codec.
  *
- * A crash or pause may strike between any two things that a process sends, stores or reports: the
- * rest is then never done, or done when the process resumes.
- *
- * @module
+ * A crash or pause may occur between any two outputs of a process. The remaining outputs are then
+ * dropped, or performed when the process resumes.
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
@@ -29,77 +27,81 @@ import type { RingMaker, SimulatedRing } from "./ring_simulation_options.ts";
 import type { RingSimulation } from "./ring_simulation.ts";
 import type { SimulatedLockUser } from "./simulated_lock_user.ts";
 
-/** How many machines files there are that list all machines. */
+/** The number of machines files that list all machines. */
 export const FILES = 4;
 
-/** One datagram in so many is written and read as over a socket, which takes longer than all the
- * rest. That is enough to see that nothing is sent that can't be read. */
-const WRITTEN_EVERY = 16;
+/**
+ * Every Nth datagram is encoded and decoded, which takes longer than all the rest of the
+ * simulation. That is enough to detect messages that can't be decoded.
+ */
+const ENCODED_EVERY = 16;
 
-/** From a question to the sleep, less than any answer takes. */
+/** The delay from a lease request to the sleep, which is shorter than any round trip. */
 const FALL_ASLEEP_MS: Millis = 0.01;
 
-/** The others are taken to have this size. */
-const USUAL_BYTES = 60;
+/** The assumed size of a datagram that isn't encoded. */
+const ASSUMED_DATAGRAM_BYTES = 60;
 
-/** A datagram on its way: its bytes, or what they would say in the numbers of a file. */
+/**
+ * A datagram in flight: its bytes, or its decoded content with the node numbers of a machines file.
+ */
 export type RingParcel = Uint8Array | (RingDatagram & { readonly file: number });
 
-/** What a process keeps over restarts. */
+/** The state that survives restarts. */
 interface Disk {
   vote: Vote;
-  /** The machines file whose numbers it uses. */
+  /** The machines file whose node numbers the state uses. */
   file: number;
   lists: ListState;
   /** On the machine's clock; Infinity while a process runs, and after one has crashed. */
   supportsUntil: Millis;
 }
 
-/** A machine. */
 export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingSimulation> {
   readonly #next: ProcessId | null;
-  #languages: RingLanguages;
+  #codecs: RingLanguages;
   readonly #disk: Disk = {
     vote: { epoch: 0, candidate: 0 },
     file: 0,
     lists: { previous: [], floor: 0, isUsed: false },
     supportsUntil: -Infinity,
   };
-  /** The machines file of its next process, but for the order. */
+  /** The machines file of the next process, apart from the order of its lines. */
   nextFile = 0;
-  /** The files whose nodes its process knows to be in another ring. */
+  /** The files whose nodes the process knows to be in another ring. */
   #otherFiles = new Set<number>();
-  /** The users of the lock here. */
   readonly users: SimulatedLockUser[] = [];
   #incarnation = 0;
-  /** Who sent the latest datagram. */
+  /** The sender of the latest datagram. */
   #passedBy: ProcessId | null = null;
-  /** How many datagrams it has sent to nodes with the same file. */
+  /** The number of datagrams sent to nodes with the same file. */
   #sent = 0;
-  /** Pauses that aren't over, besides the machine's sleep. */
-  #pausesBegun = 0;
-  /** What it was about to do when it was paused. */
-  #stalled: (() => void)[] = [];
-  /** How long it will sleep once it has asked for a lease; null if it won't. */
-  #sleepsForMs: Millis | null = null;
-  /** How much its clock has missed while the machine slept, and how much of that the process doesn't
-   * know yet. */
+  /** The number of active pauses, not counting the machine's sleep. */
+  #activePauses = 0;
+  /** The outputs that a pause has deferred. */
+  #deferredOutputs: (() => void)[] = [];
+  /** How long the machine will sleep after its next lease request; null if no sleep is pending. */
+  #pendingSleepMs: Millis | null = null;
+  /**
+   * The total time that the clock has missed during sleeps, and the part not yet reported to the
+   * process.
+   */
   #missedMs: Millis = 0;
   #sleptMs: Millis = 0;
-  /** What strikes after this many more steps; null if nothing will. */
-  #strike: { steps: number; readonly hit: () => void } | null = null;
+  /** The fault that hits after `steps` more steps; null if none is pending. */
+  #pendingFault: { steps: number; readonly hit: () => void } | null = null;
 
   constructor(world: RingSimulation, random: Random, self: ProcessId, next: ProcessId | null) {
     const { faults } = world.options;
-    // Half of the clocks are as wrong as allowed.
+    // Half of the clocks drift by the maximum.
     const isExtreme = random.chance(0.5);
     const drift = (isExtreme ? Math.sign(random.float() - 0.5) : random.between(-1, 1)) / 2;
     super(world, random, self, 1 + drift * faults.driftRate);
     this.#next = next;
-    this.#languages = this.#languagesOf(0, self);
+    this.#codecs = this.#createCodecs(0, self);
   }
 
-  /** What the process knows; null if none runs. */
+  /** The process's view of the ring; null if no process is running. */
   get knowledge(): RingNodeKnowledge | null {
     if (this.process === null) return null;
     const { epoch, view, hasQuorum } = this.process.node.status;
@@ -107,29 +109,29 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingSimul
     return { epoch, view: view.number, members, isCutOff: hasQuorum === false };
   }
 
-  /** Whether it has the token, as far as it knows. */
+  /** Whether the node believes that it holds the token. */
   get isOwner(): boolean {
     const owner = this.process?.node.status.owner ?? null;
     return owner !== null && this.machines[owner] === this.self;
   }
 
-  /** Whether a process runs, leaving or not. */
+  /** Whether a process is running, even if it is leaving. */
   get isRunning(): boolean {
     return this.process !== null;
   }
 
-  /** Whether it has never taken part in the ring. */
+  /** Whether the machine has never taken part in the ring. */
   get isNew(): boolean {
     const { isUsed, previous } = this.#disk.lists;
     return !isUsed && previous.length === 0;
   }
 
-  /** The machines in its machines file. Their places there are their numbers for the process. */
+  /** The machines in this node's file. The process numbers them by their index in this list. */
   get machines(): readonly ProcessId[] {
     return this.world.files[this.#disk.file]!;
   }
 
-  /** Starts a process, if none runs. */
+  /** Starts a process, unless one is running. */
   start(): void {
     const { options, counts, files, spans } = this.world;
     if (this.process !== null) return;
@@ -143,14 +145,14 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingSimul
     this.#incarnation = incarnation;
     this.#openFile();
     const self = this.machines.indexOf(this.self);
-    const wished = this.#next === null ? -1 : this.machines.indexOf(this.#next);
+    const preferredNext = this.#next === null ? -1 : this.machines.indexOf(this.#next);
     const { world } = this;
     const node = makeRing(
       {
         self,
         size: this.machines.length,
         incarnation,
-        next: wished < 0 ? null : wished,
+        next: preferredNext < 0 ? null : preferredNext,
         leaseMs,
         paceMs,
         vote: this.#disk.vote,
@@ -184,73 +186,76 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingSimul
     }
     this.#disk.file = file;
     this.#otherFiles = new Set();
-    this.#languages = this.#languagesOf(file, self);
+    this.#codecs = this.#createCodecs(file, self);
   }
 
-  #languagesOf(file: number, self: ProcessId): RingLanguages {
+  #createCodecs(file: number, self: ProcessId): RingLanguages {
     const { options: { faults }, files } = this.world;
     const size = files[file]!.length;
     return new RingLanguages({ group: file, self, size, isSealed: faults.strangerRate > 0 });
   }
 
-  /** Ends the process now, or after this many more steps. */
+  /** Kills the process now, or after `afterSteps` more steps. */
   crash(afterSteps: number): void {
     if (this.process === null || this.isAsleep) return;
-    if (afterSteps > 0) this.#strike = { steps: afterSteps, hit: () => this.#die() };
+    if (afterSteps > 0) this.#pendingFault = { steps: afterSteps, hit: () => this.#die() };
     else this.#die();
   }
 
-  /** Pauses the process now, or after this many more steps. */
+  /** Pauses the process now, or after `afterSteps` more steps. */
   override pause(afterSteps = 0): void {
     const hit = () => {
-      this.#pausesBegun++;
+      this.#activePauses++;
       super.pause();
     };
-    if (afterSteps > 0 && this.process !== null) this.#strike = { steps: afterSteps, hit };
+    if (afterSteps > 0 && this.process !== null) this.#pendingFault = { steps: afterSteps, hit };
     else hit();
   }
 
-  /** Ends this pause; others, and the machine's sleep, may still last. */
+  /** Ends one pause. Other pauses, and the machine's sleep, may continue. */
   override resume(): void {
-    if (this.#pausesBegun > 0) {
-      this.#pausesBegun--;
+    if (this.#activePauses > 0) {
+      this.#activePauses--;
       super.resume();
     } else {
-      this.#strike = null; // A pause still to come never will.
+      this.#pendingFault = null; // Cancel the pause that hasn't started yet.
     }
   }
 
-  /** Whether the machine sleeps. */
   get isAsleep(): boolean {
     return this.clock.standsStill;
   }
 
-  /** The machine falls asleep for so long: its clock stands still, too.
+  /**
+   * Suspends the machine for `spanMs`, which stops its clock.
    *
-   * @param isToAsk Whether it first asks for a lease, so that the answers come while it sleeps. */
-  sleep(spanMs: Millis, isToAsk: boolean): void {
-    this.#sleepsForMs = isToAsk ? spanMs : null;
-    if (isToAsk) return;
+   * @param afterLeaseRequest Whether to wait for a lease request first, so that the answers arrive
+   * during the sleep.
+   */
+  sleep(spanMs: Millis, afterLeaseRequest: boolean): void {
+    this.#pendingSleepMs = afterLeaseRequest ? spanMs : null;
+    if (afterLeaseRequest) return;
     this.world.counts.slept++;
     this.clock.stop();
     super.pause();
     this.world.time.after(spanMs, () => this.wake());
   }
 
-  /** It has asked for a lease, to go on with a grant or to begin one. */
-  #asked(isInUse: boolean): void {
-    const spanMs = this.#sleepsForMs;
+  /** Called when the process has requested a lease, to extend a grant or to start one. */
+  #onLeaseRequested(isInUse: boolean): void {
+    const spanMs = this.#pendingSleepMs;
     if (spanMs === null) return;
-    // The first is far more frequent. But only a new grant can begin when the answers are read.
+    // Extensions are far more frequent, but only a request for a new grant can lead to a stale
+    // grant.
     if (isInUse && this.random.chance(0.9)) return;
-    this.#sleepsForMs = null;
-    // The turn ends first, and the clock still moves on a little.
+    this.#pendingSleepMs = null;
+    // Let the turn finish, and the clock advance a little.
     this.world.time.after(FALL_ASLEEP_MS, () => {
       if (this.isUp && !this.isAsleep && !this.world.isHealed) this.sleep(spanMs, false);
     });
   }
 
-  /** The machine wakes up, unless it has before. */
+  /** Wakes the machine, if it is still asleep. */
   wake(): void {
     if (!this.isAsleep) return;
     const missedMs = this.clock.goOn();
@@ -260,22 +265,22 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingSimul
     super.resume();
   }
 
-  /** Nothing strikes any more. */
+  /** Cancels pending faults, and wakes the machine. */
   override heal(): void {
-    this.#strike = null;
+    this.#pendingFault = null;
     this.wake();
     super.heal();
   }
 
   protected override goOn(): void {
-    const stalled = this.#stalled;
-    this.#stalled = [];
-    for (const [i, step] of stalled.entries()) {
-      if (this.isPaused) this.#stalled.push(...stalled.slice(i));
+    const deferredOutputs = this.#deferredOutputs;
+    this.#deferredOutputs = [];
+    for (const [i, step] of deferredOutputs.entries()) {
+      if (this.isPaused) this.#deferredOutputs.push(...deferredOutputs.slice(i));
       if (this.isPaused) return;
       step();
     }
-    // A host compares its clocks before each turn.
+    // The real host compares its clocks before each turn.
     const sleptMs = this.#sleptMs;
     this.#sleptMs = 0;
     if (sleptMs > 0) this.enter((ring, now) => ring.slept(sleptMs, now));
@@ -284,67 +289,67 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingSimul
 
   // --- input
 
-  /** A datagram comes. */
-  receive(parcel: RingParcel, from: SimulatedRingNode): void {
+  receive(packet: RingParcel, from: SimulatedRingNode): void {
     if (this.process === null) return;
-    const isWritten = parcel instanceof Uint8Array;
-    if (!this.hasRoom(isWritten ? parcel.length : USUAL_BYTES)) return;
+    const isEncoded = packet instanceof Uint8Array;
+    if (!this.hasRoom(isEncoded ? packet.length : ASSUMED_DATAGRAM_BYTES)) return;
     this.enter((ring, now) => {
-      const file = isWritten ? groupOf(parcel) : parcel.file;
-      if (!isSameList(file, this.#disk.file)) return this.#meetOtherRing(from.self, file);
-      const reading = isWritten ? this.#languages.decode(parcel) : parcel;
-      if (reading === "malformed") this.world.defect("a datagram is malformed");
-      else if (reading === "other ring") this.#askFor(from, parcel as Uint8Array);
+      const file = isEncoded ? groupOf(packet) : packet.file;
+      if (!isSameList(file, this.#disk.file)) return this.#reportOtherRing(from.self, file);
+      const decoded = isEncoded ? this.#codecs.decode(packet) : packet;
+      if (decoded === "malformed") this.world.defect("a datagram is malformed");
+      else if (decoded === "other ring") this.#fetchList(from, packet as Uint8Array);
       else {
         this.#passedBy = from.self;
-        ring.receive(reading.from, reading.message, now);
+        ring.receive(decoded.from, decoded.message, now);
       }
     });
   }
 
-  /** Learns that a node runs with other machines. */
-  #meetOtherRing(sender: ProcessId, file: number): void {
+  /** Reports to the protocol, after a delay, that a node has a different machine list. */
+  #reportOtherRing(sender: ProcessId, file: number): void {
     const { time, files, listMaxMs } = this.world;
     const known = this.#otherFiles;
     if (known.has(file)) return;
     known.add(file);
     time.after(this.random.between(0, listMaxMs), () => {
-      if (known !== this.#otherFiles) return; // It has ended.
+      if (known !== this.#otherFiles) return; // The process has exited.
       this.enter((ring, now) => ring.sawOtherList(sender, files[file]!, now));
     });
   }
 
-  /** Learns what another node's file lists. A datagram can be read then if it used that. */
-  #askFor(other: SimulatedRingNode, bytes: Uint8Array): void {
-    const languages = this.#languages;
+  /**
+   * Fetches another node's machine list, and then decodes the datagram if it was encoded for that
+   * list.
+   */
+  #fetchList(other: SimulatedRingNode, bytes: Uint8Array): void {
+    const codecs = this.#codecs;
     this.world.time.after(this.random.between(0, this.world.listMaxMs), () => {
-      if (languages !== this.#languages) return; // It has ended.
+      if (codecs !== this.#codecs) return; // The process has exited.
       const { file: group } = other.#disk;
       if (!isSameList(group, this.#disk.file)) return;
-      if (!languages.knows(group)) {
+      if (!codecs.knows(group)) {
         const numbers = this.machines.map((machine) => other.machines.indexOf(machine));
-        languages.learn(group, numbers, this.machines.indexOf(other.self));
+        codecs.learn(group, numbers, this.machines.indexOf(other.self));
       }
-      if (languages.knows(groupOf(bytes))) this.receive(bytes, other);
+      if (codecs.knows(groupOf(bytes))) this.receive(bytes, other);
     });
   }
 
-  /** A user asks for a token to be made. */
+  /** Simulates the user typing `start`. */
   startRing(): void {
     this.enter((ring, now) => ring.start(now));
   }
 
-  /** A user wants the lock. */
   lock(request: LockRequest): void {
     this.enter((ring, now) => ring.lock(request, now));
   }
 
-  /** A user is done with it. */
   unlock(request: LockRequest): void {
     this.enter((ring, now) => ring.unlock(request, now));
   }
 
-  /** Tells the process to leave; what used the lock has ended. */
+  /** Makes the process leave. Its users must have released the lock. */
   leave(): void {
     if (!this.isUp) return;
     this.process!.isLeaving = true;
@@ -355,18 +360,22 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingSimul
 
   #outbox(incarnation: number): TokenRingOutbox {
     const step = (action: () => void) => {
-      if (!this.isInTurn && this.process !== null) this.world.defect("a call back");
+      if (!this.isInTurn && this.process !== null) {
+        this.world.defect("the protocol produced output outside a turn");
+      }
       this.#step(incarnation, action);
     };
     const { self, world } = this;
-    const whose = (request: LockRequest) => this.users.find((user) => user.has(request));
+    const findUser = (request: LockRequest) => this.users.find((user) => user.has(request));
     return {
       send: (to, message) =>
         step(() => {
-          world.transmit(self, this.machines[to]!, this.#write(to, message));
+          world.transmit(self, this.machines[to]!, this.#toPacket(to, message));
           if (world.isRejected(self, this.machines[to]!)) this.#reject(to, message);
           if (message.type === "promise") world.ambushes.reached("vote", this, this.machines[to]!);
-          if (message.type === "renew" && message.isLease) this.#asked(message.fence !== null);
+          if (message.type === "renew" && message.isLease) {
+            this.#onLeaseRequested(message.fence !== null);
+          }
         }),
       store: (vote) =>
         step(() => {
@@ -386,19 +395,19 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingSimul
           for (const user of this.users) user.tokenCame();
           world.ambushes.reached("arrival", this, this.#passedBy);
         }),
-      viewed: () => {}, // Checked at the end.
-      quorum: () => {}, // Nobody here is told.
-      busy: () => {}, // Nobody here is told.
+      viewed: () => {}, // Checked at the end of the run.
+      quorum: () => {}, // The simulator doesn't need this.
+      busy: () => {}, // The simulator doesn't need this.
       granted: (request, fence, until) => {
         const before = this.#missedMs;
-        step(() => whose(request)?.granted(request, fence, until - (this.#missedMs - before)));
+        step(() => findUser(request)?.granted(request, fence, until - (this.#missedMs - before)));
       },
       extended: (request, until) => {
         const before = this.#missedMs;
-        step(() => whose(request)?.extended(request, until - (this.#missedMs - before)));
+        step(() => findUser(request)?.extended(request, until - (this.#missedMs - before)));
       },
-      lost: (request) => step(() => whose(request)?.lost(request)),
-      left: () => step(() => this.#left()),
+      lost: (request) => step(() => findUser(request)?.lost(request)),
+      left: () => step(() => this.#onLeft()),
     };
   }
 
@@ -410,26 +419,29 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingSimul
     });
   }
 
-  /** Where all files have the same numbers, most datagrams needn't be written. */
-  #write(to: ProcessId, message: RingMessage): RingParcel {
+  /**
+   * Encodes a message if necessary. If all files number the nodes alike, most datagrams can skip
+   * the codec.
+   */
+  #toPacket(to: ProcessId, message: RingMessage): RingParcel {
     const mayDiffer = this.world.options.otherFileRate > 0;
-    if (mayDiffer || ++this.#sent % WRITTEN_EVERY === 0) {
-      return this.#languages.of(to).encode(message);
+    if (mayDiffer || ++this.#sent % ENCODED_EVERY === 0) {
+      return this.#codecs.of(to).encode(message);
     }
     return { from: this.machines.indexOf(this.self), message, file: this.#disk.file };
   }
 
-  /** Does one thing the process wants done, unless something has struck before. */
+  /** Performs one output of the process, unless a pending fault hits first. */
   #step(incarnation: number, action: () => void): void {
     const isAlive = () => this.process !== null && incarnation === this.#incarnation;
     if (!isAlive()) return;
-    if (this.#strike !== null && this.#strike.steps-- <= 0) {
-      const { hit } = this.#strike;
-      this.#strike = null;
+    if (this.#pendingFault !== null && this.#pendingFault.steps-- <= 0) {
+      const { hit } = this.#pendingFault;
+      this.#pendingFault = null;
       this.world.counts.struckInTurn++;
       hit();
     }
-    if (this.isPaused) this.#stalled.push(() => this.#step(incarnation, action));
+    if (this.isPaused) this.#deferredOutputs.push(() => this.#step(incarnation, action));
     else if (isAlive()) action();
   }
 
@@ -441,23 +453,23 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingSimul
     this.world.ended(this.self);
   }
 
-  /** Tells later processes how long its support may last. */
-  #left(): void {
+  /** Records for later processes how long this one's support may last. */
+  #onLeft(): void {
     this.#disk.supportsUntil = this.process!.node.status.supportsUntil;
     this.ended("leave");
     this.world.ended(this.self);
   }
 
-  protected override ended(why: "crash" | "leave"): void {
-    super.ended(why);
+  protected override ended(cause: "crash" | "leave"): void {
+    super.ended(cause);
     this.#sleptMs = 0;
-    this.#pausesBegun = 0;
-    this.#strike = null;
-    this.#stalled = [];
+    this.#activePauses = 0;
+    this.#pendingFault = null;
+    this.#deferredOutputs = [];
   }
 }
 
-/** Whether two files list the same machines. */
+/** Returns whether two files list the same machines. */
 function isSameList(one: number, other: number): boolean {
   return one === other || (one < FILES && other < FILES);
 }
