@@ -119,9 +119,10 @@ export class Durability implements Checker {
     if (members.some(({ sequence }) => sequence.startsWith(lost))) return null;
     const agreedAt = Math.max(0, ...common.messages.map((message) => this.#sentAt.get(message)!));
     if (this.#removing.size > 0 || this.#reportedAt >= agreedAt) return null;
-    const [earlier, later] = [lost, fork].map(({ deliveredBy }) => group.processes[deliveredBy]!);
-    return `${earlier!.label} had delivered m${lost.message} at position ${lost.length}; at ` +
-      `${formatTime(at)}, ${later!.label} delivered m${fork.message} there, and no loss had been ` +
+    const earlier = group.processes[lost.deliveredBy]!;
+    const later = group.processes[fork.deliveredBy]!;
+    return `${earlier.label} had delivered m${lost.message} at position ${lost.length}; at ` +
+      `${formatTime(at)}, ${later.label} delivered m${fork.message} there, and no loss had been ` +
       "reported";
   }
 }

@@ -68,7 +68,8 @@ export class OneSequence implements Checker {
   ): string | null {
     for (const other of group.running) {
       if (!other.sequence.divergesFrom(sequence) || group.isExcluded(other)) continue;
-      const [own, theirs] = [sequence.messages, other.sequence.messages];
+      const own = sequence.messages;
+      const theirs = other.sequence.messages;
       const position = own.findIndex((message, i) => message !== theirs[i]);
       if (position === 0 && this.#wasGroupForgotten) continue;
       return `at ${formatTime(at)}, ${label} had delivered m${own[position]} at position ` +

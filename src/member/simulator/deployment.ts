@@ -34,7 +34,7 @@ interface Slot {
 
 /** Starts and restarts the processes. */
 export class Deployment {
-  readonly #world: MemberWorld;
+  readonly #world: MemberWorld<SimulatedMember>;
   readonly #onStart: (process: SimulatedMember) => void;
   #slots: Slot[] = [];
   /** The latest members file; null with a manager. */
@@ -47,7 +47,7 @@ export class Deployment {
   onView: (process: SimulatedMember, view: View) => void = () => {};
 
   /** Starts the initial processes within 100 ms. */
-  constructor(world: MemberWorld, onStart: (process: SimulatedMember) => void) {
+  constructor(world: MemberWorld<SimulatedMember>, onStart: (process: SimulatedMember) => void) {
     const { options: { members, perMachine }, network, processRandom, time } = world;
     this.#world = world;
     this.#onStart = onStart;

@@ -20,14 +20,14 @@ const MAX_MEMBERS = 7;
 
 /** Injects faults during the fault period. */
 export class FaultInjector {
-  readonly #world: MemberWorld;
+  readonly #world: MemberWorld<SimulatedMember>;
   readonly #deployment: Deployment;
   readonly #random: Random;
   readonly #faults: MemberFaults;
   /** The number of upcoming state transfers to disrupt. */
   #pendingTransferFaults = 0;
 
-  constructor(world: MemberWorld, deployment: Deployment, random: Random) {
+  constructor(world: MemberWorld<SimulatedMember>, deployment: Deployment, random: Random) {
     this.#world = world;
     this.#deployment = deployment;
     this.#random = random;
@@ -173,9 +173,9 @@ export class FaultInjector {
   }
 
   #crashMost(): void {
-    const { length } = this.#deployment.running;
-    const survivors = this.#random.below(Math.floor(length / 2) + 1);
-    this.#crash(this.#pickProcesses(length - survivors));
+    const count = this.#deployment.running.length;
+    const survivors = this.#random.below(Math.floor(count / 2) + 1);
+    this.#crash(this.#pickProcesses(count - survivors));
   }
 
   #shutDown(): void {

@@ -5,8 +5,7 @@
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Member } from "../../multicast/protocol/views/view.ts";
-import type { MemberWorld } from "./member_world.ts";
-import type { SimulatedMember } from "./simulated_member.ts";
+import type { MemberProcess, MemberWorld } from "./member_world.ts";
 
 /** The longest delay between two connection attempts. */
 const RECONNECT_MS: Millis = 1000;
@@ -17,8 +16,8 @@ const RECONNECT_MS: Millis = 1000;
  */
 export function closeConnections(
   { network, counts }: MemberWorld,
-  process: SimulatedMember,
-  watchers: readonly SimulatedMember[],
+  process: MemberProcess,
+  watchers: readonly MemberProcess[],
 ): void {
   for (const watcher of watchers) {
     const member = findWatched(watcher, process);
@@ -39,14 +38,14 @@ export function closeConnections(
  */
 export function attestPredecessor(
   { processes, network, processRandom, counts }: MemberWorld,
-  process: SimulatedMember,
+  process: MemberProcess,
 ): void {
   const { machine, contact: { port } } = process;
   const earlier = processes.findLast((other) =>
     other !== process && other.machine === machine && other.contact.port === port
   );
   if (earlier === undefined || earlier.hasVanished) return;
-  const connect = (watcher: SimulatedMember) => {
+  const connect = (watcher: MemberProcess) => {
     const member = findWatched(watcher, earlier);
     if (member === undefined || !process.isRunning || !process.isAddressable) return;
     if (process.isPaused || !network.canConnect(watcher.machine, machine)) {
@@ -62,7 +61,7 @@ export function attestPredecessor(
 }
 
 /** Returns the process's entry in the watcher's view; undefined if the watcher doesn't watch it. */
-function findWatched(watcher: SimulatedMember, process: SimulatedMember): Member | undefined {
+function findWatched(watcher: MemberProcess, process: MemberProcess): Member | undefined {
   if (watcher === process || !watcher.isRunning) return undefined;
   return watcher.group?.members.find(({ id }) => id === process.id);
 }

@@ -122,8 +122,9 @@ export class MachineNetwork {
     const queuedMs = this.#queue(from, datagram);
     if (queuedMs === null) return void this.#counts.overflowed++;
     const arrive = () => {
-      const [p, q] = [from.number % TRACKED_MACHINES, to.number % TRACKED_MACHINES];
-      if (this.#order.isOvertaken(number, p, q)) this.#counts.reordered++;
+      const sender = from.number % TRACKED_MACHINES;
+      const receiver = to.number % TRACKED_MACHINES;
+      if (this.#order.isOvertaken(number, sender, receiver)) this.#counts.reordered++;
       to.ports.get(port)?.(datagram, source);
     };
     this.#links.transmit(0, 0, 0, (micros) => this.#time.after(queuedMs + micros / 1000, arrive));

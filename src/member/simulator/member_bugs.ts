@@ -108,7 +108,7 @@ const BUGS: readonly MemberBug[] = [
       "a closed and refused connection counts as proof that a member has died, so both sides of " +
       "a rejecting firewall continue",
     caughtBy: "one-sequence",
-    parts: { makeGroup: (...group) => new RefusalIsProof(...group) },
+    parts: { makeGroup: (...args) => new RefusalIsProof(...args) },
   },
   {
     name: "same-name-is-proof",
@@ -116,7 +116,7 @@ const BUGS: readonly MemberBug[] = [
       "a joiner with the name of an unreachable member counts as proof that this member has " +
       "died, so a scheduler that replaces it splits the group",
     caughtBy: "one-sequence",
-    parts: { makeGroup: (...group) => new SameNameIsProof(...group) },
+    parts: { makeGroup: (...args) => new SameNameIsProof(...args) },
   },
   {
     name: "outdated-continues",
@@ -137,13 +137,13 @@ const BUGS: readonly MemberBug[] = [
       "a leaving member doesn't wait until its joiner has the state, and takes the only copy " +
       "with it",
     caughtBy: "clean-leave",
-    parts: { makeGroup: (...group) => new LeavesDuringTransfer(...group) },
+    parts: { makeGroup: (...args) => new LeavesDuringTransfer(...args) },
   },
   {
     name: "leave-never-fails",
     explanation: "a member that times out and leaves with undelivered messages reports no error",
     caughtBy: "clean-leave",
-    parts: { makeGroup: (...group) => new LeavesWithoutError(...group) },
+    parts: { makeGroup: (...args) => new LeavesWithoutError(...args) },
   },
   {
     name: "silent-bootstrap",

@@ -23,7 +23,7 @@ export interface MemberParts {
 }
 
 export const REAL_PARTS: MemberParts = {
-  makeGroup: (...group) => new ProgramGroup(...group),
+  makeGroup: (...args) => new ProgramGroup(...args),
   makeRegistry: (options) => new Registry(options),
 };
 

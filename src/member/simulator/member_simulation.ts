@@ -51,7 +51,7 @@ export interface MemberSimulationResult extends WorldResult {
 
 /** One simulated run. */
 export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
-  implements MemberWorld {
+  implements MemberWorld<SimulatedMember> {
   readonly parts: MemberParts;
   readonly Codec: DatagramCodecClass;
   readonly processRandom: Random;

@@ -2,15 +2,22 @@
 
 import type { Random } from "../../core/protocol/random.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
-import type { MessageNumber, UntimedEvent } from "../history/member_history.ts";
-import type { MachineNetwork } from "./machine_network.ts";
+import type {
+  Ending,
+  MessageNumber,
+  ProcessNumber,
+  UntimedEvent,
+} from "../history/member_history.ts";
+import type { Contact, StandingNews } from "../../multicast/protocol/standing/standing_news.ts";
+import type { Millis } from "../../core/protocol/process.ts";
+import type { ProgramGroup } from "../protocol/program_group.ts";
+import type { Registrant, Registry } from "../../multicast/protocol/registry.ts";
+import type { Machine, MachineNetwork } from "./machine_network.ts";
 import type { MemberCounts, MemberSimulationOptions } from "./member_options.ts";
 import type { DatagramCodecClass, MemberParts } from "./member_parts.ts";
-import type { SimulatedManager } from "./simulated_manager.ts";
-import type { SimulatedMember } from "./simulated_member.ts";
 
 /** A run in progress. */
-export interface MemberWorld {
+export interface MemberWorld<Process extends MemberProcess = MemberProcess> {
   readonly options: MemberSimulationOptions;
   readonly parts: MemberParts;
   readonly Codec: DatagramCodecClass;
@@ -20,15 +27,53 @@ export interface MemberWorld {
   readonly counts: MemberCounts;
   readonly network: MachineNetwork;
   /** Null if the members are listed in a file. */
-  readonly manager: SimulatedManager | null;
+  readonly manager: ManagerProcess | null;
   /** All processes so far, indexed by number. */
-  readonly processes: SimulatedMember[];
+  readonly processes: Process[];
   /** Adds an event to the history. */
   record(event: UntimedEvent): void;
   /** Adds a remark to the history, for the timeline. */
-  note(text: string, process?: SimulatedMember): void;
+  note(text: string, process?: MemberProcess): void;
   /** Returns the number of a new message. */
   nextMessage(): MessageNumber;
   /** Ends the run because of an internal error that the history doesn't show. */
   defect(description: string): void;
+}
+
+/** A process as its own components see it. `SimulatedMember` implements and documents these members. */
+export interface MemberProcess {
+  readonly number: ProcessNumber;
+  readonly id: number;
+  readonly name: string;
+  readonly contact: Contact;
+  readonly machine: Machine;
+  readonly group: Readonly<ProgramGroup> | null;
+  readonly isRunning: boolean;
+  readonly isPaused: boolean;
+  readonly isLeaving: boolean;
+  readonly isAddressable: boolean;
+  readonly hasVanished: boolean;
+  after(delayMs: Millis, action: () => void): void;
+  act(action: (group: ProgramGroup) => void): void;
+  meet(list: ContactList): void;
+  hear(event: StandingNews): void;
+  recordView(): void;
+  end(how: Ending, reason?: string | null): void;
+}
+
+/** The manager. `SimulatedManager` implements and documents these members. */
+export interface ManagerProcess {
+  readonly machine: Machine;
+  readonly upMs: Millis;
+  reach(from: Machine): Registry<Registrant> | null;
+  restart(downMs: Millis, isReset: boolean): void;
+}
+
+/** The possible members of the group, from a members file or the manager. */
+export interface ContactList {
+  readonly contacts: readonly Contact[];
+  /** The listed processes that the local kernel proves dead. */
+  readonly dead: readonly Contact[];
+  readonly isComplete: boolean;
+  readonly listedAt: Millis;
 }

@@ -38,7 +38,7 @@ export interface RecoveryResult {
 
 /** Monitors a healed group until it has recovered. */
 export class Recovery {
-  readonly #world: MemberWorld;
+  readonly #world: MemberWorld<SimulatedMember>;
   readonly #deployment: Deployment;
   readonly #onEnd: (result: RecoveryResult) => void;
   readonly #healedAt: Millis;
@@ -50,7 +50,11 @@ export class Recovery {
   /** The processes that have sent their last message, or have been asked to leave. */
   readonly #finished = new Set<SimulatedMember>();
 
-  constructor(world: MemberWorld, deployment: Deployment, onEnd: (result: RecoveryResult) => void) {
+  constructor(
+    world: MemberWorld<SimulatedMember>,
+    deployment: Deployment,
+    onEnd: (result: RecoveryResult) => void,
+  ) {
     const { time: { nowMs }, options, processRandom } = world;
     this.#world = world;
     this.#deployment = deployment;

@@ -6,12 +6,12 @@
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Registrant, Registry, RegistryOptions } from "../../multicast/protocol/registry.ts";
 import type { Machine } from "./machine_network.ts";
-import type { MemberWorld } from "./member_world.ts";
+import type { ManagerProcess, MemberWorld } from "./member_world.ts";
 
 /** More than any run needs. */
 const MAX_MEMBERS = 1000;
 
-export class SimulatedManager {
+export class SimulatedManager implements ManagerProcess {
   readonly #world: MemberWorld;
   #registry: Registry<Registrant>;
   /** When the running process started; null while the manager is down. */

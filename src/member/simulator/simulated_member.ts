@@ -4,6 +4,7 @@
  */
 
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
+import { fnv1a } from "../../core/protocol/fnv.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { MemberRoutes } from "../../multicast/protocol/standing/member_routes.ts";
 import type { Contact, StandingNews } from "../../multicast/protocol/standing/standing_news.ts";
@@ -17,7 +18,7 @@ import { stateCodec } from "../wire/replica_state.ts";
 import { attestPredecessor, closeConnections } from "./liveness_connections.ts";
 import { type Datagram, DOMAIN, type Machine, NameCache, type Socket } from "./machine_network.ts";
 import type { DatagramCodec } from "./member_parts.ts";
-import type { MemberWorld } from "./member_world.ts";
+import type { ContactList, MemberProcess, MemberWorld } from "./member_world.ts";
 import { SimulatedProgram } from "./simulated_program.ts";
 import { SimulatedRegistration } from "./simulated_registration.ts";
 
@@ -57,17 +58,8 @@ export interface Launch {
   onEnd(member: SimulatedMember): void;
 }
 
-/** The possible members of the group, from a members file or the manager. */
-export interface ContactList {
-  readonly contacts: readonly Contact[];
-  /** The listed processes that the local kernel proves dead. */
-  readonly dead: readonly Contact[];
-  readonly isComplete: boolean;
-  readonly listedAt: Millis;
-}
-
-export class SimulatedMember {
-  readonly #world: MemberWorld;
+export class SimulatedMember implements MemberProcess {
+  readonly #world: MemberWorld<SimulatedMember>;
   readonly #launch: Launch;
   readonly #socket: Socket;
   readonly #names: NameCache;
@@ -103,7 +95,7 @@ export class SimulatedMember {
   hasVanished = false;
 
   /** Starts the process. */
-  constructor(world: MemberWorld, launch: Launch) {
+  constructor(world: MemberWorld<SimulatedMember>, launch: Launch) {
     const { contact, machine, file } = launch;
     this.#world = world;
     this.#launch = launch;
@@ -423,9 +415,7 @@ export class SimulatedMember {
 
 /** Hashes the names to a number from 1 to 2^24 - 1, as `StandingHost` does. */
 function hashNames(file: readonly Contact[]): number {
-  let hash = 0x811c9dc5;
-  for (const character of file.map(({ name }) => name).toSorted().join()) {
-    hash = Math.imul(hash ^ character.charCodeAt(0), 0x01000193);
-  }
+  const names = file.map(({ name }) => name).toSorted().join();
+  const hash = fnv1a(Array.from(names, (character) => character.charCodeAt(0)));
   return (hash >>> 8) || 1;
 }

@@ -32,7 +32,7 @@ export function awaitedBy(process: SimulatedMember): readonly string[] {
 /** Removes the members that `stuck` waits for, at every process that can be reached from its machine.
  * Returns whether any of them accepted a removal. */
 export function removeAwaited(
-  world: MemberWorld,
+  world: MemberWorld<SimulatedMember>,
   stuck: SimulatedMember,
   policy: Judgement,
 ): boolean {
@@ -102,7 +102,10 @@ function isRefused(name: string, connected: readonly SimulatedMember[]): boolean
  * Makes a process declare its predecessor dead whenever it waits for the predecessor, as
  * `--replace` does.
  */
-export function replacePredecessor(world: MemberWorld, process: SimulatedMember): void {
+export function replacePredecessor(
+  world: MemberWorld<SimulatedMember>,
+  process: SimulatedMember,
+): void {
   const { name } = process;
   const recordRemoval = (at: SimulatedMember) => {
     const isWrong = world.processes.some((other) =>

@@ -9,8 +9,7 @@ import type { StandingNews } from "../../multicast/protocol/standing/standing_ne
 import type { MessageNumber } from "../history/member_history.ts";
 import type { Program } from "../protocol/program_group.ts";
 import type { Snapshot } from "../protocol/replica_log.ts";
-import type { MemberWorld } from "./member_world.ts";
-import type { SimulatedMember } from "./simulated_member.ts";
+import type { MemberProcess, MemberWorld } from "./member_world.ts";
 
 /** A program sends nothing while this many of its messages are undelivered. */
 const MAX_UNDELIVERED = 3;
@@ -20,13 +19,13 @@ const SNAPSHOT_MAX_MS: Millis = 200;
 
 export class SimulatedProgram implements Program {
   readonly #world: MemberWorld;
-  readonly #member: SimulatedMember;
+  readonly #member: MemberProcess;
   /** The program's state. */
   sequence: MessageNumber[] = [];
   /** The program's own messages that haven't been delivered to it. */
   readonly undelivered = new Set<MessageNumber>();
 
-  constructor(world: MemberWorld, member: SimulatedMember) {
+  constructor(world: MemberWorld, member: MemberProcess) {
     this.#world = world;
     this.#member = member;
   }

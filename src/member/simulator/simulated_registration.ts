@@ -7,9 +7,7 @@ import type { Millis } from "../../core/protocol/process.ts";
 import { type GroupProcess, isSameAddress } from "../../multicast/protocol/group_record.ts";
 import type { Registrant, Registry } from "../../multicast/protocol/registry.ts";
 import type { Contact } from "../../multicast/protocol/standing/standing_news.ts";
-import type { MemberWorld } from "./member_world.ts";
-import type { SimulatedManager } from "./simulated_manager.ts";
-import type { SimulatedMember } from "./simulated_member.ts";
+import type { ManagerProcess, MemberProcess, MemberWorld } from "./member_world.ts";
 
 const GROUP = "group";
 
@@ -37,8 +35,8 @@ export function listedName(name: string): string {
 
 export class SimulatedRegistration {
   readonly #world: MemberWorld;
-  readonly #manager: SimulatedManager;
-  readonly #member: SimulatedMember;
+  readonly #manager: ManagerProcess;
+  readonly #member: MemberProcess;
   readonly #registrant: Registrant;
   #lease: string | null = null;
   #leases = 0;
@@ -50,7 +48,7 @@ export class SimulatedRegistration {
   #readAt: Millis = -Infinity;
 
   /** Starts registering. */
-  constructor(world: MemberWorld, manager: SimulatedManager, member: SimulatedMember) {
+  constructor(world: MemberWorld, manager: ManagerProcess, member: MemberProcess) {
     const { contact: { name, host, port }, id, number } = member;
     this.#world = world;
     this.#manager = manager;

@@ -26,6 +26,9 @@ import {
 
 type RingRun = FinishedRun<RingSimulationOptions, RingSimulationResult>;
 
+/** Events that occur in every run, and so don't count as faults. */
+const NON_FAULT_COUNTS: readonly string[] = ["grants", "hops", "epochs", "withdrawn"];
+
 /** Returns the plan for these command-line options. */
 export function planRings(options: SimulateTokenringOptions): CampaignPlan<RingRun> {
   const bug = RING_BUGS.get(options.bug ?? "") ?? null;
@@ -84,8 +87,10 @@ export function planRings(options: SimulateTokenringOptions): CampaignPlan<RingR
       ["nodes that left", counts.left],
       ["nodes restarted within a lease", counts.quarantined],
     ],
-    isUneventful: ({ grants: _, hops: __, epochs: ___, withdrawn: ____, ...faults }) =>
-      Object.values(faults).every((times) => times === 0),
+    isUneventful: (counts) =>
+      Object.entries(counts).every(([kind, count]) =>
+        count === 0 || NON_FAULT_COUNTS.includes(kind)
+      ),
     eventfulOptions: "--swarm or --loss 10%",
   };
 }

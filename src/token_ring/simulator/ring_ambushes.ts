@@ -7,17 +7,9 @@ import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import { chooseSome, type Link } from "../../simulation/simulator/fault_schedule.ts";
 import { majorityOf } from "../protocol/ring_options.ts";
-import type { RingSimulation } from "./ring_simulation.ts";
+import { type Moment, MOMENTS, type RingWorld } from "./ring_world.ts";
 import type { RingTroubles } from "./ring_troubles.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
-
-/**
- * The moments at which a node can be hit: it has stored or sent a vote for another node, it has won
- * an election, or it has received the token and not yet acknowledged it.
- */
-export const MOMENTS = ["vote", "victory", "arrival"] as const;
-
-export type Moment = typeof MOMENTS[number];
 
 /**
  * The time that a ring has to recover from losing the first node that it elects after an outage.
@@ -25,7 +17,7 @@ export type Moment = typeof MOMENTS[number];
 export const SETBACK_LEASES = 6;
 
 export class RingAmbushes {
-  readonly #world: RingSimulation;
+  readonly #world: RingWorld;
   readonly #nodes: readonly SimulatedRingNode[];
   readonly #injector: RingTroubles;
   readonly #random: Random;
@@ -44,7 +36,7 @@ export class RingAmbushes {
   readonly #holderBySupporter = new Map<ProcessId, ProcessId>();
 
   constructor(
-    world: RingSimulation,
+    world: RingWorld,
     nodes: readonly SimulatedRingNode[],
     injector: RingTroubles,
     random: Random,

@@ -1,6 +1,7 @@
 /** Planted bugs for the token ring: small variants of the real protocol, each wrong in one way. */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { Random } from "../../core/protocol/random.ts";
 import { GRANTS_PER_EPOCH, type RingMessage, type Token, type Vote } from "../protocol/messages.ts";
 import type { LockRequest, TokenRingOutbox } from "../protocol/outbox.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
@@ -33,7 +34,7 @@ const BUGS: readonly RingBug[] = [
       "each start creates a token immediately, without asking the other nodes, so a second start " +
       "creates a second token",
     caughtBy: "one-token",
-    makeRing: (...node) => new StartsWithoutElection(...node),
+    makeRing: (...args) => new StartsWithoutElection(...args),
   },
   {
     // Correct: `unlock` does nothing at a node that doesn't hold the lock.
@@ -42,7 +43,7 @@ const BUGS: readonly RingBug[] = [
       "unlock passes the token on even if the node doesn't have it, so a node that stops " +
       "waiting, or has lost its lease, creates a second token",
     caughtBy: "one-token",
-    makeRing: (...node) => new UnlockForgesToken(...node),
+    makeRing: (...args) => new UnlockForgesToken(...args),
   },
   {
     // Correct: a new token needs the votes of a majority of all machines.
@@ -78,7 +79,7 @@ const BUGS: readonly RingBug[] = [
       "a token that arrives again, because the network duplicated it or its acknowledgement was " +
       "lost, is accepted again, so there are two",
     caughtBy: "one-token",
-    makeRing: (...node) => new AcceptsDuplicateToken(...node),
+    makeRing: (...args) => new AcceptsDuplicateToken(...args),
   },
   {
     // Correct: only the incarnation to which a token was sent accepts it.
@@ -87,7 +88,7 @@ const BUGS: readonly RingBug[] = [
       "a restarted node accepts a token that was sent to its previous process, which may have " +
       "passed it on before it crashed, so there are two",
     caughtBy: "one-token",
-    makeRing: (...node) => new AcceptsPredecessorsToken(...node),
+    makeRing: (...args) => new AcceptsPredecessorsToken(...args),
   },
   {
     // Correct: a vote is made durable before it is sent.
@@ -124,7 +125,7 @@ const BUGS: readonly RingBug[] = [
       "a node that was killed votes as soon as it restarts, though it may have just promised to " +
       "support the holder, so a new token is created while the holder's lease is valid",
     caughtBy: "exclusion",
-    makeRing: (options, ...world) => new TokenRing({ ...options, isQuarantined: false }, ...world),
+    makeRing: (options, ...rest) => new TokenRing({ ...options, isQuarantined: false }, ...rest),
   },
   {
     // Correct: after a leave, a node doesn't vote until all its earlier support has expired.
@@ -134,7 +135,7 @@ const BUGS: readonly RingBug[] = [
       "the holder just before it left, so a new token is created while the holder's lease is " +
       "valid",
     caughtBy: "exclusion",
-    makeRing: (...node) => new ForgetsSupportOnLeave(...node),
+    makeRing: (...args) => new ForgetsSupportOnLeave(...args),
   },
   {
     // Correct: the holder uses the lock only while its lease is valid. The bug resembles locks that
@@ -157,7 +158,7 @@ const BUGS: readonly RingBug[] = [
       "a lease is counted from the time of the answers instead of the request, so when answers " +
       "are late, it outlasts the majority's promise",
     caughtBy: "exclusion",
-    makeRing: (...node) => new CountsLeaseFromAnswer(...node),
+    makeRing: (...args) => new CountsLeaseFromAnswer(...args),
   },
   {
     // Correct: the holder counts its lease 2 % shorter than the support behind it.
@@ -166,7 +167,7 @@ const BUGS: readonly RingBug[] = [
       "a lease is counted as long as the majority's promise, without a margin, so it outlasts " +
       "the promise if the holder's clock is slower than the others",
     caughtBy: "exclusion",
-    makeRing: (...node) => new IgnoresClockDrift(...node),
+    makeRing: (...args) => new IgnoresClockDrift(...args),
   },
   {
     // Correct: after a sleep, answers to earlier requests are ignored.
@@ -175,7 +176,7 @@ const BUGS: readonly RingBug[] = [
       "a machine that has slept treats the answers that arrived meanwhile as new, so it grants " +
       "the lock under a lease that expired long ago",
     caughtBy: "fencing",
-    makeRing: (...node) => new TrustsAnswersAfterSleep(...node),
+    makeRing: (...args) => new TrustsAnswersAfterSleep(...args),
   },
   {
     // Correct: a fencing number consists of the epoch and the grant's number within it.
@@ -222,7 +223,7 @@ const BUGS: readonly RingBug[] = [
       "a node treats the quorum of the token's owner as its own, so a node that no other can " +
       "hear reports that it could get the lock",
     caughtBy: "majority",
-    makeRing: (...node) => new TrustsOwnersQuorum(...node),
+    makeRing: (...args) => new TrustsOwnersQuorum(...args),
   },
   {
     // Correct: a rejected datagram counts only as lost.
@@ -231,7 +232,7 @@ const BUGS: readonly RingBug[] = [
       "a machine whose port rejects datagrams is presumed dead and excluded from the majority, " +
       "so both sides of a rejecting firewall grant the lock",
     caughtBy: "exclusion",
-    makeRing: (...node) => new PresumesRejectingDead(...node),
+    makeRing: (...args) => new PresumesRejectingDead(...args),
   },
   {
     // Correct: a node with a new list waits until a majority of the previous list has it too.
@@ -273,7 +274,7 @@ const FOREVER_MS = 1e12;
 
 /** Returns a factory for the real protocol with some rules replaced. */
 function withRules(rules: Partial<RingRules>): RingMaker {
-  return (...node) => new TokenRing(...node, { ...RING_RULES, ...rules });
+  return (...args) => new TokenRing(...args, { ...RING_RULES, ...rules });
 }
 
 /**
@@ -282,25 +283,25 @@ function withRules(rules: Partial<RingRules>): RingMaker {
 function withChangedList(
   change: (options: TokenRingOptions) => Partial<TokenRingOptions>,
 ): RingMaker {
-  return (options, ...world) => {
+  return (options, ...rest) => {
     const isChanged = (options.history?.previous.length ?? 0) > 0;
-    return new TokenRing(isChanged ? { ...options, ...change(options) } : options, ...world);
+    return new TokenRing(isChanged ? { ...options, ...change(options) } : options, ...rest);
   };
 }
 
 /** Returns a factory for the real protocol with some of its outputs replaced. */
 function withOutbox(change: (outbox: TokenRingOutbox) => Partial<TokenRingOutbox>): RingMaker {
-  return (options, outbox, ...world) =>
-    new TokenRing(options, { ...outbox, ...change(outbox) }, ...world);
+  return (options, outbox, ...rest) =>
+    new TokenRing(options, { ...outbox, ...change(outbox) }, ...rest);
 }
 
 /** The base class for bugs that need the node's options or forge tokens. */
 class BuggyRing extends TokenRing {
   protected readonly options: TokenRingOptions;
 
-  constructor(...node: Parameters<RingMaker>) {
-    super(...node);
-    this.options = node[0];
+  constructor(...args: Parameters<RingMaker>) {
+    super(...args);
+    this.options = args[0];
   }
 
   /** Makes the node believe that it has received this token. */
@@ -419,7 +420,7 @@ class IgnoresClockDrift extends TokenRing {
   readonly #outbox: TokenRingOutbox;
   readonly #lease: LongLease;
 
-  constructor(...[options, outbox, ...world]: Parameters<RingMaker>) {
+  constructor(options: TokenRingOptions, outbox: TokenRingOutbox, random: Random, now: Millis) {
     const lease: LongLease = { until: -Infinity, over: null };
     const longer = (until: Millis) => lease.until = until + options.leaseMs * MAX_DRIFT;
     const extendingOutbox: TokenRingOutbox = {
@@ -428,7 +429,7 @@ class IgnoresClockDrift extends TokenRing {
       extended: (request, until) => outbox.extended(request, longer(until)),
       lost: (request) => lease.over = { request, until: lease.until },
     };
-    super(options, extendingOutbox, ...world);
+    super(options, extendingOutbox, random, now);
     this.#outbox = outbox;
     this.#lease = lease;
   }

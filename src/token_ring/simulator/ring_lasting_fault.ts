@@ -9,7 +9,7 @@ import { chooseSome, type Link } from "../../simulation/simulator/fault_schedule
 import type { LastingFault } from "../history/ring_history.ts";
 import { majorityOf } from "../protocol/ring_options.ts";
 import { isGood } from "./ring_bounds.ts";
-import type { RingSimulation } from "./ring_simulation.ts";
+import type { RingWorld } from "./ring_world.ts";
 import type { RingTroubles } from "./ring_troubles.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 
@@ -31,7 +31,7 @@ const MODES = ["deaf", "deaf", "deaf", "mute", "patchy", "link", "link"] as cons
 
 /** Cuts the links, and records the nodes' state just before healing. */
 export class RingLastingFault {
-  readonly #world: RingSimulation;
+  readonly #world: RingWorld;
   readonly #nodes: readonly SimulatedRingNode[];
   readonly #injector: RingTroubles;
   readonly #random: Random;
@@ -41,7 +41,7 @@ export class RingLastingFault {
   #startedAt: Millis | null = null;
 
   constructor(
-    world: RingSimulation,
+    world: RingWorld,
     nodes: readonly SimulatedRingNode[],
     injector: RingTroubles,
     random: Random,
@@ -121,7 +121,7 @@ export class RingLastingFault {
   #hasQuorum(node: ProcessId): boolean {
     const lost = this.#links.filter(({ from, to }) => from === node || to === node)
       .map(({ from, to }) => from === node ? to : from);
-    const { length } = this.#nodes;
-    return length - new Set(lost).size >= majorityOf(length);
+    const size = this.#nodes.length;
+    return size - new Set(lost).size >= majorityOf(size);
   }
 }

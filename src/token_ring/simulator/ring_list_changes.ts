@@ -10,7 +10,7 @@ import type { ProcessId } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import { chooseSome } from "../../simulation/simulator/fault_schedule.ts";
 import { majorityOf } from "../protocol/ring_options.ts";
-import type { RingSimulation } from "./ring_simulation.ts";
+import type { RingWorld } from "./ring_world.ts";
 import type { RingTroubles } from "./ring_troubles.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 
@@ -18,7 +18,7 @@ import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 const ROLLING_LEASES = 6;
 
 export class RingListChanges {
-  readonly #world: RingSimulation;
+  readonly #world: RingWorld;
   readonly #nodes: readonly SimulatedRingNode[];
   readonly #injector: RingTroubles;
   readonly #random: Random;
@@ -30,7 +30,7 @@ export class RingListChanges {
   #stragglers: ReadonlySet<ProcessId> = new Set();
 
   constructor(
-    world: RingSimulation,
+    world: RingWorld,
     nodes: readonly SimulatedRingNode[],
     injector: RingTroubles,
     random: Random,
@@ -101,8 +101,8 @@ export class RingListChanges {
   }
 
   #drawMachines(): ProcessId[] {
-    const { length } = this.#nodes;
-    return chooseSome(length, 1 + this.#random.below(length), this.#random);
+    const size = this.#nodes.length;
+    return chooseSome(size, 1 + this.#random.below(size), this.#random);
   }
 
   /** Returns the index of the file with these machines, adding the file if it is new. */

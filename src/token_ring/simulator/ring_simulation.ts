@@ -27,7 +27,7 @@ import type { Costs } from "../../simulation/simulator/costs.ts";
 import { noRingFaultCounts, type RingFaultCounts } from "./ring_faults.ts";
 import type { RingSimulationOptions } from "./ring_simulation_options.ts";
 import { SimulatedLockUser } from "./simulated_lock_user.ts";
-import { FILES, type RingParcel, SimulatedRingNode } from "./simulated_ring_node.ts";
+import { FILES, SimulatedRingNode } from "./simulated_ring_node.ts";
 import {
   type Untimed,
   type WorldResult,
@@ -35,6 +35,7 @@ import {
 } from "../../simulation/simulator/world_simulation.ts";
 import { ArrivalOrder, SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
 import { streamOf } from "../../simulation/simulator/streams.ts";
+import type { Moment, RingParcel, RingWorld } from "./ring_world.ts";
 
 /** Separate streams of random numbers, so that draws stay independent. */
 const STREAM = {
@@ -43,8 +44,8 @@ const STREAM = {
   node: 4,
   ring: 5,
   files: 7,
-  echoes: 8,
-  stranger: 9,
+  lateDuplicates: 8,
+  attacker: 9,
   firewalls: 10,
 } as const;
 
@@ -79,21 +80,20 @@ export interface RingSimulationResult extends WorldResult {
 }
 
 /** One simulated run. */
-export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
+export class RingSimulation extends WorldSimulation<RingSimulationOptions> implements RingWorld {
   readonly counts = noRingFaultCounts();
   /**
    * The machines of each machines file, in that file's order. The first file has them in numerical
    * order. Files from index `FILES` on list only some machines.
    */
   readonly files: (readonly ProcessId[])[];
-  /** Nodes report their triggers here. */
-  readonly ambushes: RingAmbushes;
   readonly #network: SimulatedNetwork;
   readonly #nodes: SimulatedRingNode[] = [];
   readonly #events: RingEvent[] = [];
   readonly #starters: ReadonlySet<ProcessId>;
   /** The machines whose firewalls reject. */
   readonly #rejecting: ReadonlySet<ProcessId>;
+  readonly #targetedFaults: RingAmbushes;
   readonly #listChanges: RingListChanges;
   readonly #minorityFault: RingLastingFault;
   #minorityOutcome: LastingFault | null = null;
@@ -126,7 +126,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
       ...Array.from({ length: FILES - 1 }, () => chooseSome(nodes, nodes, random)),
     ];
     this.#arrivals = new ArrivalOrder(nodes);
-    this.#duplicateRandom = streamOf(options, STREAM.echoes);
+    this.#duplicateRandom = streamOf(options, STREAM.lateDuplicates);
     this.#network = new SimulatedNetwork({
       size: nodes,
       links: null,
@@ -134,7 +134,7 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
       faults: { ...NO_FAULTS, ...faults },
       counts: this.counts,
       stranger: {
-        random: streamOf(options, STREAM.stranger),
+        random: streamOf(options, STREAM.attacker),
         onDefect: (description) => this.defect(description),
       },
     });
@@ -150,9 +150,9 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
       if (late.has(node)) this.spans.begin("late", node);
     }
     const injector = new RingTroubles(this, this.#nodes, this.#network, this.random);
-    this.ambushes = new RingAmbushes(this, this.#nodes, injector, this.random);
+    this.#targetedFaults = new RingAmbushes(this, this.#nodes, injector, this.random);
     injector.schedule();
-    this.ambushes.schedule();
+    this.#targetedFaults.schedule();
     this.#minorityFault = new RingLastingFault(this, this.#nodes, injector, this.random);
     this.#minorityFault.schedule();
     this.#listChanges = new RingListChanges(this, this.#nodes, injector, this.random);
@@ -299,11 +299,16 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> {
     this.#tokenCrashes.push({ node, at: this.time.nowMs, outageAt });
   }
 
+  /** Called right after a node has reached a trigger for targeted faults. */
+  onTrigger(trigger: Moment, self: ProcessId, partner: ProcessId | null): void {
+    this.#targetedFaults.reached(trigger, this.#nodes[self]!, partner);
+  }
+
   /** Schedules the restart of a process that has exited. */
-  ended(self: ProcessId): void {
+  onExit(self: ProcessId): void {
     const { downMaxMs } = this.options.faults;
-    this.ambushes.ended(self);
-    if (this.ambushes.isLost(self)) return;
+    this.#targetedFaults.ended(self);
+    if (this.#targetedFaults.isLost(self)) return;
     this.time.after(this.random.between(0, downMaxMs), () => this.start(self));
   }
 

@@ -34,9 +34,9 @@ const PROFILES = [
   ["anything", 0.28],
   ["overrun", 0.08],
   ["patchy", 0.06],
-  ["siege", 0.17],
-  ["ambush", 0.15],
-  ["lasting", 0.09],
+  ["bare-quorum", 0.17],
+  ["targeted", 0.15],
+  ["minority", 0.09],
   ["changing", 0.11],
   ["calm", 0.06],
 ] as const;
@@ -60,7 +60,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
   const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;
   const leaseMs = isOn() ? 1500 : 500 + random.below(2500);
   const profile = drawProfile(random);
-  const hasLongHolds = profile === "overrun" || profile === "patchy" || profile === "siege" ||
+  const hasLongHolds = profile === "overrun" || profile === "patchy" || profile === "bare-quorum" ||
     (profile === "changing" && isOn());
   const isBusy = hasLongHolds || (profile !== "calm" && isOn(0.2));
   const nodes = drawNodes();
@@ -72,7 +72,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
     paceMs: isOn(0.7) ? 1000 : between(20, 1000),
     starters: isOn() ? 1 : 1 + random.below(nodes),
     startMaxMs: isOn(0.5) ? 0 : between(0, 500),
-    lateNodes: profile !== "calm" && profile !== "lasting" && isOn(0.3) ? random.below(nodes) : 0,
+    lateNodes: profile !== "calm" && profile !== "minority" && isOn(0.3) ? random.below(nodes) : 0,
     wishRate: isOn(0.3) ? 0.5 : 0,
     users: isOn() ? 1 : isOn(0.9) ? 1 + random.below(3) : 10 + random.below(20),
     pauseMinMs: 0,
@@ -82,7 +82,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
     longHoldMaxMs: 2 * leaseMs,
     giveUpRate: isOn() ? 0.2 : 0,
     patienceMaxMs: between(1, 1000),
-    grantsPerEpoch: profile !== "lasting" && isOn(0.1) ? 2 + random.below(50) : GRANTS_PER_EPOCH,
+    grantsPerEpoch: profile !== "minority" && isOn(0.1) ? 2 + random.below(50) : GRANTS_PER_EPOCH,
     faults,
     faultPeriodMs: drawPeriodLeases(faults) * leaseMs + faults.outageMs + faults.oneWayMs,
     recoveryMs: RECOVERY_LEASES * leaseMs,
@@ -97,11 +97,11 @@ export function drawRingRun(seed: number): RingSimulationOptions {
     switch (profile) {
       case "patchy":
         return 3;
-      case "siege":
-      case "ambush":
+      case "bare-quorum":
+      case "targeted":
         return isOn(0.8) ? 3 : 5;
       case "overrun":
-      case "lasting":
+      case "minority":
       case "calm":
         return 3 + random.below(3);
       case "changing":
@@ -115,12 +115,12 @@ export function drawRingRun(seed: number): RingSimulationOptions {
     switch (profile) {
       case "patchy":
         return 30;
-      case "siege":
-      case "ambush":
+      case "bare-quorum":
+      case "targeted":
         return 20;
       case "overrun":
         return 12;
-      case "lasting":
+      case "minority":
         return 2;
       case "changing":
         return 24;
@@ -145,9 +145,9 @@ export function drawRingRun(seed: number): RingSimulationOptions {
           leaves: 30 + random.below(30),
           downMaxMs: between(10, 100),
         };
-      case "siege":
+      case "bare-quorum":
         return { ...drawFast(), sieges: 4 + random.below(5), downMaxMs: between(1, leaseMs / 5) };
-      case "ambush":
+      case "targeted":
         return {
           ...drawFast(),
           ambushes: 5 + random.below(8),
@@ -155,7 +155,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
           echoRate: isOn(0.3) ? between(0, 0.3) : 0,
           downMaxMs: between(1, leaseMs / 5),
         };
-      case "lasting":
+      case "minority":
         return {
           ...drawFast(),
           oneWayMs: (17 + random.below(10)) * leaseMs,

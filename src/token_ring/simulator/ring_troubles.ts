@@ -10,7 +10,7 @@ import {
 } from "../../simulation/simulator/fault_schedule.ts";
 import { NO_FAULTS } from "../../simulation/simulator/faults.ts";
 import type { SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
-import type { RingSimulation } from "./ring_simulation.ts";
+import type { RingWorld } from "./ring_world.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 
 /** A crash or pause happens within this many steps. */
@@ -27,13 +27,13 @@ const CUT_MODES = ["both", "deaf", "mute", "late"] as const;
 
 /** Crashes and pauses nodes, and cuts the links between them. */
 export class RingTroubles {
-  readonly #world: RingSimulation;
+  readonly #world: RingWorld;
   readonly #nodes: readonly SimulatedRingNode[];
   readonly #network: SimulatedNetwork;
   readonly #random: Random;
 
   constructor(
-    world: RingSimulation,
+    world: RingWorld,
     nodes: readonly SimulatedRingNode[],
     network: SimulatedNetwork,
     random: Random,

@@ -6,11 +6,11 @@
  * clock, even while the node's process is paused or dead.
  */
 
-import type { Millis } from "../../core/protocol/process.ts";
+import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { MachineClock } from "../../simulation/simulator/simulated_machine.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import type { LockRequest } from "../protocol/outbox.ts";
-import type { RingSimulation } from "./ring_simulation.ts";
-import type { SimulatedRingNode } from "./simulated_ring_node.ts";
+import type { RingWorld } from "./ring_world.ts";
 
 /**
  * How long the lock may stay in use after its node's process has crashed, unless the lease expires
@@ -25,10 +25,19 @@ interface Hold {
   leaseUntil: Millis;
 }
 
+/** The node at which a user requests the lock. */
+interface LockNode {
+  readonly self: ProcessId;
+  readonly clock: MachineClock;
+  readonly isUp: boolean;
+  lock(request: LockRequest): void;
+  unlock(request: LockRequest): void;
+}
+
 export class SimulatedLockUser {
-  readonly #world: RingSimulation;
+  readonly #world: RingWorld;
   readonly #random: Random;
-  readonly #node: SimulatedRingNode;
+  readonly #node: LockNode;
   /** The pending request. */
   #waiting: LockRequest | null = null;
   #hold: Hold | null = null;
@@ -37,7 +46,7 @@ export class SimulatedLockUser {
   /** Identifies the latest scheduled action; scheduling a new one cancels the previous one. */
   #actionId = 0;
 
-  constructor(world: RingSimulation, random: Random, node: SimulatedRingNode) {
+  constructor(world: RingWorld, random: Random, node: LockNode) {
     this.#world = world;
     this.#random = random;
     this.#node = node;

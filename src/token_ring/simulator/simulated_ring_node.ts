@@ -22,9 +22,8 @@ import type { RingNodeKnowledge } from "../history/ring_history.ts";
 import { voteWithOtherNumbers } from "../protocol/acceptor.ts";
 import { groupOf } from "../wire/ring_datagrams.ts";
 import { RingLanguages } from "../wire/ring_languages.ts";
-import type { RingDatagram } from "../wire/ring_templates.ts";
 import type { RingMaker, SimulatedRing } from "./ring_simulation_options.ts";
-import type { RingSimulation } from "./ring_simulation.ts";
+import type { RingParcel, RingWorld } from "./ring_world.ts";
 import type { SimulatedLockUser } from "./simulated_lock_user.ts";
 
 /** The number of machines files that list all machines. */
@@ -42,11 +41,6 @@ const FALL_ASLEEP_MS: Millis = 0.01;
 /** The assumed size of a datagram that isn't encoded. */
 const ASSUMED_DATAGRAM_BYTES = 60;
 
-/**
- * A datagram in flight: its bytes, or its decoded content with the node numbers of a machines file.
- */
-export type RingParcel = Uint8Array | (RingDatagram & { readonly file: number });
-
 /** The state that survives restarts. */
 interface Disk {
   vote: Vote;
@@ -57,7 +51,7 @@ interface Disk {
   supportsUntil: Millis;
 }
 
-export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingSimulation> {
+export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld> {
   readonly #next: ProcessId | null;
   #codecs: RingLanguages;
   readonly #disk: Disk = {
@@ -91,7 +85,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingSimul
   /** The fault that hits after `steps` more steps; null if none is pending. */
   #pendingFault: { steps: number; readonly hit: () => void } | null = null;
 
-  constructor(world: RingSimulation, random: Random, self: ProcessId, next: ProcessId | null) {
+  constructor(world: RingWorld, random: Random, self: ProcessId, next: ProcessId | null) {
     const { faults } = world.options;
     // Half of the clocks drift by the maximum.
     const isExtreme = random.chance(0.5);
@@ -372,7 +366,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingSimul
         step(() => {
           world.transmit(self, this.machines[to]!, this.#toPacket(to, message));
           if (world.isRejected(self, this.machines[to]!)) this.#reject(to, message);
-          if (message.type === "promise") world.ambushes.reached("vote", this, this.machines[to]!);
+          if (message.type === "promise") world.onTrigger("vote", self, this.machines[to]!);
           if (message.type === "renew" && message.isLease) {
             this.#onLeaseRequested(message.fence !== null);
           }
@@ -381,7 +375,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingSimul
         step(() => {
           this.#disk.vote = vote;
           const candidate = this.machines[vote.candidate]!;
-          world.ambushes.reached(candidate === self ? "victory" : "vote", this, candidate);
+          world.onTrigger(candidate === self ? "victory" : "vote", self, candidate);
         }),
       storeList: (floor, isComplete) =>
         step(() => {
@@ -393,7 +387,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingSimul
           world.counts.hops++;
           world.observe({ event: "arrived", node: self, epoch, sequence });
           for (const user of this.users) user.tokenCame();
-          world.ambushes.reached("arrival", this, this.#passedBy);
+          world.onTrigger("arrival", self, this.#passedBy);
         }),
       viewed: () => {}, // Checked at the end of the run.
       quorum: () => {}, // The simulator doesn't need this.
@@ -450,14 +444,14 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingSimul
     if (this.isOwner) this.world.tokenLost(this.self, null);
     this.ended("crash");
     for (const user of this.users) user.crashed();
-    this.world.ended(this.self);
+    this.world.onExit(this.self);
   }
 
   /** Records for later processes how long this one's support may last. */
   #onLeft(): void {
     this.#disk.supportsUntil = this.process!.node.status.supportsUntil;
     this.ended("leave");
-    this.world.ended(this.self);
+    this.world.onExit(this.self);
   }
 
   protected override ended(cause: "crash" | "leave"): void {

@@ -1,10 +1,7 @@
 import assert from "node:assert/strict";
 import { parseOptions } from "../../../src/core/cli/parse_options.ts";
 import { planNetworks } from "../../../src/gossip/cli/gossip_campaign.ts";
-import {
-  command as gossipCommand,
-  type GossipSwarmOptions,
-} from "../../../src/gossip/cli/simulate_gossip_command.ts";
+import { command as gossipCommand } from "../../../src/gossip/cli/simulate_gossip_command.ts";
 import { planMembers } from "../../../src/member/cli/member_campaign.ts";
 import { command as memberCommand } from "../../../src/member/cli/simulate_member_command.ts";
 import { OrderPlan } from "../../../src/multicast/cli/order_campaign.ts";
@@ -21,6 +18,7 @@ import { command as ringCommand } from "../../../src/token_ring/cli/simulate_tok
 import { inFolder, readReport } from "../../core/cli/reports.ts";
 import { only, SimulateCommand } from "./simulations.ts";
 import { ioTest } from "../../permissions.ts";
+import type { GossipSwarmOptions } from "../../../src/gossip/cli/gossip_knobs.ts";
 
 const ORDER = new SimulateCommand("simulate", "order");
 const MEMBER = new SimulateCommand("simulate", "member");

@@ -1,0 +1,45 @@
+/** The view of a token ring simulation that its machines, lock users and fault injectors share. */
+
+import type { Millis, ProcessId } from "../../core/protocol/process.ts";
+import type { FaultSpans } from "../../simulation/simulator/fault_spans.ts";
+import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
+import type { Untimed } from "../../simulation/simulator/world_simulation.ts";
+import type { RingEvent } from "../history/ring_history.ts";
+import type { RingDatagram } from "../wire/ring_templates.ts";
+import type { RingFaultCounts } from "./ring_faults.ts";
+import type { RingSimulationOptions } from "./ring_simulation_options.ts";
+
+/**
+ * A datagram in flight: its bytes, or its decoded content with the node numbers of a machines file.
+ */
+export type RingParcel = Uint8Array | (RingDatagram & { readonly file: number });
+
+/**
+ * The moments at which a node can be hit: it has stored or sent a vote for another node, it has won
+ * an election, or it has received the token and not yet acknowledged it.
+ */
+export const MOMENTS = ["vote", "victory", "arrival"] as const;
+
+export type Moment = typeof MOMENTS[number];
+
+/** A run in progress. `RingSimulation` implements and documents these members. */
+export interface RingWorld {
+  readonly time: VirtualTime;
+  readonly spans: FaultSpans;
+  readonly options: RingSimulationOptions;
+  readonly counts: RingFaultCounts;
+  readonly files: (readonly ProcessId[])[];
+  readonly isHealed: boolean;
+  readonly isQuiet: boolean;
+  readonly listMaxMs: Millis;
+  begun(node: ProcessId): void;
+  defect(description: string): void;
+  newRequest(): number;
+  observe(observation: Untimed<RingEvent>): void;
+  transmit(from: ProcessId, to: ProcessId, packet: RingParcel): void;
+  isRejected(from: ProcessId, to: ProcessId): boolean;
+  start(self: ProcessId): void;
+  onTrigger(trigger: Moment, self: ProcessId, partner: ProcessId | null): void;
+  tokenLost(node: ProcessId, outageAt: Millis | null): void;
+  onExit(self: ProcessId): void;
+}
