@@ -160,7 +160,7 @@ Deno.test("long lines of others are broken between words on a terminal only", ()
   assert.equal(piped.out, `bob: ${text}\n`);
 });
 
-Deno.test("who is waited for is told at once, and then not more than once a second", async () => {
+Deno.test("missing members are announced immediately, and then at most once per second", async () => {
   const streams = new FakeStreams();
   using output = new ChatOutput(new Terminal({ command: "m", streams }), "alice");
   const names = Array.from({ length: 50 }, (_, i) => `p${i}`);
@@ -191,7 +191,7 @@ Deno.test("what one asks for is on the screen with --quiet too", () => {
   assert.doesNotMatch(streams.out, /nobody asked/);
 });
 
-Deno.test("of each member it is told how far away it is, and why its lines may take longer", () => {
+Deno.test("/who shows each member's round trip and any bottleneck", () => {
   const streams = new FakeStreams();
   using output = new ChatOutput(new Terminal({ command: "m", json: true, streams }), "ada");
   const path = { roundTripMs: 0.3, bytesPerSecond: 1000, lostRate: 0, datagramBytes: 1400 };
@@ -218,7 +218,7 @@ Deno.test("of each member it is told how far away it is, and why its lines may t
   assert.deepEqual(members[5], { name: "flo", ...here });
 });
 
-Deno.test("who says goodbye before the chat has begun isn't told afterwards that it has", () => {
+Deno.test("a user who leaves before the chat starts gets no start notice", () => {
   const streams = new FakeStreams();
   using output = new ChatOutput(new Terminal({ command: "m", streams }), "ada");
   output.goodbye(2);

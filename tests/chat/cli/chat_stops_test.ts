@@ -17,7 +17,7 @@ const ROUNDS = effort(1) > 1 ? 200 : 3;
 /** One stop in so many is long enough for the others to miss the member. */
 const LONG_EVERY = 20;
 
-ioTest(`${ROUNDS} stops under load: everybody has all lines in one sequence`, async () => {
+ioTest(`${ROUNDS} pauses under load: all members have all lines in one order`, async () => {
   const names = ["alice", "bob", "carol"];
   await using chats = Chats.of(...names);
   const members = await chats.startProcesses();

@@ -159,18 +159,18 @@ ioTest(
 );
 
 ioTest("a chat of two with a witness goes on without one who is stopped", async () => {
-  await using chats = Chats.of("alice", "bob", "keeper");
-  const keeper = chats.start("keeper", "--witness");
+  await using chats = Chats.of("alice", "bob", "witness");
+  const witness = chats.start("witness", "--witness");
   const alice = chats.start("alice");
   const bob = chats.startProcess("bob");
-  await begun(alice, bob, keeper);
+  await begun(alice, bob, witness);
   bob.kill("SIGSTOP");
   await alice.type("I can wait\n");
   await delivered(alice, "alice", "I can wait");
-  assert.deepEqual(linesOf(keeper), []);
+  assert.deepEqual(linesOf(witness), []);
 });
 
-ioTest("a second one of a living member's name is told so, and ends", async () => {
+ioTest("a second process with a live member's name is refused, and exits", async () => {
   await using chats = Chats.of("alice", "bob");
   const alice = chats.start("alice");
   const bob = chats.start("bob");

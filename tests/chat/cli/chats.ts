@@ -8,7 +8,7 @@ import assert from "node:assert/strict";
 import { Nodes } from "../../core/cli/nodes.ts";
 import type { PrintedEvent, Program } from "../../core/cli/processes.ts";
 
-/** A line as everybody sees it. */
+/** A line as all members see it. */
 export interface DeliveredLine {
   readonly sender: string;
   readonly seq: number;

@@ -9,7 +9,7 @@ import { begun, Chats, delivered } from "./chats.ts";
 import type { PrintedEvent } from "../../core/cli/processes.ts";
 import { ioTest } from "../../permissions.ts";
 
-ioTest("who quits while cut off is told which lines were lost, and so is a script", async () => {
+ioTest("quitting while cut off reports the lost lines, to a user and to a script", async () => {
   await using chats = Chats.of("alice", "bob");
   const alice = chats.start("alice");
   const bob = chats.startProcess("bob");

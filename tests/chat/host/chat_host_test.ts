@@ -18,7 +18,7 @@ import { ioTest } from "../../permissions.ts";
 
 const LOOPBACK = "127.0.0.1";
 
-/** A member that remembers what it was told, and says when something has come true. */
+/** A member that records its events, and can wait for a condition. */
 class TestMember implements AsyncDisposable {
   readonly events: ChatEvent[] = [];
   host!: ChatHost;
@@ -148,9 +148,9 @@ ioTest("members of a manager's chat find each other, beside a peer that is no ch
   const manager = await ManagerServer.listen({ host: LOOPBACK, port: 0 });
   await using stack = new AsyncDisposableStack();
   stack.defer(() => manager.close());
-  const stranger = Deno.listenDatagram({ transport: "udp", hostname: LOOPBACK, port: 0 });
-  stack.defer(() => stranger.close());
-  const udp = { host: LOOPBACK, port: (stranger.addr as Deno.NetAddr).port };
+  const outsider = Deno.listenDatagram({ transport: "udp", hostname: LOOPBACK, port: 0 });
+  stack.defer(() => outsider.close());
+  const udp = { host: LOOPBACK, port: (outsider.addr as Deno.NetAddr).port };
   const peer = await Registration.open(manager.address, {
     name: "a peer",
     udp,
@@ -163,7 +163,7 @@ ioTest("members of a manager's chat find each other, beside a peer that is no ch
   const ben = stack.use(await TestMember.open({ name: "ben", group }));
   await ben.until(() => ben.members.length === 2);
   await ada.until(() => ada.members.length === 2);
-  while (!isViewDatagram((await stranger.receive())[0])); // It is asked, and doesn't answer.
+  while (!isViewDatagram((await outsider.receive())[0])); // It is asked, and doesn't answer.
   const cyd = stack.use(await TestMember.open({ name: "cyd", group }));
   await Promise.all([ada, ben, cyd].map((each) => each.until(() => each.members.length === 3)));
   for (const each of [ada, ben, cyd]) each.host.say("hello");
@@ -178,7 +178,7 @@ ioTest("members of a manager's chat find each other, beside a peer that is no ch
   assert.deepEqual(names, ["a peer", "ada", "ben"]);
 });
 
-ioTest("with a manager nobody gets the name of somebody who is there, even alone", async () => {
+ioTest("with a manager, a live member's name can't be taken, even if it is alone", async () => {
   const manager = await ManagerServer.listen({ host: LOOPBACK, port: 0 });
   await using stack = new AsyncDisposableStack();
   stack.defer(() => manager.close());
@@ -218,7 +218,7 @@ ioTest(
 );
 
 ioTest(
-  "who was put off the manager's list by a namesake returns when that one has gone",
+  "a member displaced by a duplicate name registers again once that process is gone",
   async () => {
     const manager = await ManagerServer.listen({ host: LOOPBACK, port: 0 }, { leaseMs: 3000 });
     await using stack = new AsyncDisposableStack();
@@ -228,16 +228,16 @@ ioTest(
     const [other] = freeAddresses(["ada"]);
     const { address } = other!;
     const registrant = { name: "ada", udp: address, control: address, region: null };
-    const namesake = await Registration.open(manager.address, registrant);
+    const duplicate = await Registration.open(manager.address, registrant);
     await ada.until(() => ada.warnings.length > 0);
-    await namesake.close();
+    await duplicate.close();
     const ben = stack.use(await TestMember.open({ name: "ben", group }));
     await Promise.all([ada, ben].map((each) => each.until(() => each.members.length === 2)));
     assert.deepEqual(ada.warnings, ["another ada has registered in place of this process"]);
   },
 );
 
-ioTest("a comparison server is told that a chat's member takes part in no run", async () => {
+ioTest("a chat member refuses a comparison server's run", async () => {
   const manager = await ManagerServer.listen({ host: LOOPBACK, port: 0 });
   await using stack = new AsyncDisposableStack();
   stack.defer(() => manager.close());
@@ -312,7 +312,7 @@ ioTest("malformed datagrams are counted and change nothing", async () => {
   assert.deepEqual(ada.members, []);
 });
 
-ioTest("an older program is told that it can't join, and so is the user", async () => {
+ioTest("a legacy peer and the user are both warned that they are incompatible", async () => {
   const group = staticGroup("ada", "ben");
   const { address: { port } } = group.kind === "static" ? group.members[1]! : assert.fail();
   const older = Deno.listenDatagram({ transport: "udp", hostname: LOOPBACK, port });

@@ -1,12 +1,10 @@
 /**
- * Hosts of an inventory on this machine, each a folder: an `ssh` of our own runs what it is told in
- * the folder that the host is. So a lab can be tried everywhere, without an sshd and without root;
- * `tests/cloud` has the real thing.
+ * Fake inventory hosts on this machine, one folder each: a fake `ssh` runs the remote command in
+ * the host's folder. So a lab can be tested without an sshd or root; `tests/cloud` uses the real
+ * thing.
  *
- * A host greets who logs in and complains, as many do. A port of the hosts is taken if
- * `FAKE_TAKEN` says `127.0.0.1:PORT`. A folder `bin` in its home comes first in its PATH.
- *
- * @module
+ * A host prints a greeting and a warning at login, as many do. A port counts as taken if
+ * `FAKE_TAKEN` is `127.0.0.1:PORT`. A folder `bin` in the host's home comes first in its PATH.
  */
 
 import { ownPlatform } from "../../../src/lab/cli/hosts/executables.ts";

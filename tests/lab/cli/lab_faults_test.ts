@@ -7,8 +7,8 @@ import { ioTest } from "../../permissions.ts";
 
 const LAB = ["lab", "--topology", "lan", "--interval", "5-15ms", "--json"];
 
-/** What befell the group, as far as these kinds of news go. */
-function newsOf({ events }: Ending, ...kinds: string[]) {
+/** Returns the run's events of these kinds. */
+function eventsOfKinds({ events }: Ending, ...kinds: string[]) {
   return events.filter(({ event }) => kinds.includes(event as string));
 }
 
@@ -31,7 +31,7 @@ ioTest(
         assert.deepEqual(returns, new Map([[3, 2]]));
         assert.deepEqual(journals.get(0)!.views.at(-1)!.members, [0, 1, 3]);
       }
-      const changes = newsOf(ending, "crash", "restart").map((
+      const changes = eventsOfKinds(ending, "crash", "restart").map((
         { event, process },
       ) => [event, process]);
       assert.deepEqual(changes, [["crash", 2], ["restart", 3], ["crash", 2], ["restart", 3]]);
@@ -52,9 +52,15 @@ ioTest(
     assert.equal(ending.code, 0, ending.stderr);
     const [run] = runsOf(ending);
     assertClean(run, run!.rounds);
-    const left = newsOf(ending, "view").flatMap((view) => view.left as { process: number }[]);
+    const left = eventsOfKinds(ending, "view").flatMap((view) =>
+      view.left as { process: number }[]
+    );
     assert.deepEqual(left.map(({ process }) => process), [0]);
-    assert.deepEqual((newsOf(ending, "view").at(-1)!.members as number[]).toSorted(), [0, 1, 2]);
+    assert.deepEqual((eventsOfKinds(ending, "view").at(-1)!.members as number[]).toSorted(), [
+      0,
+      1,
+      2,
+    ]);
   },
 );
 
@@ -68,7 +74,7 @@ ioTest("a group of which nobody is left has failed", async () => {
       "1@100ms",
     ]);
     assert.equal(ending.code, 1, ending.stderr);
-    assert.deepEqual(newsOf(ending, "lost").map(({ processes }) => processes), [[]]);
+    assert.deepEqual(eventsOfKinds(ending, "lost").map(({ processes }) => processes), [[]]);
     assert.equal(runsOf(ending)[0]!.datagrams, null);
     const { faults } = (await readTrace(`${out}/fifo`, 2))!;
     assert.deepEqual(faults.map(({ kind }) => kind), ["crash", "crash"]);
@@ -85,6 +91,6 @@ ioTest("a process that is killed on another host is started again there", {
   assert.equal(ending.code, 0, ending.stderr);
   const [run] = runsOf(ending);
   assertClean(run, run!.rounds);
-  assert.deepEqual(newsOf(ending, "restart").map(({ process }) => process), [3]);
+  assert.deepEqual(eventsOfKinds(ending, "restart").map(({ process }) => process), [3]);
   if (Deno.build.os === "linux") assert.deepEqual(await hosts.tag.processes(), []);
 });

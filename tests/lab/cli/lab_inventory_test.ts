@@ -99,7 +99,7 @@ test(
       assert.match(String(url), /^http:\/\/127\.0\.0\.1:\d+\/[\w-]{22}\/$/);
       const messages = await look(String(url));
       assert.deepEqual(ofType(messages, "members")[0]!.members, [], "nobody was there before");
-      // Who is slow may be told the report before the last verdict, which is part of it.
+      // A slow viewer may get the report before the last verdict, which is part of it.
       assert.equal(ofType(messages, "report")[0]!.report.orders.length, 2);
       const ending = await lab.end();
       assert.equal(ending.code, 0);
@@ -129,13 +129,13 @@ test(
 const UNLESS_COPYING = "[ ! -c /dev/stdout ] || exec /bin/cat;";
 
 /** What can be the matter with a host, and what is said of it. */
-type Troubles = readonly (readonly [
+type HostFaults = readonly (readonly [
   make: (hosts: FakeHosts, host: string) => Promise<void>,
   said: RegExp,
 ])[];
 
 /** What is known before anything is copied. */
-const EARLY: Troubles = [
+const EARLY: HostFaults = [
   [(hosts, host) => Deno.remove(hosts.home(host)), /^connect to host b port 22: No route to host$/],
   [
     (hosts, host) => hosts.plant(host, "uname", "echo Plan9 mips"),
@@ -148,7 +148,7 @@ const EARLY: Troubles = [
 ];
 
 /** What shows when the executable is copied, or tried. */
-const LATE: Troubles = [
+const LATE: HostFaults = [
   // There is no place for the executable, half of it comes, there is no room left.
   [(hosts, host) => Deno.writeTextFile(`${hosts.home(host)}/.cache`, ""), /^mkdir: .*\.cache.*$/],
   [
@@ -181,29 +181,29 @@ const LATE: Troubles = [
   [(hosts, host) => hosts.plant(host, "env", "echo 'env: no' >&2; exit 126"), /^env: no$/],
 ];
 
-for (const [when, troubles] of [["before", EARLY], ["while", LATE]] as const) {
-  const regions = ["eu", ...troubles.map((_, i) => `r${i}`)];
+for (const [when, faults] of [["before", EARLY], ["while", LATE]] as const) {
+  const regions = ["eu", ...faults.map((_, i) => `r${i}`)];
   test(
-    `each host that has trouble ${when} it gets the executable is named with it`,
+    `each host that fails ${when} it gets the executable is reported with its error`,
     regions,
     async (hosts) => {
-      const names = troubles.map((_, i) => "bcdefgh"[i]!);
-      for (const [i, [make]] of troubles.entries()) await make(hosts, names[i]!);
+      const names = faults.map((_, i) => "bcdefgh"[i]!);
+      for (const [i, [make]] of faults.entries()) await make(hosts, names[i]!);
       const before = await hosts.files();
       const { code, stdout, stderr } = await runToEnd([...hosts.words, "--quiet"], {
         env: hosts.env,
       });
       assert.deepEqual([code, stdout], [1, ""]);
       const lines = stderr.trimEnd().split("\n");
-      assert.equal(lines.length, troubles.length, stderr);
-      for (const [i, [, said]] of troubles.entries()) {
+      assert.equal(lines.length, faults.length, stderr);
+      for (const [i, [, said]] of faults.entries()) {
         const beginning = `mpcomm lab: ${names[i]}: `;
         assert.ok(lines[i]!.startsWith(beginning), stderr);
         assert.match(lines[i]!.slice(beginning.length), said);
       }
       // Nothing is copied before it is known that all can be had; and nothing half is left.
       const after = await hosts.files();
-      if (troubles === EARLY) assert.deepEqual(after, before);
+      if (faults === EARLY) assert.deepEqual(after, before);
       const copy = /^hosts\/[a-h]\/\.cache\/mpcomm\/remote\/[0-9a-f]{16}\/mpcomm$/;
       const rest = after.filter((file) => !copy.test(file) && !before.includes(file));
       assert.deepEqual(rest, []);
@@ -282,9 +282,9 @@ test(
 
     const [port] = /(?<=manager-port=)\d+/.exec(await hosts.read())!;
     const list = ["manager", "list", "--manager", `127.0.0.1:${port}`];
-    const stranger = await runHere(list);
-    assert.match(stranger.stderr, /this group is closed: give its secret with --secret-file$/m);
-    assert.equal(stranger.code, 1);
+    const outsider = await runHere(list);
+    assert.match(outsider.stderr, /this group is closed: give its secret with --secret-file$/m);
+    assert.equal(outsider.code, 1);
     const { stdout } = await runHere([...list, "--secret-file", key!]);
     assert.match(stdout, /^eu +127\.0\.0\.1:/m);
     lab.kill("SIGINT");

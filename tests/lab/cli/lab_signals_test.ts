@@ -3,7 +3,7 @@ import { BOUND_MS } from "../../news.ts";
 import { ProcessTag, RunningProcess, runsOf } from "../../core/cli/processes.ts";
 import { ioTest } from "../../permissions.ts";
 
-/** A run that goes on until somebody ends it. */
+/** A run that continues until it is stopped. */
 const LONG = [
   "lab",
   "--peers",
@@ -102,7 +102,7 @@ async function peerAmong(pids: readonly number[]): Promise<number> {
   return parseFloat(commands.find((command) => / peer --manager /.test(command))!);
 }
 
-/** What `ps` tells of each process. */
+/** The output of `ps` for each process. */
 async function look(pids: readonly number[], columns: string): Promise<string[]> {
   const args = ["-ww", "-o", columns, "-p", pids.join(",")];
   const { stdout } = await new Deno.Command("ps", { args }).output();

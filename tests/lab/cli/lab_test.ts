@@ -4,7 +4,7 @@ import { runHere } from "../../core/cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 
 ioTest(
-  "a lab runs all orders unless told otherwise, tells people, and leaves no process behind",
+  "a lab runs all orders by default, prints the results, and leaves no process behind",
   async () => {
     const tag = new ProcessTag();
     const { code, stdout, stderr } = await runToEnd(

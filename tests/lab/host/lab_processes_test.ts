@@ -55,7 +55,7 @@ ioTest(
   },
 );
 
-ioTest("a process that is to stop and says nothing any more is ended, and that is told", {
+ioTest("an interrupted process that stops producing output is killed and reported", {
   ignore,
 }, async () => {
   await assert.rejects(

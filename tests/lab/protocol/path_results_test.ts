@@ -9,7 +9,7 @@ const PATHS: readonly Path[] = [
   { from: 0, to: 1, transport: "tcp", address },
 ];
 
-Deno.test("a path is what the best news says of it, and only its own hosts are heard", () => {
+Deno.test("a path has its best reported outcome, and only its own hosts' reports count", () => {
   const results = new PathResults(PATHS);
   const outcomes = () => results.all.map(([, outcome]) => outcome).join(" ");
   assert.equal(outcomes(), "closed closed closed");

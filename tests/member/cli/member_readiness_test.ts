@@ -80,10 +80,10 @@ ioTest(
     const members = ["--members", writeMembers(folder, "a", "b")];
     const systemd = Deno.listenDatagram({ transport: "unixpacket", path: `${folder}/notify` });
     using _systemd = { [Symbol.dispose]: () => systemd.close() };
-    const told: string[] = [];
-    const untilTold = async (beginning: string) => {
-      while (!told.at(-1)?.startsWith(beginning)) {
-        told.push(new TextDecoder().decode((await systemd.receive())[0]));
+    const notified: string[] = [];
+    const untilNotified = async (beginning: string) => {
+      while (!notified.at(-1)?.startsWith(beginning)) {
+        notified.push(new TextDecoder().decode((await systemd.receive())[0]));
       }
     };
     const address = `127.0.0.1:${freePort()}`;
@@ -100,15 +100,15 @@ ioTest(
       for: ["b"],
       reason: "unreachable",
     });
-    await untilTold("STATUS=Waiting for b");
-    assert.ok(!told.includes("READY=1"));
+    await untilNotified("STATUS=Waiting for b");
+    assert.ok(!notified.includes("READY=1"));
     assert.match((await probe()).join(), /^503,0,Waiting for b.* mpcomm member remove b\n$/);
     await using _b = await Member.start(folder, [...members, "--name", "b"]);
     assert.equal((await a.next("ready")).start, "first");
-    await untilTold("READY=1");
+    await untilNotified("READY=1");
     assert.deepEqual(await probe(), [200, "1", "Ready\n"]);
     a.command.kill("SIGTERM");
-    await untilTold("STATUS=Leaving");
+    await untilNotified("STATUS=Leaving");
     assert.deepEqual(await probe(), [503, "0", "Leaving the group\n"]);
   },
 );

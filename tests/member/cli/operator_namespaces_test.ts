@@ -18,7 +18,7 @@ const reason = await whyNoNamespaces();
 const skipped = reason === null ? "" : ` (skipped: ${reason})`;
 const NEEDS_NAMESPACES = { ignore: reason !== null };
 
-/** Runs a process on a machine whose kernel shares nothing with the others', as far as it can tell. */
+/** Runs a process on a machine that appears to have a separate kernel. */
 function isolatedOn({ prefix }: Machine): StartOptions {
   return { prefix: [...prefix, "unshare", "--pid", "--fork", "--mount-proc", "--kill-child"] };
 }

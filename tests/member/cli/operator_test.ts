@@ -73,7 +73,7 @@ ioTest("one of two on a machine goes on after the other is killed", async () => 
   using folder = new TemporaryFolder();
   const file = writeMembers(folder, { a: freePort(), b: freePort() });
   await using members = new Members(["--members", file]);
-  // With this patience, silence tells nothing.
+  // With this failure timeout, silence is never detected.
   const [a, b] = ["a", "b"].map((name) => members.start(name, ["--patience", "60m"]));
   await put(b!, "before");
   await members.untilStatus(({ members }) => members.every(({ position }) => position === 1));
@@ -170,7 +170,7 @@ ioTest("on a terminal, member remove asks first", { ignore: !await hasTerminal()
   await put(a!, "after");
 });
 
-ioTest("a replacement waits for its predecessor, unless it is told to replace it", async () => {
+ioTest("a replacement waits for its predecessor, unless it has --replace", async () => {
   await using members = new Members();
   await members.startManager(LOCALHOST);
   const [a, b, c] = ["a", "b", "c"].map((name) => members.start(name));

@@ -18,7 +18,7 @@ interface Answer {
 }
 
 /** Nobody waits longer for an answer, in milliseconds. */
-const PATIENCE_MS = 300;
+const REQUEST_TIMEOUT_MS = 300;
 
 /** A connection with one request at a time. */
 class Connection {
@@ -34,7 +34,7 @@ class Connection {
   async ask(method: string, key: string, headers: string, body: string): Promise<Answer | null> {
     const request =
       `${method} /${key} HTTP/1.1\r\nContent-Length: ${body.length}\r\n${headers}\r\n`;
-    const timer = setTimeout(() => this.close(), PATIENCE_MS);
+    const timer = setTimeout(() => this.close(), REQUEST_TIMEOUT_MS);
     try {
       await this.#connection.write(new TextEncoder().encode(request + body));
       let text = "";

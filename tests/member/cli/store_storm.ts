@@ -22,20 +22,22 @@ const RUNS_PER_GROUP = 25;
 
 /** How many replicas there are, and how long one may be silent. */
 const SIZES = [3, 3, 3, 5];
-const PATIENCE = ["100ms", "300ms", "1s"];
+const FAILURE_TIMEOUT = ["100ms", "300ms", "1s"];
 
 const KEYS = 3;
 const CLIENTS_PER_REPLICA = 2;
 
-/** Between two requests of a client, at most; and for so long, until they take more time. Whoever is busy
- * answering starts slowly. */
+/**
+ * The maximum time between two requests of a client, and how long until they slow down. A member
+ * that is busy answering starts slowly.
+ */
 const PAUSE_MS = 20;
 const BUSY_MS = 200;
 
 /** When the last thing goes wrong, at most. */
 const FAULTS_MS = 400;
 
-/** How long somebody is away, at most. */
+/** The maximum downtime of a member. */
 const AWAY_MS = 600;
 
 /** All are back by then, on the busiest machine. */
@@ -126,7 +128,7 @@ export async function* storm(firstSeed: number, runs: number): AsyncGenerator<Ru
   for (let done = 0; done < runs; done += RUNS_PER_GROUP) {
     const random = new Random([firstSeed + done]);
     const start = random.chance(0.5) ? Stores.start : Stores.startManaged;
-    const patience = PATIENCE[random.below(PATIENCE.length)]!;
+    const patience = FAILURE_TIMEOUT[random.below(FAILURE_TIMEOUT.length)]!;
     await using stores = await start(SIZES[random.below(SIZES.length)]!, "--patience", patience);
     for (let i = done; i < Math.min(runs, done + RUNS_PER_GROUP); i++) {
       yield await run(stores, firstSeed + i);
@@ -143,7 +145,7 @@ async function run(stores: Stores, seed: number): Promise<Run> {
   }).join("; ");
   const load = new Load(replicas.map(({ port }) => port), seed);
   try {
-    const isBack = Promise.all(faults.map(befall)).then(() => stores.areComplete());
+    const isBack = Promise.all(faults.map(injectFault)).then(() => stores.areComplete());
     await inTime(isBack, () => `group of all replicas again: ${plan}`, BACK_WITHIN_MS);
   } finally {
     await load.end();
@@ -158,7 +160,7 @@ async function run(stores: Stores, seed: number): Promise<Run> {
   };
 }
 
-async function befall(fault: Fault): Promise<void> {
+async function injectFault(fault: Fault): Promise<void> {
   const { replica, part, isKill, atMs, forMs, againMs } = fault;
   await pause(atMs);
   if (!isKill) {

@@ -258,7 +258,7 @@ ioTest("the loop ends with an error if the member can't go on", async () => {
   await assert.rejects(group.multicast(""), { message: "no more" });
 });
 
-ioTest("what is wrong first is told, not what comes of it", async () => {
+ioTest("the first error is reported, not its consequences", async () => {
   using folder = new TemporaryFolder();
   const group = await joinWith(folder, "echo hello; exec cat");
   await group.multicast("");

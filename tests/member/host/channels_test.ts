@@ -114,7 +114,7 @@ Deno.test("a text in msgpack that isn't UTF-8 is refused, and a replacement char
   assert.deepEqual(requests.meant, ["message"]);
 });
 
-Deno.test("who doesn't speak msgpack is told so once, however long it goes on", () => {
+Deno.test("a program that doesn't send msgpack gets one error, however much it sends", () => {
   const requests = new TestRequests();
   const channel = new MsgpackChannel(requests);
   for (let i = 0; i < 3; i++) channel.receive(encoder.encode('{"multicast":"hello"}\n'));

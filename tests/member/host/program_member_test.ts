@@ -14,25 +14,28 @@ import { Registration } from "../../../src/multicast/host/manager_client.ts";
 import { ioTest } from "../../permissions.ts";
 import { TestProgram, withManager } from "./test_program.ts";
 
-ioTest("three programs read the same messages in the same order, whoever sent them", async () => {
-  await withManager(async (group) => {
-    await using a = await TestProgram.start({ name: "a", group });
-    await using b = await TestProgram.start({ name: "b", group });
-    await using c = await TestProgram.start({ name: "c", group, format: "msgpack" });
-    for (const program of [a, b, c]) await program.untilTogether("a", "b", "c");
-    for (let i = 0; i < 50; i++) {
-      a.say({ multicast: `a ${i}` });
-      b.say({ multicast: `b "\\ é ${i}` });
-      c.input.write(encodeFrame({ multicast: `c ${i}` }));
-    }
-    for (const program of [a, b, c]) await program.until(() => program.texts.length === 150);
-    assert.deepEqual(a.texts, b.texts);
-    assert.deepEqual(a.texts, c.texts);
-    const own = a.of("deliver").filter(({ sender }) => sender === "b");
-    assert.deepEqual(own.map(({ seq }) => seq), Array.from({ length: 50 }, (_, i) => i + 1));
-    assert.deepEqual(own.map(({ text }) => text)[7], 'b "\\ é 7');
-  });
-});
+ioTest(
+  "three programs read the same messages in the same order, regardless of sender",
+  async () => {
+    await withManager(async (group) => {
+      await using a = await TestProgram.start({ name: "a", group });
+      await using b = await TestProgram.start({ name: "b", group });
+      await using c = await TestProgram.start({ name: "c", group, format: "msgpack" });
+      for (const program of [a, b, c]) await program.untilTogether("a", "b", "c");
+      for (let i = 0; i < 50; i++) {
+        a.say({ multicast: `a ${i}` });
+        b.say({ multicast: `b "\\ é ${i}` });
+        c.input.write(encodeFrame({ multicast: `c ${i}` }));
+      }
+      for (const program of [a, b, c]) await program.until(() => program.texts.length === 150);
+      assert.deepEqual(a.texts, b.texts);
+      assert.deepEqual(a.texts, c.texts);
+      const own = a.of("deliver").filter(({ sender }) => sender === "b");
+      assert.deepEqual(own.map(({ seq }) => seq), Array.from({ length: 50 }, (_, i) => i + 1));
+      assert.deepEqual(own.map(({ text }) => text)[7], 'b "\\ é 7');
+    });
+  },
+);
 
 ioTest(
   "binary messages arrive as they are, and in base64 where a program speaks JSON",
@@ -51,7 +54,7 @@ ioTest(
 );
 
 ioTest(
-  "whoever comes later reads everything from the beginning, before its first view",
+  "a late joiner reads everything from the beginning, before its first view",
   async () => {
     await withManager(async (group) => {
       await using a = await TestProgram.start({ name: "a", group });
@@ -67,7 +70,7 @@ ioTest(
   },
 );
 
-ioTest("with --from-now-on, newcomers read nothing of what was before", async () => {
+ioTest("with --from-now-on, joiners read no earlier messages", async () => {
   await withManager(async (group) => {
     await using a = await TestProgram.start({ name: "a", group, keepsLog: false });
     await a.untilTogether("a");
@@ -81,7 +84,7 @@ ioTest("with --from-now-on, newcomers read nothing of what was before", async ()
   });
 });
 
-ioTest("whoever means another order by the same group is told so, and isn't let in", async () => {
+ioTest("a process with a different order is refused, with a reason", async () => {
   await withManager(async (group) => {
     await using a = await TestProgram.start({ name: "a", group });
     await using c = await TestProgram.start({ name: "c", group });
@@ -119,7 +122,7 @@ ioTest(
   },
 );
 
-ioTest("what a program says by mistake is answered with what would be right", async () => {
+ioTest("an invalid request is answered with the valid forms", async () => {
   await withManager(async (group) => {
     await using a = await TestProgram.start({ name: "a", group });
     a.input.write('hello\n{"multicast":5}\n{"snapshot":1}\n{}\n[]\n\n');
@@ -179,7 +182,7 @@ ioTest("a program that has ended before its member listens leaves all the same",
   });
 });
 
-ioTest("a program that sends without end is told to pause, and nothing is lost", async () => {
+ioTest("a program that keeps sending gets a pause event, and nothing is lost", async () => {
   await withManager(async (group) => {
     await using a = await TestProgram.start({ name: "a", group });
     await using b = await TestProgram.start({ name: "b", group });
@@ -194,7 +197,7 @@ ioTest("a program that sends without end is told to pause, and nothing is lost",
   });
 });
 
-ioTest("everybody waits for a program that doesn't read, until it does", async () => {
+ioTest("the group waits for a program that doesn't read, until it does", async () => {
   await withManager(async (group) => {
     await using a = await TestProgram.start({ name: "a", group });
     await using b = await TestProgram.start({ name: "b", group });
@@ -215,8 +218,8 @@ ioTest("everybody waits for a program that doesn't read, until it does", async (
 
 ioTest("who has left says nothing more, whatever its program goes on to say", async () => {
   await withManager(async (group) => {
-    const told: string[] = [];
-    const news = new News();
+    const received: string[] = [];
+    const changed = new News();
     const output = new Writable({
       write() {
         // The program has stopped reading.
@@ -227,17 +230,17 @@ ioTest("who has left says nothing more, whatever its program goes on to say", as
       group,
       output,
       onNews({ event }) {
-        told.push(event);
-        news.tell();
+        received.push(event);
+        changed.tell();
       },
     });
     member.leave();
     const closed = member.close();
-    await news.until("goodbye", () => told.includes("left"));
+    await changed.until("goodbye", () => received.includes("left"));
     const heard = once(input, "data");
     input.write('{"multicast":"too late"}\n');
     await heard;
-    assert.equal(told.at(-1), "left");
+    assert.equal(received.at(-1), "left");
     output.destroy();
     await closed;
   });

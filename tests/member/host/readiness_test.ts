@@ -39,7 +39,7 @@ async function failureOf(program: TestProgram): Promise<string> {
   return reason!;
 }
 
-ioTest("ready tells a first start from joining, and from a start after total loss", async () => {
+ioTest("ready distinguishes a first start, joining, and a start after total loss", async () => {
   await withManager(async (group) => {
     await using refusing = await TestProgram.start({ name: "a", group, bootstrap: "never" });
     assert.match(await failureOf(refusing), /^the group isn't running/); // That is no start.

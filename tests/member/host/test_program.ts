@@ -28,7 +28,9 @@ export class TestProgram implements AsyncDisposable {
   phase: Phase = "joining";
   /** Whether it answers `snapshot-wanted`, with the number of messages that it has read. */
   givesSnapshots = false;
-  readonly #news = new News(() => `last: ${JSON.stringify(this.events.slice(-3)).slice(0, 500)}`);
+  readonly #changed = new News(() =>
+    `last: ${JSON.stringify(this.events.slice(-3)).slice(0, 500)}`
+  );
 
   static async start(
     options: Partial<ProgramMemberOptions> & Pick<ProgramMemberOptions, "name" | "group">,
@@ -47,7 +49,7 @@ export class TestProgram implements AsyncDisposable {
       output: program.output,
       onPhase(phase) {
         program.phase = phase;
-        program.#news.tell();
+        program.#changed.tell();
       },
       ...options,
     });
@@ -68,7 +70,7 @@ export class TestProgram implements AsyncDisposable {
 
   /** Resolves once this holds. */
   async until(holds: () => boolean): Promise<void> {
-    await this.#news.until(String(holds), holds);
+    await this.#changed.until(String(holds), holds);
   }
 
   async untilTogether(...names: string[]): Promise<void> {
@@ -104,7 +106,7 @@ export class TestProgram implements AsyncDisposable {
         rest = lines.pop()!;
         for (const line of lines) this.#hear(JSON.parse(line));
       }
-      this.#news.tell();
+      this.#changed.tell();
     });
   }
 }

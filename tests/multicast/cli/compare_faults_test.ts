@@ -136,7 +136,7 @@ ioTest("a peer killed in mid-run is named and has kept its log, and the others g
   assert.doesNotMatch(killed!, /"event":"end"/);
 });
 
-ioTest("whoever starts a killed peer again sees it join the run", async () => {
+ioTest("a killed peer that the user restarts joins the run", async () => {
   await using group = await Group.start(LAN, LAN);
   const victim = group.startPeer("--name", "p2", ...LAN);
   await victim.event("listening");

@@ -77,7 +77,7 @@ ioTest("logs that say nothing are not judged, and that is an error", async () =>
   );
 });
 
-ioTest("the same fault in many lines and files takes a few lines to tell", async () => {
+ioTest("the same problem in many lines and files is reported in a few lines", async () => {
   const lines = Array.from({ length: 20 }, (_, i) => `started ${i}\n`).join("");
   const delivery = '{"event":"deliver","sender":1,"seq":1}\n';
   const files = [1, 2, 3, 4, 5, 6].map((process) => [`${process}.log`, lines + delivery]);

@@ -81,7 +81,7 @@ ioTest("a round without results leaves its place to the next", () =>
     assert.equal(stderr.match(/^mpcomm compare: No manager at /mg)?.length, 2);
   }));
 
-ioTest("results are told though their logs can't be written", () =>
+ioTest("results are printed even if the logs can't be written", () =>
   inFolder(async (dir) => {
     await using group = await Group.start(...plain(2));
     const args = ["compare", "--manager", group.address, "--messages", "2", ...FAST];
@@ -96,7 +96,7 @@ ioTest("results are told though their logs can't be written", () =>
   }));
 
 ioTest(
-  "who compares a process with nobody is told so, unless that is what was asked for",
+  "a run of a single process causes a warning, unless it was requested",
   async () => {
     await using group = await Group.start([]);
     const alone = await group.compare("--messages", "1", ...FAST);
@@ -132,7 +132,7 @@ ioTest("the end of the input ends compare and leaves the peers alone", async () 
   await group.comparesCleanly(4, "--peers", "2", "--messages", "2", ...FAST);
 });
 
-ioTest("compare takes those that it is told, and says whom it leaves out", async () => {
+ioTest("compare runs the named processes, and lists the excluded ones", async () => {
   await using group = await Group.start(...plain(3));
   const few = ["--messages", "2", ...FAST];
   const { code, stderr, events } = await group.compare("--names", "p2,p0", ...few);
@@ -140,7 +140,7 @@ ioTest("compare takes those that it is told, and says whom it leaves out", async
   assert.equal(code, 0);
   assert.match(stderr, /^Registered, but excluded: p1$/m);
   const joined = group.peers.map((peer) => peer.events("started").map(({ process }) => process));
-  assert.deepEqual(joined, [[1], [], [0]], "they are numbered in the sequence that was told");
+  assert.deepEqual(joined, [[1], [], [0]], "they are numbered in the given order");
   const missing = await group.compare("--names", "p1,p7", "--timeout", "1ms", ...few);
   assert.equal(missing.code, 1);
   assert.match(missing.stderr, /only 1 of 2 processes registered .*; missing: p7$/m);
@@ -171,7 +171,8 @@ ioTest("answers that are no number of messages are refused in one line each", as
 ioTest("compare waits for peers that register later", async () => {
   await using group = await Group.start(...plain(1));
   const comparing = group.compare("--peers", "3", "--messages", "5", ...FAST);
-  // The third comes only when the second is there and the run could have begun by mistake.
+  // Start the third only after the second has registered, when a bug could already have started the
+  // run.
   await group.join("--name", "late").event("listening");
   await group.join("--name", "later").event("listening");
   const ending = await comparing;
@@ -361,7 +362,7 @@ async function judgeLogs(dir: string, ...more: string[]): Promise<Ending> {
   return await runHere(["compare", "--logs", dir, "--json", ...more]);
 }
 
-/** What logs alone can tell of a run. */
+/** The part of a run's result that logs alone determine. */
 function withoutTraffic(run: RunEvent): RunEvent {
   return { ...run, datagrams: null, bytes: null };
 }

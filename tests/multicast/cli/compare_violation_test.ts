@@ -47,12 +47,12 @@ ioTest("an order that isn't kept ends compare with code 3", () =>
     assert.equal((await group.compare(...COMPARE, "--order", "fifo")).code, 0);
   }));
 
-ioTest("it does so too where somebody looks on", () =>
+ioTest("it does so with a live viewer too", () =>
   withForgedPeers(async ({ address }) => {
     const compare = startHere(["compare", "--manager", address, ...COMPARE, "--live", "--json"]);
     const url = String((await compare.event("live"))["url"]);
-    const told = await (await fetch(new URL("/events", url))).text();
-    assert.match(told, /"type":"verdict".*"total":"violated"/);
-    assert.match(told, /"type":"report"/);
+    const printed = await (await fetch(new URL("/events", url))).text();
+    assert.match(printed, /"type":"verdict".*"total":"violated"/);
+    assert.match(printed, /"type":"report"/);
     assert.equal((await compare.end()).code, 3);
   }));

@@ -21,7 +21,7 @@ export class DatagramTap implements AsyncDisposable {
   #target: Deno.NetAddr | null = null;
   /** What waits for {@linkcode release}; null while nothing is held. */
   #held: Uint8Array[] | null = null;
-  readonly #news = new News(() => `There are ${this.count}`);
+  readonly #changed = new News(() => `There are ${this.count}`);
 
   /** How many datagrams came so far. */
   count = 0;
@@ -67,7 +67,7 @@ export class DatagramTap implements AsyncDisposable {
   /** Resolves when so many more datagrams have come. */
   async more(count: number): Promise<void> {
     const enough = this.count + count;
-    await this.#news.until(`datagram ${enough}`, () => this.count >= enough);
+    await this.#changed.until(`datagram ${enough}`, () => this.count >= enough);
   }
 
   /** Closes the port. */
@@ -88,7 +88,7 @@ export class DatagramTap implements AsyncDisposable {
       if (this.#kept.length > KEPT) this.#kept.shift();
       if (this.#held !== null) this.#held.push(bytes);
       else await this.#handOn(bytes);
-      this.#news.tell();
+      this.#changed.tell();
     }
   }
 }

@@ -11,7 +11,7 @@ Deno.test("messages last until all is over that is planned", () => {
   const faults = { ...NO_PLAN, patienceMs: 1000 };
   assert.equal(messagesFor({ ...faults, interval: INTERVAL }), null);
   const crashes = [{ process: 2, atMs: 3000 }];
-  // Three seconds, the patience, and one more second.
+  // Three seconds, the failure timeout, and one more second.
   assert.equal(messagesFor({ ...faults, crashes, interval: INTERVAL }), 500);
 });
 

@@ -137,7 +137,7 @@ function peerWords({ address }: ManagerServer): string[] {
   return ["peer", "--manager", formatAddress(address), "--json"];
 }
 
-/** What a run is told with, in this order; others rely on it. */
+/** The keys of a run event, in an order that other programs rely on. */
 export const RUN_KEYS = [
   "event",
   "order",

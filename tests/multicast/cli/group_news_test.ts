@@ -5,15 +5,15 @@ import type { RunNews } from "../../../src/multicast/host/run_news.ts";
 import { FakeStreams } from "../../core/cli/fake_streams.ts";
 
 /** What people read of these. */
-function linesOf(...news: RunNews[]): string[] {
+function linesOf(...events: RunNews[]): string[] {
   const streams = new FakeStreams();
   const terminal = new Terminal({ command: "mpcomm", color: false, streams });
-  const teller = new GroupTeller("fifo", ["a", "b", "c"], terminal);
-  for (const each of news) teller.tell(each, 1234);
+  const printer = new GroupTeller("fifo", ["a", "b", "c"], terminal);
+  for (const event of events) printer.tell(event, 1234);
   return streams.out.trimEnd().split("\n").map((line) => line.replace("fifo, 1.2 s: ", ""));
 }
 
-Deno.test("a crash and a return are told in order", () => {
+Deno.test("a crash and a restart are printed in order", () => {
   const view = { type: "view", number: 2, pauseMs: 12.3 } as const;
   const left = [{ process: 2, why: "ended" }] as const;
   assert.deepEqual(
@@ -34,7 +34,7 @@ Deno.test("a crash and a return are told in order", () => {
   );
 });
 
-Deno.test("several are told together, by how they went", () => {
+Deno.test("several departures are grouped by reason", () => {
   const left = [
     { process: 0, why: "silent" },
     { process: 1, why: "silent" },
@@ -48,13 +48,13 @@ Deno.test("several are told together, by how they went", () => {
   ]);
 });
 
-Deno.test("those who stand still are told, and for whom", () => {
-  const halted = { type: "halted", processes: [0, 1] } as const;
+Deno.test("processes without a quorum are printed, with the members that they wait for", () => {
+  const blocked = { type: "halted", processes: [0, 1] } as const;
   assert.deepEqual(
     linesOf(
       { type: "cut", parts: [[0, 1], [2]], ms: 3000 },
-      { ...halted, without: [2] },
-      { ...halted, without: [0, 1, 2] },
+      { ...blocked, without: [2] },
+      { ...blocked, without: [0, 1, 2] },
       { type: "halted", processes: [], without: [] },
     ),
     [

@@ -34,23 +34,23 @@ async function open({ streams = new FakeStreams(), host, waitMs = 0, ...rest }: 
   return { show, url, streams, [Symbol.asyncDispose]: () => show.close(NEVER) };
 }
 
-/** Resolves when the viewer has been told as many messages of this type. */
+/** Resolves when the viewer has received this many messages of this type. */
 type Seen = (type: LiveMessage["type"], count: number) => Promise<void>;
 
-/** What is told to whom looks on from the beginning to the end. */
-async function toldOf(
+/** The messages that a viewer receives from start to end. */
+async function untilReceived(
   act: (show: LiveShow, seen: Seen) => void | Promise<void>,
 ): Promise<LiveMessage[]> {
   const { show, url } = await open();
-  const told: LiveMessage[] = [];
-  const news = new News(() => JSON.stringify(told));
+  const received: LiveMessage[] = [];
+  const changed = new News(() => JSON.stringify(received));
   show.begin({ orders: ["fifo"], wanted: 2, messagesPerPeer: 5, senders: null });
   const looking = look(url, (message) => {
-    told.push(message);
-    news.tell();
+    received.push(message);
+    changed.tell();
   });
   const seen: Seen = async (type, count) => {
-    await news.until(`${count} messages ${type}`, () => ofType(told, type).length >= count);
+    await changed.until(`${count} messages ${type}`, () => ofType(received, type).length >= count);
   };
   await seen("begin", 1);
   await act(show, seen);
@@ -65,8 +65,8 @@ function progressOf(...processes: RunProgress["processes"]): RunProgress {
   return { multicast: 0, delivered: 0, processes, awaited: new Map(), slowest: null };
 }
 
-ioTest("viewers are told how far each process is, at once and then now and then", async () => {
-  const messages = await toldOf(async (show, seen) => {
+ioTest("viewers get each process's progress immediately, and then periodically", async () => {
+  const messages = await untilReceived(async (show, seen) => {
     show.order(RUN);
     show.progress(progressOf({ multicast: 1, delivered: 2 }, { multicast: 3, delivered: 4 }));
     await seen("progress", 1);
@@ -76,10 +76,10 @@ ioTest("viewers are told how far each process is, at once and then now and then"
     show.order(RUN);
     show.progress({ ...progressOf({ multicast: 5, delivered: 6 }), slowest: 0 });
   });
-  const told = ofType(messages, "progress");
-  assert.deepEqual(told[0], { type: "progress", multicast: [1, 3], delivered: [2, 4] });
-  assert.ok(told.every(({ multicast }) => multicast[0] !== 99), "not each time");
-  assert.deepEqual(told.at(-1), {
+  const received = ofType(messages, "progress");
+  assert.deepEqual(received[0], { type: "progress", multicast: [1, 3], delivered: [2, 4] });
+  assert.ok(received.every(({ multicast }) => multicast[0] !== 99), "not each time");
+  assert.deepEqual(received.at(-1), {
     type: "progress",
     multicast: [5],
     delivered: [6],
@@ -87,10 +87,10 @@ ioTest("viewers are told how far each process is, at once and then now and then"
   });
 });
 
-ioTest("viewers are told who comes back, and of views", async () => {
+ioTest("viewers are notified of restarts and views", async () => {
   const address = { host: "127.0.0.1", port: 9 };
   const [, b] = MEMBERS as [unknown, { name: string; region: string }];
-  const messages = await toldOf(async (show, seen) => {
+  const messages = await untilReceived(async (show, seen) => {
     const { onReturned, onView } = show.order(RUN);
     const startAt = Date.now();
     onReturned(2, 1, { ...b, ...{ udp: address, control: address, ageMs: 5 } });
@@ -107,16 +107,16 @@ ioTest("viewers are told who comes back, and of views", async () => {
   assert.ok(view!.at < 20_000, "counted from the beginning of the run");
 });
 
-ioTest("viewers are told that no events come where no logs are kept", async () => {
-  const messages = await toldOf((show) => {
+ioTest("viewers are notified that a run without logs has no events", async () => {
+  const messages = await untilReceived((show) => {
     show.order(RUN);
     show.order({ ...RUN, log: false });
   });
   assert.deepEqual(ofType(messages, "order").map(({ maxEvents }) => maxEvents), [20_000, 0]);
 });
 
-ioTest("viewers are told who has registered whenever that changes", async () => {
-  const messages = await toldOf(async (show, seen) => {
+ioTest("viewers get the list of registered members whenever it changes", async () => {
+  const messages = await untilReceived(async (show, seen) => {
     show.members([MEMBERS[0]!]);
     await seen("members", 1);
     show.members([MEMBERS[0]!]);
@@ -133,8 +133,8 @@ ioTest("viewers are told who has registered whenever that changes", async () => 
   ]);
 });
 
-ioTest("viewers are told which processes have one clock, and no machine's name", async () => {
-  const messages = await toldOf((show) => {
+ioTest("viewers learn which processes share a clock, but no machine names", async () => {
+  const messages = await untilReceived((show) => {
     const { onJoined } = show.order(RUN);
     onJoined(0, "eu", "one");
     onJoined(1, null, "two");
@@ -148,7 +148,7 @@ ioTest("viewers are told which processes have one clock, and no machine's name",
 });
 
 ioTest("after the end nothing is a failure any more", async () => {
-  const messages = await toldOf((show) => {
+  const messages = await untilReceived((show) => {
     show.verdict(runOver("fifo", 2, 10), []);
     show.report(multicastReport([], { version: "1.2.3", command: null, facts: [] }), true);
     show.failure("the file can't be written");
@@ -185,7 +185,7 @@ ioTest("the end of the input doesn't start anything", async () => {
   await viewer.body!.cancel();
 });
 
-ioTest("who can press Ctrl-C is told so, with --quiet too", async () => {
+ioTest("an attending user gets the Ctrl-C hint, even with --quiet", async () => {
   const streams = new FakeStreams(["stderr"]);
   await using live = await open({ streams, quiet: true });
   const { show, url } = live;

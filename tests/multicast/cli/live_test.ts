@@ -59,7 +59,7 @@ ioTest("who looks on sees all from the first registration to the report", async 
   assert.equal(code, 0);
 });
 
-ioTest("Ctrl-C during a run ends it as always, and who looks on is told", async () => {
+ioTest("Ctrl-C stops a live run like any other, and viewers are notified", async () => {
   await using group = await Group.start(...plain(2));
   const compare = group.startCompareHere("--live", "--messages", "1000", "--interval", "1s");
   let isFirst = true;

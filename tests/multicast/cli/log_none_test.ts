@@ -155,8 +155,8 @@ for (
     await using group = await Group.start();
     await using _peer = await startStrangePeer(group.address, more);
     const ending = await group.compare("--messages", "1", "--log", "none", "--timeout", "5s");
-    const trouble = `(strange) sent malformed data (In message end: ${complaint})`;
-    assert.ok(ending.stderr.includes(trouble), ending.stderr);
+    const fault = `(strange) sent malformed data (In message end: ${complaint})`;
+    assert.ok(ending.stderr.includes(fault), ending.stderr);
     assert.match(ending.stderr, /nothing can be checked/);
     assert.equal(ending.code, 1);
   });

@@ -13,7 +13,7 @@ Deno.test("the first message that a sentence names is explained", () => {
   }
 });
 
-Deno.test("people are told once what a name means, and scripts aren't", () => {
+Deno.test("the message notation is explained once to users, and never to scripts", () => {
   const said = (...terminals: "stderr"[]) => {
     const streams = new FakeStreams(terminals);
     const terminal = new Terminal({ command: "m", streams });

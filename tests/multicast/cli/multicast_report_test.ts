@@ -20,7 +20,7 @@ import { ioTest } from "../../permissions.ts";
 
 const MADE = { version: "1.2.3", command: null, facts: [] };
 
-/** What a report has of a run, and what it tells of it. */
+/** Returns a run's section of a report, and its summary. */
 async function reportOn(
   run: Run,
   problems: string[] = [],
@@ -72,8 +72,8 @@ Deno.test("of many processes that have something the matter, five are named", as
   const run = runOf(["m1 d0:1", ...six.map(() => "r0:1 d0:1")], six.map((process) => process + 1));
   const [, story] = await reportOn(run, six.map((process) => `process ${process} is gone`));
   assert.equal(story.filter((sentence) => sentence.endsWith(" is gone.")).length, 5);
-  const incomplete = (told: string[]) =>
-    told.find((sentence) => /only partly known/.test(sentence));
+  const incomplete = (sentences: string[]) =>
+    sentences.find((sentence) => /only partly known/.test(sentence));
   assert.match(
     incomplete(story)!,
     /what p1, p2, p3, p4, p5 and 1 others? did is only partly known: they /,
@@ -104,7 +104,7 @@ ioTest(
     }),
 );
 
-Deno.test("of a run that was interrupted a report tells that, and no story as of a whole one", async () => {
+Deno.test("the report of an interrupted run says so, and doesn't summarize it as complete", async () => {
   const cutShort = `lamport: ${CUT_SHORT}.`;
   const kept = runOf(["m1+1 d0:1+2", "r0:1+3 d0:1+3"]);
   const [first, [same]] = await reportOn(kept);
@@ -121,7 +121,7 @@ Deno.test("of a run that was interrupted a report tells that, and no story as of
   ]);
 });
 
-Deno.test("of crashes, only those are told alone after which the group didn't go on", async () => {
+Deno.test("only crashes without a following view change are reported separately", async () => {
   const run = runOf(["m1+1 d0:1+2", "r0:1+2 d0:1+3 m1+8 d1:1+9"], [0, 1]);
   const view = { restored: 0, since: 1, at: 1 };
   const left = [{ process: 0, why: "ended" }] as const;
@@ -142,7 +142,7 @@ Deno.test("of crashes, only those are told alone after which the group didn't go
   assert.match(story.join(), /process 0 crashed/);
 });
 
-Deno.test("a crash that kept all from the end is told, and what is missing is no disagreement", async () => {
+Deno.test("a crash that blocked all processes is reported, and missing messages aren't a disagreement", async () => {
   const run = runOf(["m1+10 d0:1+20 m2+30", "r0:1+15", "r0:1+15 d0:1+25"], [0, 1, 2]);
   const links = { process: 1, links: [], end: null };
   const trace = (at: number): NetworkTrace => ({

@@ -56,7 +56,7 @@ ioTest(`manager, peers and comparison server on four machines find each other${s
   assertClean(runsOf(mixed)[0], 60);
   assert.equal(mixed.code, 0);
 
-  // It tells others an address to which no way leads.
+  // It advertises an unreachable address.
   await using lost = startPeer(second!, at, "p2", `${second!.address}:0`, "192.0.2.1:0");
   await lost.event("listening");
   const { stderr, code } = await compare(fourth!, at, "--names", "p1,p2");
@@ -95,8 +95,8 @@ ioTest(`a closed group is there for other machines by default${skipped}`, {
   const ending = await runToEnd(["compare", "--manager", there, ...words], second);
   assertClean(runsOf(ending)[0], 60);
   assert.equal(ending.code, 0);
-  const stranger = await runToEnd(["manager", "list", "--manager", there], machines.all[1]);
-  assert.match(stranger.stderr, /this group is closed: give its secret with --secret-file/);
+  const outsider = await runToEnd(["manager", "list", "--manager", there], machines.all[1]);
+  assert.match(outsider.stderr, /this group is closed: give its secret with --secret-file/);
   for (const { stderr } of [await p0.stop(), await p1.stop()]) assert.doesNotMatch(stderr, /warn/);
 });
 

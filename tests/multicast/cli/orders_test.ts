@@ -169,7 +169,7 @@ for (
   );
 }
 
-ioTest("a mistake in another order than the one that is simulated is refused", async () => {
+ioTest("a bug in another order than the simulated one is refused", async () => {
   const { code, stderr } = await runHere([
     "simulate",
     "order",

@@ -77,7 +77,7 @@ function around(run: string, events: string): string {
     `${events}{"event":"end","run":"${run}","process":1,"complete":true}\n`;
 }
 
-ioTest("a peer tells with whom its group goes on, and without whom", async () => {
+ioTest("a peer prints the members of each new view, and the departures", async () => {
   await using group = await Group.start(...plain(2));
   const killed = group.startPeer("--name", "p2");
   await killed.event("listening");
@@ -91,7 +91,7 @@ ioTest("a peer tells with whom its group goes on, and without whom", async () =>
   await comparing;
 });
 
-ioTest("peers are told where others are reached by --advertise", async () => {
+ioTest("peers reach each other at their --advertise addresses", async () => {
   await using tap = DatagramTap.open();
   await using group = await Group.start(["--advertise", tap.address], ...plain(2));
   tap.forwardTo(await addressOf(group.peers[0]!));
@@ -162,7 +162,7 @@ ioTest("a region without a topology is a label, for lists and reports", async ()
   assert.deepEqual(listed.toSorted(), ["p0 mars", "p1 null"]);
 });
 
-ioTest("a peer without a manager is told so", async () => {
+ioTest("a peer without a manager reports an error", async () => {
   assertRefused(
     await peer("127.0.0.1:1"),
     1,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { ProgressLine } from "../../../src/multicast/cli/progress_line.ts";
 
-Deno.test("a line of progress tells how much of the whole is done", () => {
+Deno.test("the progress line shows how much of the total is done", () => {
   const line = new ProgressLine("lamport", 6, 300, () => 0);
   assert.equal(
     line.describe({ multicast: 120, delivered: 600, awaited: new Map([[2, 5]]), slowest: null }),

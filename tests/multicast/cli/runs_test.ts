@@ -38,7 +38,7 @@ ioTest(
 );
 
 ioTest(
-  "only the first processes multicast where it is told so, one message at a time",
+  "with --senders and --outstanding 1, only the first processes multicast, one message at a time",
   async () => {
     const ending = await run(4, [
       "--messages",
@@ -140,23 +140,26 @@ for (const [peers, messages, more] of SIZES) {
   });
 }
 
-ioTest("with no interval the rate is told, and thousands of messages hold", async () => {
-  const ending = await run(3, [
-    "--messages",
-    "3000",
-    "--payload",
-    "64",
-    "--interval",
-    "0ms",
-    "--order",
-    "lamport",
-  ]);
-  const [event] = runsOf(ending);
-  assertClean(event, 9000);
-  assert.deepEqual(usualKeys(event), [...RUN_KEYS.slice(0, -1), "deliveredPerSecond", "witness"]);
-  assert.ok(event.deliveredPerSecond! > 100, `${event.deliveredPerSecond} a second`);
-  assert.equal(ending.code, 0);
-});
+ioTest(
+  "without an interval the rate is reported, and thousands of messages keep the promises",
+  async () => {
+    const ending = await run(3, [
+      "--messages",
+      "3000",
+      "--payload",
+      "64",
+      "--interval",
+      "0ms",
+      "--order",
+      "lamport",
+    ]);
+    const [event] = runsOf(ending);
+    assertClean(event, 9000);
+    assert.deepEqual(usualKeys(event), [...RUN_KEYS.slice(0, -1), "deliveredPerSecond", "witness"]);
+    assert.ok(event.deliveredPerSecond! > 100, `${event.deliveredPerSecond} a second`);
+    assert.equal(ending.code, 0);
+  },
+);
 
 ioTest("of a run that ended before it began, nothing is said to hold", async () => {
   const args = ["--messages", "5", "--order", "causal", "--timeout", "1s"];

@@ -74,10 +74,10 @@ async function assertTrue(run: Run, texts: LogTexts, facts: string | null): Prom
   }
   const { event: { properties } } = judgeLogged(read[0]!);
   for (const property of REPORTED_PROPERTIES) {
-    const told = properties[property];
-    if (told === "inconclusive" || (told === "violated" && !isHonest)) continue;
+    const described = properties[property];
+    if (described === "inconclusive" || (described === "violated" && !isHonest)) continue;
     assert.equal(
-      told,
+      described,
       REFERENCE[property](truth),
       `${property} of ${describeSample({ run, damaged: new Set() })}\nby\n` +
         [...texts].map(([name, text]) => `${name}:\n${text}`).join(""),
@@ -85,7 +85,7 @@ async function assertTrue(run: Run, texts: LogTexts, facts: string | null): Prom
   }
 }
 
-Deno.test("no verdict on damaged logs is false, if run.json tells what there was", async () => {
+Deno.test("no verdict on damaged logs is false, if run.json has the event counts", async () => {
   await fc.assert(
     fc.asyncProperty(happenings, damages, async (run, damages) => {
       const texts = textsOf(run);

@@ -149,7 +149,7 @@ Deno.test("one event that names the process is enough for a log of one", async (
   assert.equal(event.properties.total, "violated");
 });
 
-Deno.test("it is an error if some events of a log are anybody's", async () => {
+Deno.test("it is an error if some events of a log have no process", async () => {
   const rows = ["process,sender,seq", "1,1,1", ",2,1", "2,2,1", ",1,1"];
   // Some programs leave out zeros.
   const lines = [{ sender: 1, seq: 1 }, { process: 1, sender: 1, seq: 1 }].map((fields) =>
@@ -288,7 +288,7 @@ Deno.test("runs that are marked in the logs are judged one by one", async () => 
   }
 });
 
-Deno.test("runs without marks are told apart by their clocks, or not judged", async () => {
+Deno.test("runs without marks are separated by their clocks, or not checked", async () => {
   const timed = textsOf(runOf(["m1@1 r1:1@2 0:1@3 1:1@3", "m1@1 r0:1@2 0:1@3 1:1@3"]));
   const twice = new Map([...timed].map(([file, text]) => [file, text + text]));
   const runs = await readTexts(twice);

@@ -45,7 +45,7 @@ function write(trace: NetworkTrace): string {
   return [...formatNetworkTrace(trace)].join("");
 }
 
-Deno.test("a trace is written with a line for each fault and flight, without what is usual", () => {
+Deno.test("a trace is written with a line for each fault and flight, omitting defaults", () => {
   assert.equal(
     write(TRACE),
     `{"healedAt":null,"left":7,"faults":[

@@ -44,7 +44,7 @@ Deno.test("what a process dropped is compared with what the others sent to it", 
   assert.deepEqual(limits(9), ["path", "path"]);
 });
 
-Deno.test("paths on which somebody only listened are left out", () => {
+Deno.test("paths from processes that only listened are omitted", () => {
   const paths = pathsOf([
     end(0, { ...PATH, to: 1, bytesPerSecond: 5000 }, { ...PATH, to: 2, bytesPerSecond: 4000 }),
     end(1, { ...PATH, to: 0, bytesPerSecond: 1 }),
@@ -67,9 +67,9 @@ Deno.test("the paths that were in the way come first, then the slow and the long
 
 Deno.test("paths to nobody are ignored, and numbers have no needless digits", () => {
   const path = { bytesPerSecond: 1234.56, lostRate: 1 / 3, datagramBytes: 1400 };
-  const told = (to: number, roundTripMs: number | null) =>
+  const reported = (to: number, roundTripMs: number | null) =>
     ({ ...path, to, roundTripMs, limitedBy: "sender" }) as const;
-  assert.deepEqual(pathsOf([end(0, told(0, 1), told(1, 1 / 3), told(2, null))], 2), [{
+  assert.deepEqual(pathsOf([end(0, reported(0, 1), reported(1, 1 / 3), reported(2, null))], 2), [{
     from: 0,
     to: 1,
     roundTripMs: 0.333,

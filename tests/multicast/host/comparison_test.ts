@@ -32,7 +32,7 @@ const SPEC: RunSpec = {
 
 const onProgress = () => {};
 
-/** Somebody who looks on, and what they have seen of so many processes. */
+/** A viewer that records the events of each process. */
 function makeViewer(processes: number, maxEvents: number) {
   const seen = Array.from({ length: processes }, (_, p) => new Journal(p));
   const joined = new Set<number>();
@@ -53,7 +53,7 @@ function makeViewer(processes: number, maxEvents: number) {
   return { seen, viewer };
 }
 
-/** Runs three peers with somebody who looks on; returns what they saw, and the number of times. */
+/** Runs three peers with a viewer; returns what it saw, and the number of calls. */
 async function watch(maxEvents: number) {
   const peers = await Promise.all(Array.from({ length: 3 }, () =>
     PeerHost.open({
@@ -79,7 +79,7 @@ async function watch(maxEvents: number) {
   return { seen, looks: viewer.looks, compared };
 }
 
-/** The first events of a process, without their sizes, which a viewer isn't told. */
+/** The first events of a process, without their sizes, which a viewer doesn't get. */
 function beginning({ run }: ComparedRun, process: number, count: number) {
   const { size: _, ...columns } = run.journals.get(process)!.columns();
   return Object.values(columns).map((column) => column.slice(0, count));
@@ -185,7 +185,7 @@ ioTest("what a peer still says of the run before is no part of this one", async 
 });
 
 ioTest(
-  "a peer's clock that jumped during the run is told, and none by peers that don't know",
+  "a peer's clock jump is reported, and older peers report none",
   async () => {
     const jumpOf = async (end: typeof END) => {
       const { compared } = await runWith(async (say) => {
@@ -198,7 +198,7 @@ ioTest(
   },
 );
 
-ioTest("it is told how far each process is", async () => {
+ioTest("each process's progress is reported", async () => {
   const { progress } = await runWith(async (say) => {
     await say(ACCEPTED);
     const state = { type: "progress", state: "running", waitingFor: [] } as const;
@@ -219,7 +219,7 @@ ioTest("a log whose process failed while it handed it over lacks its end", async
   assert.equal(run.journals.get(0)!.length, 2);
 });
 
-ioTest("who keeps the others from going faster is told while that is so", async () => {
+ioTest("the slowest process is reported while it limits the others", async () => {
   const found = Promise.withResolvers<void>();
   const slowTo = (to: number, limitedBy: "sender" | "path") => ({
     to,
@@ -273,12 +273,12 @@ ioTest("what both ends know of a path is put together", async () => {
     await comparison.close();
     return { overflowed, paths, busyRates };
   };
-  const told = await compare(({ process }) => ({
+  const reported = await compare(({ process }) => ({
     paths: [{ to: 1 - process, ...path, limitedBy: "path" }],
     dropped: process,
     busyRate: process / 2,
   }));
-  assert.deepEqual(told, {
+  assert.deepEqual(reported, {
     overflowed: 1,
     paths: [
       { from: 0, to: 1, ...path, limitedBy: "receiver" },

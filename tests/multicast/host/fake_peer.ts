@@ -38,7 +38,7 @@ export class FakePeer implements AsyncDisposable {
     this.member = { name, udp, control: server.address, region: null, ageMs: 0, ...more };
   }
 
-  /** Begins to listen. It ends a connection on which it is told to crash. */
+  /** Starts listening. A crash request closes the connection. */
   static async open(
     name: string,
     script: PeerScript,

@@ -19,12 +19,12 @@ const MESSAGES = 20;
 
 /** A socket whose handler comes later. */
 class Node implements DatagramHandler {
-  readonly #news: News;
+  readonly #changed: News;
   socket!: DatagramSocket;
   host: GroupHost | null = null;
 
-  constructor(news: News) {
-    this.#news = news;
+  constructor(changed: News) {
+    this.#changed = changed;
   }
 
   receive(bytes: Uint8Array): void {
@@ -33,7 +33,7 @@ class Node implements DatagramHandler {
 
   endTurn(): void {
     this.host?.endTurn();
-    this.#news.tell();
+    this.#changed.tell();
   }
 }
 
@@ -43,7 +43,7 @@ function startClient(
   socket: Socket,
   members: readonly Member[],
   secret: Uint8Array | null,
-  news: News,
+  changed: News,
 ) {
   const self = members.length - 1;
   const payloads = new Payloads(PAYLOAD_BYTES);
@@ -63,7 +63,7 @@ function startClient(
   socket.on("message", (bytes, { port }) => {
     const text = seal ? seal.receive(bytes, port) : bytes;
     if (text) client.receive(text, performance.now());
-    news.tell();
+    changed.tell();
   });
   let count = 0;
   const ticking = setInterval(() => {
@@ -78,8 +78,8 @@ function startClient(
 
 /** Lets two processes and a client multicast until all have everything. */
 async function runWithClient(secret: Uint8Array | null): Promise<void> {
-  const news = new News();
-  const nodes = [new Node(news), new Node(news)];
+  const changed = new News();
+  const nodes = [new Node(changed), new Node(changed)];
   for (const node of nodes) {
     const door = new Door(secret && sealWith(secret), assert.fail);
     node.socket = await DatagramSocket.open(ANY, node, door);
@@ -105,8 +105,8 @@ async function runWithClient(secret: Uint8Array | null): Promise<void> {
     }, node.socket);
   }
   {
-    using running = startClient(socket, members, secret, news);
-    await news.until(
+    using running = startClient(socket, members, secret, changed);
+    await changed.until(
       "end",
       () => running.client.complete && nodes.every(({ host }) => host!.complete),
     );

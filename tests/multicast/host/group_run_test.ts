@@ -58,7 +58,7 @@ async function run(
   change: Partial<RunSpec> = {},
   others: FakePeer[] = [],
 ) {
-  const news: RunNews[] = [];
+  const events: RunNews[] = [];
   const { signal } = new AbortController();
   const members = peers.map(({ member }) => member);
   const comparison = await Comparison.connect(members, peers.length, signal);
@@ -67,19 +67,19 @@ async function run(
     signal,
     registered,
     onProgress: () => {},
-    onNews: (each) => void news.push(each),
+    onNews: (each) => void events.push(each),
   });
   await comparison.close();
-  return { compared, news };
+  return { compared, news: events };
 }
 
-const LASTING: Partial<Member> = { lasting: true };
+const WITH_VIEW_CHANGES: Partial<Member> = { lasting: true };
 
-/** Opens peers that do the same, if not told otherwise. */
+/** Opens peers with the same default behaviour. */
 async function open(
   stack: AsyncDisposableStack,
   scripts: readonly PeerScript[],
-  more: Partial<Member> = LASTING,
+  more: Partial<Member> = WITH_VIEW_CHANGES,
 ): Promise<FakePeer[]> {
   const peers = await Promise.all(
     scripts.map((script, p) => FakePeer.open(`p${p}`, script, more)),
@@ -101,13 +101,15 @@ ioTest("a group that can go on does so without a process that ends, whose log co
     await peers[2]![Symbol.asyncDispose]();
     gone.resolve();
   }]);
-  const { compared: { run: { journals, incomplete, cut }, problems }, news } = await run(peers);
+  const { compared: { run: { journals, incomplete, cut }, problems }, news: events } = await run(
+    peers,
+  );
   assert.deepEqual(journals.get(2)!.length, 1);
   assert.deepEqual(journals.get(0)!.views.map(({ number }) => number), [2]);
   assert.deepEqual([incomplete, cut], [new Set([2]), new Set([2])]);
   assert.deepEqual(problems.map(({ process, culprit }) => [process, culprit]), [[2, true]]);
-  assert.deepEqual(news.map(({ type }) => type).sort(), ["gone", "view"]);
-  const change = news.find(({ type }) => type === "view");
+  assert.deepEqual(events.map(({ type }) => type).sort(), ["gone", "view"]);
+  const change = events.find(({ type }) => type === "view");
   assert.deepEqual(change, {
     type: "view",
     number: 2,
@@ -120,9 +122,9 @@ ioTest("a group that can go on does so without a process that ends, whose log co
 });
 
 ioTest(
-  "with one old member, and without order or logs, nobody is told how patient to be",
+  "no failure timeout is sent with an old member, without an order, or without logs",
   async () => {
-    const told = async (more: Partial<Member>, change: Partial<RunSpec>) => {
+    const reported = async (more: Partial<Member>, change: Partial<RunSpec>) => {
       await using stack = new AsyncDisposableStack();
       const script: PeerScript = async (say) => {
         for (const reply of [ACCEPTED, END]) await say(reply);
@@ -136,12 +138,12 @@ ioTest(
       assert.deepEqual(first, second);
       return first;
     };
-    assert.deepEqual(await told(LASTING, {}), [50, undefined]);
-    assert.deepEqual(await told({}, {}), [undefined, undefined]);
-    assert.deepEqual(await told(LASTING, { order: "none" }), [undefined, undefined]);
+    assert.deepEqual(await reported(WITH_VIEW_CHANGES, {}), [50, undefined]);
+    assert.deepEqual(await reported({}, {}), [undefined, undefined]);
+    assert.deepEqual(await reported(WITH_VIEW_CHANGES, { order: "none" }), [undefined, undefined]);
     // But datagrams may still be large.
-    assert.deepEqual(await told(LASTING, { log: false }), [undefined, true]);
-    assert.deepEqual(await told({}, { log: false }), [undefined, undefined]);
+    assert.deepEqual(await reported(WITH_VIEW_CHANGES, { log: false }), [undefined, true]);
+    assert.deepEqual(await reported({}, { log: false }), [undefined, undefined]);
   },
 );
 
@@ -156,7 +158,7 @@ Deno.test("an older manager says of nobody whether it can go on", () => {
 });
 
 ioTest(
-  "who crashes as planned is no problem, and whoever is started again takes the place",
+  "a planned crash isn't a problem, and the restarted process takes over the slot",
   async () => {
     await using stack = new AsyncDisposableStack();
     const back = Promise.withResolvers<void>();
@@ -185,20 +187,20 @@ ioTest(
       back.resolve();
       await again!.asked("stop");
       await say(END);
-    }], { ...LASTING, name: "p2" });
+    }], { ...WITH_VIEW_CHANGES, name: "p2" });
     const plan: FaultPlan = {
       ...NO_PLAN,
       crashes: [{ process: 2, atMs: 20 }],
       restarts: [{ process: 2, atMs: 40 }],
     };
-    const { compared, news } = await run(peers, { plan, messages: 5 }, [again!]);
+    const { compared, news: events } = await run(peers, { plan, messages: 5 }, [again!]);
     assert.deepEqual(compared.problems, []);
     assert.equal(compared.run.processes, 4);
     assert.deepEqual(compared.run.returns, new Map([[3, 2]]));
     assert.deepEqual(compared.names, ["p0", "p1", "p2", "p2"]);
     const { process, members, joins, stays, messages } = again!.start!;
     assert.deepEqual([process, members.length, joins, stays, messages], [3, 4, true, true, 4]);
-    assert.deepEqual(news.map(({ type }) => type), ["crash", "view", "restart", "view"]);
+    assert.deepEqual(events.map(({ type }) => type), ["crash", "view", "restart", "view"]);
   },
 );
 
@@ -217,10 +219,10 @@ ioTest("what is planned is asked of those whom it concerns", async () => {
     stops: [{ process: 1, fromMs: 5, untilMs: 10 }],
     cuts: [{ parts: [[0], [2]], fromMs: 5, untilMs: 10 }],
   };
-  const { news } = await run(peers, { plan });
+  const { news: events } = await run(peers, { plan });
   const asked = peers.map(({ requests }) => requests.filter((type) => /^(pause|cut)$/.test(type)));
   assert.deepEqual(asked, [["cut"], ["pause"], ["cut"]]);
-  assert.deepEqual(news.map(({ type }) => type).sort(), ["cut", "stop"]);
+  assert.deepEqual(events.map(({ type }) => type).sort(), ["cut", "stop"]);
 });
 
 ioTest("who is left out when the others have finished is not waited for", async () => {
@@ -235,10 +237,10 @@ ioTest("who is left out when the others have finished is not waited for", async 
     await peers[2]!.asked("finish");
     await say({ ...END, complete: false, waitingFor: [0, 1] });
   }]);
-  const { compared: { problems }, news } = await run(peers);
+  const { compared: { problems }, news: events } = await run(peers);
   const reason = "was outside the group when the run ended";
   assert.deepEqual(problems, [{ process: 2, name: "p2", reason, culprit: false }]);
-  assert.ok(news.every(({ type }) => type !== "lost"), "the others have finished");
+  assert.ok(events.every(({ type }) => type !== "lost"), "the others have finished");
 });
 
 ioTest("a run ends soon if too few have survived, and says so", async () => {
@@ -256,8 +258,8 @@ ioTest("a run ends soon if too few have survived, and says so", async () => {
     const crashes = [0, 1, 2].slice(0, dead).map((process) => ({ process, atMs: 10 }));
     // Those who are started again couldn't join.
     const restarts = [{ process: 0, atMs: 3_600_000 }];
-    const { news } = await run(peers, { plan: { ...NO_PLAN, crashes, restarts } });
-    return news.filter(({ type }) => type === "lost");
+    const { news: events } = await run(peers, { plan: { ...NO_PLAN, crashes, restarts } });
+    return events.filter(({ type }) => type === "lost");
   };
   assert.deepEqual(await survivors(2), [{ type: "lost", processes: [2] }]);
   assert.deepEqual(await survivors(3), [{ type: "lost", processes: [] }]);

@@ -12,7 +12,7 @@ const FIRST_LINE =
 const lastLine = (isComplete: boolean) =>
   `{"event":"end","run":"000000000abc","process":1,"complete":${isComplete}}\n`;
 
-function refuseTrouble(reason: string): void {
+function failOnWarning(reason: string): void {
   throw new Error(reason);
 }
 
@@ -27,7 +27,7 @@ function fullDisk(): Disposable {
 ioTest("a run's events are in the file while it goes on, each once", async () => {
   using dir = new TemporaryFolder();
   const path = `${dir}/b.jsonl`;
-  const log = await JournalFile.open(path, refuseTrouble);
+  const log = await JournalFile.open(path, failOnWarning);
   log.create();
   const journal = new Journal(1);
   log.begin(START, journal);
@@ -46,7 +46,7 @@ ioTest("a run's events are in the file while it goes on, each once", async () =>
 ioTest("views are in the file where they began, each once", async () => {
   using dir = new TemporaryFolder();
   const path = `${dir}/b.jsonl`;
-  const log = await JournalFile.open(path, refuseTrouble);
+  const log = await JournalFile.open(path, failOnWarning);
   log.create();
   const journal = new Journal(1);
   log.begin(START, journal);
@@ -69,7 +69,7 @@ ioTest("a run goes on a line of its own behind what a killed process left", asyn
   using dir = new TemporaryFolder();
   const path = `${dir}/b.jsonl`;
   await Deno.writeTextFile(path, '{"event":"deli');
-  const log = await JournalFile.open(path, refuseTrouble);
+  const log = await JournalFile.open(path, failOnWarning);
   log.begin(START, new Journal(1));
   await log.close();
   assert.equal(
@@ -82,8 +82,8 @@ ioTest("a run goes on a line of its own behind what a killed process left", asyn
 ioTest("a full disk is reported for each run, and nobody waits for it", async () => {
   using dir = new TemporaryFolder();
   const path = `${dir}/b.jsonl`;
-  const troubles: string[] = [];
-  const log = await JournalFile.open(path, (reason) => troubles.push(reason));
+  const warnings: string[] = [];
+  const log = await JournalFile.open(path, (reason) => warnings.push(reason));
   using _disk = fullDisk();
   for (let run = 1; run <= 2; run++) {
     const journal = new Journal(1);
@@ -92,6 +92,6 @@ ioTest("a full disk is reported for each run, and nobody waits for it", async ()
     log.end(journal, true);
   }
   await log.close();
-  assert.deepEqual(troubles, Array(2).fill(`Cannot write ${path}: no space left on device`));
+  assert.deepEqual(warnings, Array(2).fill(`Cannot write ${path}: no space left on device`));
   assert.equal(log.hasFailed, true);
 });

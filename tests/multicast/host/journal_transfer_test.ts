@@ -173,7 +173,7 @@ Deno.test("random bytes in the columns are appended or refused, never half", () 
   }));
 });
 
-/** Takes a journal in, chunk by chunk, as fast as it is told to. */
+/** Receives a journal chunk by chunk, at a rate that the test controls. */
 class Receiver {
   readonly journal = new Journal(1);
   readonly lengths: number[] = [];

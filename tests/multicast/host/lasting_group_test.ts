@@ -57,7 +57,7 @@ ioTest("a process that is started again joins, and has the log of all others", a
   assert.deepEqual(first.deliveries.slice(0, killed.deliveries.length), killed.deliveries);
 });
 
-ioTest("a process that stands still is left out, and comes back when it wakes up", async () => {
+ioTest("a paused process is excluded, and rejoins when it resumes", async () => {
   await using group = await PeerGroup.start(3, { messages: 500, patienceMs: 300 });
   const [first, second, still] = group.peers as [PeerProcess, PeerProcess, PeerProcess];
   await group.until("load", () => haveDelivered(group.peers, 100));
@@ -70,7 +70,7 @@ ioTest("a process that stands still is left out, and comes back when it wakes up
   assert.equal(first.deliveries.length, 1500);
 });
 
-ioTest("a process that is to stand still does so, and goes on", async () => {
+ioTest("a process pauses on request, and then continues", async () => {
   await using group = await PeerGroup.start(3, { messages: 100, patienceMs: 300 });
   const [first, second, still] = group.peers as [PeerProcess, PeerProcess, PeerProcess];
   await group.until("group", () => haveDelivered(group.peers, 300));

@@ -1,8 +1,6 @@
 /**
- * A process that is in every group that anybody asks for, at the port in its argument. It says how
- * many have asked. It closes the first connection, so the second shows that its identity was read.
- *
- * @module
+ * A process that claims membership in any group, at the port in its argument, and prints the number
+ * of requests. It closes the first connection, so a second one shows that its identity was read.
  */
 
 import { ownIdentity } from "../../../src/core/host/process_identity.ts";

@@ -50,7 +50,7 @@ class Watcher implements AsyncDisposable {
 /** A process that is a member, and says how often it was asked. */
 class MemberProcess {
   readonly #child: Deno.ChildProcess;
-  readonly #news = new News(() => this.#said);
+  readonly #changed = new News(() => this.#said);
   #said = "";
 
   constructor({ port }: Member) {
@@ -61,7 +61,7 @@ class MemberProcess {
   }
 
   async until(count: number): Promise<void> {
-    await this.#news.until(`line ${count}`, () => this.#said.split("\n").includes(`${count}`));
+    await this.#changed.until(`line ${count}`, () => this.#said.split("\n").includes(`${count}`));
   }
 
   async kill(): Promise<void> {
@@ -72,22 +72,22 @@ class MemberProcess {
   async #read(): Promise<void> {
     for await (const text of this.#child.stdout.pipeThrough(new TextDecoderStream())) {
       this.#said += text;
-      this.#news.tell();
+      this.#changed.tell();
     }
-    this.#news.end();
+    this.#changed.end();
   }
 }
 
-/** A server that does as it is told, and counts its connections. */
+/** A scripted server that counts its connections. */
 async function serve(member: Member, handler: ConnectionHandler) {
-  const news = new News();
+  const changed = new News();
   let count = 0;
   const server = await TcpServer.listen(member, async (connection) => {
     count++;
-    news.tell();
+    changed.tell();
     await handler(connection);
   });
-  const untilAsked = (times: number) => news.until(`${times} connections`, () => count >= times);
+  const untilAsked = (times: number) => changed.until(`${times} connections`, () => count >= times);
   return { untilAsked, close: () => server.close() };
 }
 
@@ -102,7 +102,7 @@ ioTest("a process that is killed is known to have ended", async () => {
   await watcher.untilEnded(member);
 });
 
-ioTest("a connection that breaks proves nothing while somebody listens", async () => {
+ioTest("a broken connection proves nothing while the port is still open", async () => {
   const member = memberAt(freePort());
   const { untilAsked, close } = await serve(member, async (connection) => {
     await connection.receive();

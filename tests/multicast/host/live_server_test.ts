@@ -18,7 +18,7 @@ async function open(options: LiveFeedOptions = {}) {
   };
 }
 
-/** A viewer: what it has been told so far. */
+/** A viewer that records the messages it receives. */
 class Viewer {
   readonly #reader: ReadableStreamDefaultReader<string>;
   text = "";
@@ -46,7 +46,7 @@ class Viewer {
     return [...this.text.matchAll(/^id: (.+)$/gm)].at(-1)![1]!;
   }
 
-  /** Reads until it has got so many messages; to the end unless told otherwise. */
+  /** Reads this many messages; by default, all of them. */
   async read(count = Infinity): Promise<unknown[]> {
     while (this.messages.length < count) {
       const { done, value } = await this.#reader.read();
@@ -95,7 +95,7 @@ function timersByHand(): { runAll(): void } & Disposable {
   };
 }
 
-ioTest("who comes late is told everything that still matters, in order", async () => {
+ioTest("a late viewer gets all retained messages, in order", async () => {
   await using live = await open();
   const { server, feed } = live;
   let isFirst = false;
@@ -120,26 +120,29 @@ ioTest("who comes late is told everything that still matters, in order", async (
   assert.equal(feed.readers, 0);
 });
 
-ioTest("who comes again goes on where it was; of another server it begins anew", async () => {
-  await using live = await open();
-  const { server, feed } = live;
-  for (let n = 1; n <= 3; n++) feed.publish({ n });
-  const first = await Viewer.open(server.url);
-  await first.read(3);
-  await first.leave();
-  feed.publish({ n: 4 });
-  const headers = (id: string) => ({ "last-event-id": id });
-  const again = await Viewer.open(server.url, headers(first.lastId));
-  assert.deepEqual(await again.read(1), [{ n: 4 }]);
-  const [token] = first.lastId.split("-");
-  const foreign = ["00000000-2", "nonsense", `${token}-x`, "", `${token}--1`];
-  const others = await Promise.all(foreign.map((id) => Viewer.open(server.url, headers(id))));
-  const beyond = await Viewer.open(server.url, headers(`${token}-999999`));
-  feed.end();
-  assert.deepEqual(await beyond.read(), []);
-  for (const other of others) assert.equal((await other.read()).length, 4);
-  await again.read();
-});
+ioTest(
+  "a reconnecting viewer resumes, but starts from the beginning at another server",
+  async () => {
+    await using live = await open();
+    const { server, feed } = live;
+    for (let n = 1; n <= 3; n++) feed.publish({ n });
+    const first = await Viewer.open(server.url);
+    await first.read(3);
+    await first.leave();
+    feed.publish({ n: 4 });
+    const headers = (id: string) => ({ "last-event-id": id });
+    const again = await Viewer.open(server.url, headers(first.lastId));
+    assert.deepEqual(await again.read(1), [{ n: 4 }]);
+    const [token] = first.lastId.split("-");
+    const foreign = ["00000000-2", "nonsense", `${token}-x`, "", `${token}--1`];
+    const others = await Promise.all(foreign.map((id) => Viewer.open(server.url, headers(id))));
+    const beyond = await Viewer.open(server.url, headers(`${token}-999999`));
+    feed.end();
+    assert.deepEqual(await beyond.read(), []);
+    for (const other of others) assert.equal((await other.read()).length, 4);
+    await again.read();
+  },
+);
 
 /** Looks on and then reads nothing. */
 async function stall(port: number): Promise<Deno.TcpConn> {
@@ -170,7 +173,7 @@ ioTest("who takes nothing is sent away", async () => {
   await next.leave();
 });
 
-ioTest("who has taken everything may wait for news as long as it takes", async () => {
+ioTest("a viewer that has read everything may wait indefinitely", async () => {
   using timers = timersByHand();
   const feed = new LiveFeed();
   const reader = feed.read(null).getReader();
@@ -179,12 +182,12 @@ ioTest("who has taken everything may wait for news as long as it takes", async (
   assert.match(await next(), /^retry: /);
   feed.publish({ n: 1 });
   assert.match(await next(), /"n":1/);
-  const news = next();
+  const pending = next();
   await new Promise<void>((resolve) => setImmediate(resolve)); // It has asked for the next one.
   timers.runAll();
   assert.equal(feed.readers, 1);
   feed.publish({ n: 2 });
-  assert.match(await news, /"n":2/);
+  assert.match(await pending, /"n":2/);
   await reader.cancel();
 });
 
@@ -218,7 +221,7 @@ ioTest("there is room for so many viewers, and then again when one has left", as
   for (const other of others) await other.read();
 });
 
-ioTest("the page is served to who asks by an address, and nothing else to anybody", async () => {
+ioTest("the page is served only by address, and nothing else is served", async () => {
   await using live = await open();
   const { server, port } = live;
   const page = await fetch(server.url);
@@ -260,7 +263,7 @@ const ASKED: readonly (readonly [string, readonly string[], page: number, events
   ["a picture elsewhere", ["Site: cross-site", "Mode: no-cors", "Dest: image"], 403, 403],
 ];
 
-/** The same where the browser tells no sites, as to addresses of other machines. */
+/** The same without Sec-Fetch-Site, which browsers omit for remote addresses. */
 const ASKED_PLAINLY: typeof ASKED = [
   ["no browser", [], 200, 200],
   ["a script elsewhere", ["Origin: http://evil.test"], 403, 403],
@@ -299,7 +302,7 @@ ioTest("it is asked for by the name that it was given, too", async () => {
   await server.close(1000);
 });
 
-ioTest("it ends in time, although somebody takes nothing", async () => {
+ioTest("the server closes in time although a viewer has stalled", async () => {
   const { server, feed, port } = await open({ stallMs: 3_600_000 });
   const connection = await stall(port);
   await untilReaders(feed, 1);

@@ -186,7 +186,7 @@ ioTest("a run.json that makes no sense is reported, and leaves every verdict ope
   }
 });
 
-ioTest("a file that can't be told to be anybody's is reported, and the rest is read", async () => {
+ioTest("a file without an identifiable process is reported, and the rest is read", async () => {
   using dir = new TemporaryFolder();
   await Deno.writeTextFile(`${dir}/empty.jsonl`, "");
   await Deno.writeTextFile(`${dir}/0.jsonl`, LINE(0));

@@ -28,7 +28,7 @@ function registrant(name: string, port: number, host = "127.0.0.1"): Registrant 
   return { name, udp: { host, port }, control: { host, port: port + 1 }, region: null };
 }
 
-/** Collects what a callback is told, and lets a test wait for the next. */
+/** Collects the arguments of a callback, and lets a test wait for the next call. */
 class Events<T> {
   readonly #queue: T[] = [];
   #waiting: ((event: T) => void) | undefined;
@@ -165,7 +165,7 @@ ioTest("a registration outlives its lease many times over, because it renews", a
   await manager.close();
 });
 
-ioTest("a registration comes back after the manager was started anew", async () => {
+ioTest("a registration is renewed after the manager restarts", async () => {
   const states = new Events<RegistrationState>();
   const first = await ManagerServer.listen(LOOPBACK, { leaseMs: 60 });
   const { address } = first;
@@ -256,7 +256,7 @@ ioTest("a manager on all addresses sees IPv4 visitors as such", async () => {
   await manager.close();
 });
 
-ioTest("a member that others can't reach where it says is told so once", async () => {
+ioTest("a member with an unreachable address is warned once", async () => {
   const own = outwardHosts(4)[0]; // Machines without a network have none.
   const cases = [
     ["127.0.0.1", { reachedAt: "192.0.2.1" }, /can't reach 127.0.0.1: .* --manager 192.0.2.1:\d+$/],
@@ -353,7 +353,7 @@ ioTest("closing a registration doesn't wait for a manager that hangs", async () 
   await server.close();
 });
 
-ioTest("whose lease has expired is said to be lost, until somebody takes its place", async () => {
+ioTest("a process whose lease has expired is listed as lost until it is replaced", async () => {
   const { manager, clock, address } = await stoppedManager({ leaseMs: 1000 });
   const ada = { name: "g/ada", udp: { host: "10.0.0.1", port: 7 }, region: null };
   const register = { type: "register", ...ada, control: ada.udp } as const;

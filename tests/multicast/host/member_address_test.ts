@@ -36,7 +36,7 @@ Deno.test("only an IP literal and port that the socket occupies are not forwarde
   }
 });
 
-Deno.test("a member from a file advertises its listed address unless told otherwise", () => {
+Deno.test("a member from a file advertises its listed address by default", () => {
   const options = listedAt("pod-a:7000", "0.0.0.0:7001");
   const bound = at("0.0.0.0:7001");
   assert.deepEqual(advertisedAddress(options, bound), at("pod-a:7000"));

@@ -23,11 +23,11 @@ import { News } from "../../news.ts";
 
 const LIMITS = { processes: 200, maxEvents: 10_000_000 };
 
-/** One process, and what it has told about its run. */
+/** One process, and what it has reported about its run. */
 export class PeerProcess {
   readonly #child: Deno.ChildProcess;
   readonly #connection: TcpConnection;
-  readonly #news: News;
+  readonly #changed: News;
 
   readonly member: RunMember;
   journal = new Journal(0);
@@ -38,15 +38,15 @@ export class PeerProcess {
     child: Deno.ChildProcess,
     connection: TcpConnection,
     member: RunMember,
-    news: News,
+    changed: News,
   ) {
     this.#child = child;
     this.#connection = connection;
     this.member = member;
-    this.#news = news;
+    this.#changed = changed;
   }
 
-  static async start(name: string, news: News): Promise<PeerProcess> {
+  static async start(name: string, changed: News): Promise<PeerProcess> {
     const [port, controlPort] = freePorts(2);
     const script = new URL("peer_process.ts", import.meta.url).pathname;
     const args = [
@@ -65,7 +65,7 @@ export class PeerProcess {
     void reader.cancel();
     const connection = await connectTcp("peer", { host: "127.0.0.1", port: controlPort! });
     const udp = { host: "127.0.0.1", port: port! };
-    return new PeerProcess(child, connection, { name, udp, region: null }, news);
+    return new PeerProcess(child, connection, { name, udp, region: null }, changed);
   }
 
   /** The messages that it has delivered, as `sender:seq`. */
@@ -97,7 +97,7 @@ export class PeerProcess {
       else if (reply.type === "progress") this.progress = reply;
       else if (reply.type === "end") this.end = reply;
       else assert.equal(reply.type, "accepted");
-      this.#news.tell();
+      this.#changed.tell();
     }
   }
 

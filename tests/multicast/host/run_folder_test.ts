@@ -47,7 +47,7 @@ ioTest("a log that isn't ours is named before a run, and stays", async () => {
     ["5.jsonl", '{"event":"deliver","sender":0,"seq":1}\n'],
     ["ada.jsonl", ""],
     ["network.json", "{}"],
-    ["1.jsonl", own.replace("101", "11")], // As many events, but somebody else's.
+    ["1.jsonl", own.replace("101", "11")], // The same number of events, but another process's.
   ] as const;
   for (const [name, text] of foreign) {
     const before = await Deno.readTextFile(`${folder}/${name}`).catch(() => null);

@@ -43,7 +43,7 @@ Deno.test("no link delays a datagram by less than it is known to", () => {
   }
 });
 
-Deno.test("no delays are told where nothing is delayed", () => {
+Deno.test("no delays are reported if no link has one", () => {
   const plain: LinkSource = { topology: null, region: null, link: null };
   assert.equal(delays(plain, 0, [null, null]), null);
   assert.equal(delays({ ...plain, link: parseLinkSpec("loss=1%") }, 0, [null, null]), null);

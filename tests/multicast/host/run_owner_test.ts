@@ -45,7 +45,7 @@ async function start(connection: TcpConnection, more: object = {}): Promise<unkn
   return connection.ending;
 }
 
-ioTest("a comparison server that promised signs of life and gives none loses its run", async () => {
+ioTest("a comparison server that stops sending its heartbeats loses its run", async () => {
   await using open = await openPeer();
   using silent = await open.connect();
   assert.equal(await start(silent, { silenceMs: 300 }), "accepted");

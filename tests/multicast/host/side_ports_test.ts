@@ -121,7 +121,7 @@ Deno.test("repairs go to the port where all is received, whatever has happened t
   assert.deepEqual(sendAll(false), [7000]);
 });
 
-Deno.test("only members of the run are told the ports of a process", () => {
+Deno.test("only members of the run get a process's side ports", () => {
   const pair = new Pair();
   const ask = (run: number, from: number) =>
     pair.ports.receive(encodePorts({ run, from, port: OWN.port, ports: null }), 0);
@@ -134,11 +134,11 @@ Deno.test("only members of the run are told the ports of a process", () => {
 });
 
 ioTest("a socket receives at its side ports too, until it is closed", async () => {
-  const news = new News();
+  const changed = new News();
   const received: string[] = [];
   const socket = await DatagramSocket.open({ host: "127.0.0.1", port: 0 }, {
     receive: (bytes) => void received.push(new TextDecoder().decode(bytes)),
-    endTurn: () => news.tell(),
+    endTurn: () => changed.tell(),
   });
   assert.deepEqual(socket.sidePorts, []);
   const ports = socket.openSidePorts();
@@ -151,7 +151,7 @@ ioTest("a socket receives at its side ports too, until it is closed", async () =
       port,
     });
   }
-  await news.until("datagrams from all ports to all side ports", () => received.length === 56);
+  await changed.until("datagrams from all ports to all side ports", () => received.length === 56);
   assert.deepEqual(new Set(received), new Set(ports.map(String)));
   await socket.close();
 });

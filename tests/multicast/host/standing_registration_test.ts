@@ -100,7 +100,7 @@ ioTest("a superseded process is a contact until its successor has it forgotten",
 });
 
 ioTest(
-  "a reported view lists its members, and tells later ones that the group existed",
+  "a reported view lists its members, and shows later joiners that the group existed",
   async () => {
     await using manager = await listen();
     await using a = await open(manager.address, "a", 1);
@@ -147,7 +147,7 @@ ioTest({
       assert.deepEqual(manager.members().map(({ name }) => name), ["g/c", "g/a"]);
     }
     await register(manager.address, "b", 4, { udp: udpOf(2) });
-    assert.equal((await a.read()).dead.length, 1, "its ID tells it from a later process");
+    assert.equal((await a.read()).dead.length, 1, "its ID distinguishes it from a later process");
     await register(manager.address, "b", 5, { udp: udpOf(2), id: undefined });
     assert.deepEqual((await a.read()).dead, [], "an older member has its name and address");
   },
@@ -224,7 +224,7 @@ ioTest("an operator's request is refused for a member that is heard", async () =
   assert.deepEqual(manager.members(), []);
 });
 
-ioTest("the first member of a view reads the list without seeking anybody", async () => {
+ioTest("the first member of a view polls the list even when it isn't seeking", async () => {
   await using manager = await listen();
   await using a = await open(manager.address, "a", 1, { title: undefined });
   const list = await new Promise<GroupList>((resolve) => a.watch(() => false, resolve, () => true));
@@ -239,11 +239,11 @@ ioTest("a member of a group of programs waits for its manager, with one warning"
 
   const warnings: string[] = [];
   const warned = Promise.withResolvers<void>();
-  const onTrouble = (line: string) => {
+  const onWarning = (line: string) => {
     warnings.push(line);
     warned.resolve();
   };
-  const opening = open(address, "a", 1, { signal, onTrouble });
+  const opening = open(address, "a", 1, { signal, onTrouble: onWarning });
   await warned.promise;
   await using manager = await listen({}, address);
   await using _a = await opening;

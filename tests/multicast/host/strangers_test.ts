@@ -1,4 +1,4 @@
-/** Strangers do what they can to the ports of a group, in bounded loops; its own work goes on. */
+/** Attackers flood the ports of a group, in bounded loops, while the group keeps working. */
 
 import assert from "node:assert/strict";
 import { Door } from "../../../src/core/host/door.ts";
@@ -57,7 +57,7 @@ async function flood({ udp, control }: PeerHost): Promise<Deno.TcpConn[]> {
 
 for (const isClosed of [true, false]) {
   ioTest(
-    `${isClosed ? "a closed" : "an open"} group works while strangers flood its ports`,
+    `${isClosed ? "a closed" : "an open"} group works while attackers flood its ports`,
     async () => {
       const open = () => new Door(isClosed ? sealWith(new Uint8Array(32).fill(7)) : null);
       const doors = [open(), open(), open()];
@@ -81,13 +81,13 @@ for (const isClosed of [true, false]) {
       const { signal } = new AbortController();
       const comparison = await Comparison.connect(members, 3, signal, [], open());
       const running = comparison.run(SPEC, { signal, onProgress() {} });
-      const strangers = (await Promise.all(peers.map(flood))).flat();
+      const attackers = (await Promise.all(peers.map(flood))).flat();
       const { run, problems } = await running;
       assert.deepEqual(problems, []);
       assert.equal(run.incomplete.size, 0);
       for (const { length } of run.journals.values()) assert.ok(length >= 2 * 1200);
       await comparison.close();
-      for (const stranger of strangers) stranger.close();
+      for (const attacker of attackers) attacker.close();
       for (const peer of peers) await peer.close();
       for (const { refused } of doors) {
         // Both kinds of datagrams and connections are counted.

@@ -14,7 +14,9 @@ const LATE = `case "$*" in
 esac`;
 
 ioTest({
-  name: "a check tells which hosts are ready, and what the others lack, and leaves only mpcomm",
+  name:
+    "a check reports which hosts are ready and what is wrong with the others, and leaves only " +
+    "mpcomm",
   ignore,
   async fn() {
     await using hosts = await FakeHosts.create("us", "eu", "ap", "sa");

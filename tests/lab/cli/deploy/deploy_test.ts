@@ -108,7 +108,7 @@ test("a run that is killed, stopped or left alone has its end and its results", 
   assert.match(killed.stderr, /^the run was killed, or the host was started again$/m);
   const [results] = site.results(1);
   assert.equal(await Deno.readTextFile(`${results}/code`), "1\n");
-  // So whoever looks later learns it too.
+  // A later call sees it too.
   assert.match(await Deno.readTextFile(`${results}/stderr.txt`), /^the run was killed/m);
 
   // It ends while nobody looks.
@@ -188,7 +188,7 @@ test("all takes down only what it has started itself", 3, async (site) => {
   await site.atLogin("b", when("log in log/", AWAY));
   const { stderr } = await site.deploy(0, "run", "--seed", "0");
   assert.match(stderr, /^mpcomm deploy: b: connect .* refused$[^]*^results: /m);
-  // Whoever answers is taken down.
+  // Reachable hosts are taken down.
   await site.atLogin("b", AWAY);
   await site.deploy(1, "down");
   assert.equal(site.deployed(), "b");
@@ -222,7 +222,7 @@ test("inventories that share hosts touch only what is theirs", 3, async (site) =
   await site.endRun(3);
   assert.equal((await run.end()).code, 3);
 
-  // Whoever is refused has nothing to take down.
+  // A refused inventory has nothing to take down.
   await Deno.writeTextFile(file, three.replace(port!, "5679"));
   const { stderr: refused } = await site.deploy(1, "all", ...theirs);
   assert.match(refused, /^mpcomm deploy: a: its peer belongs .*\nmpcomm deploy: b: its .*\n$/);
@@ -274,7 +274,7 @@ test("one secret closes a deployment, for later calls and hosts too", 3, async (
   assert.match(shown, / peer .* --secret-file \//);
   assert.doesNotMatch(shown, /mpcomm-secret-/);
 
-  // Whoever has missed a "down" decides what the others get, and nobody keeps another secret.
+  // A host that missed a "down" determines the others' secret, and no host keeps a different one.
   await site.hosts.write(three.replace(/^c .*\n/m, ""));
   await site.deploy(0, "down");
   await site.hosts.write(three);
@@ -301,7 +301,7 @@ test("calls that begin a deployment at once agree on its secret", 2, async (site
   assert.deepEqual(read("secret"), secrets);
 });
 
-test("what an earlier version has started stays open until it is started anew", 2, async (site) => {
+test("a group started by an earlier version stays open until it is restarted", 2, async (site) => {
   await site.deploy(0, "up");
   // As such a version leaves it.
   for (const file of ["a manager", "a peer", "b peer"]) {
@@ -356,7 +356,7 @@ test("a peer of another group, and a machine under two names, are refused", 2, a
 });
 
 test(
-  "what is damaged, old or stubborn is renewed, and strangers are left alone",
+  "damaged, outdated or stuck processes are replaced, and unrelated ones are left alone",
   1,
   async (site) => {
     await Deno.writeTextFile(`${site.hosts.home("a")}/stubborn`, "");
@@ -366,7 +366,7 @@ test(
       Deno.statSync(site.file("a", name)).mode!
     );
     assert.deepEqual(modes.map((mode) => mode & 0o777), [0o700, 0o700, 0o600]);
-    // As after a crash: the manager's number is somebody else's now.
+    // As after a crash: the manager's PID now belongs to another process.
     await using other = new Deno.Command("sh", { args: ["-c", "read x"], stdin: "piped" }).spawn();
     const pid = site.file("a", "run/manager.pid");
     Deno.kill(Number(await Deno.readTextFile(pid)), "SIGTERM");
@@ -385,7 +385,7 @@ test(
 
 test("one at a time works on a host, and who has died is not waited for", 1, async (site) => {
   await Deno.mkdir(site.file("a", "run"), { recursive: true });
-  // Its number is another's now, and that one lives on.
+  // The process that reused the PID is still running.
   await Deno.symlink(String(Deno.pid), site.file("a", "run/lock.0"));
   const args = ["-c", "read x", "mpcomm-deploy"];
   await using other = new Deno.Command("sh", { args, stdin: "piped" }).spawn();

@@ -12,9 +12,9 @@ import { writeExecutable } from "../../../executable_file.ts";
 import { FakeHosts } from "../fake_hosts.ts";
 
 /**
- * A manager and peers that say that they listen, and a comparison server that prints its options, a line
- * each. Its exit code is the seed; if that is 9, it is what somebody writes to the pipe `~/code`. A peer
- * doesn't end by SIGTERM if there is a file `~/stubborn`.
+ * A fake manager and peers that report that they are listening, and a comparison server that prints
+ * its options, one per line. Its exit code is the seed; if that is 9, it is read from the pipe
+ * `~/code`. A peer ignores SIGTERM if the file `~/stubborn` exists.
  */
 const PRETENDED = `#!/bin/sh
 open_pipe() { [ -p "$1" ] || mkfifo "$1"; exec 3<>"$1"; }
@@ -38,13 +38,13 @@ case $1 in
 esac
 `;
 
-/** What a run that waits for {@linkcode DeployedHosts.endRun} is told. */
+/** The options of a run that waits for {@linkcode DeployedHosts.endRun}. */
 export const WAITING = ["--seed", "9"];
 
 /** What a host does at a login that fails. */
 export const AWAY = 'echo "ssh: connect to host x port 22: Connection refused" >&2; exit 255';
 
-/** A script for a host: it does something if what it is told has a text in it. */
+/** A script for a host that acts if the remote command contains a text. */
 export function when(text: string, script: string): string {
   return `case $3 in *'${text}'*) ${script};; esac`;
 }
@@ -105,7 +105,7 @@ export class DeployedHosts implements AsyncDisposable {
     return ["deploy", ...where, "--results", `${folder}/results`, ...words];
   }
 
-  /** Has a host run a script whenever somebody logs in, before what it is told. */
+  /** Makes a host run a script at each login, before the remote command. */
   async atLogin(host: string, script: string): Promise<void> {
     await Deno.writeTextFile(`${this.hosts.home(host)}/bin/login`, script);
   }

@@ -42,7 +42,7 @@ Deno.test("roles may be on hosts of their own, and addresses IPv6", async () => 
   assert.deepEqual(peers.map(({ peer }) => peer.host), ["2001:db8::2", "2001:db8::3"]);
 });
 
-Deno.test("hosts of one region are told apart by numbers", async () => {
+Deno.test("hosts in one region are numbered", async () => {
   const { peers } = await parseInventory(
     "a eu manager,compare,peer\nb eu peer\nc us peer\nd eu peer name=d\ne eu peer\n",
     "f",

@@ -19,7 +19,7 @@ ioTest("a page that answers can be seen, whatever it says", async () => {
   });
 });
 
-ioTest("a port that isn't forwarded closes without an answer, and is told of", async () => {
+ioTest("a port that isn't forwarded closes without an answer, which is reported", async () => {
   await assert.rejects(serving(() => Promise.resolve()), /AllowTcpForwarding/);
   await assert.rejects(
     serving((connection) => connection.read(new Uint8Array(100))),

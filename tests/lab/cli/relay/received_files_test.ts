@@ -91,11 +91,11 @@ ioTest("logs and reports take their place when they are complete", async () => {
     const out = folder;
     const report = `${folder}/report.html`;
     await Deno.writeTextFile(report, "old");
-    const told: string[] = [];
+    const reported: string[] = [];
     {
       using files = new ReceivedFiles(
         { out, report, order: ["lamport"] },
-        (path) => told.push(path),
+        (path) => reported.push(path),
       );
       for (const name of ["lamport/0.jsonl", "report", "lamport/1.jsonl"]) {
         await files.begin(name);
@@ -104,12 +104,12 @@ ioTest("logs and reports take their place when they are complete", async () => {
       }
       assert.equal(await Deno.readTextFile(report), "old");
     }
-    assert.deepEqual([await contents(`${folder}/lamport`), told], [{}, []]);
-    using files = new ReceivedFiles({ out, report, order: [] }, (path) => told.push(path));
+    assert.deepEqual([await contents(`${folder}/lamport`), reported], [{}, []]);
+    using files = new ReceivedFiles({ out, report, order: [] }, (path) => reported.push(path));
     await files.begin("report");
     files.append(BYTES);
     await files.end();
-    assert.deepEqual([await Deno.readTextFile(report), told], ["{}\n", [report]]);
+    assert.deepEqual([await Deno.readTextFile(report), reported], ["{}\n", [report]]);
   });
 });
 

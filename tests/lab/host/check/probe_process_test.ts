@@ -22,11 +22,11 @@ class Probe implements AsyncDisposable {
     const print = lines.writable.getWriter();
     this.#lines = lines.readable.getReader();
     this.#end = runProbe(this.#input.readable, (line) => void print.write(line));
-    void this.#tell({ check: "c0ffee", sends: true, secret, ...plan });
+    void this.#send({ check: "c0ffee", sends: true, secret, ...plan });
   }
 
   start(...targets: readonly Omit<ProbeTarget, "host">[]): void {
-    void this.#tell({ targets: targets.map((target) => ({ host: LOCAL, ...target })) });
+    void this.#send({ targets: targets.map((target) => ({ host: LOCAL, ...target })) });
   }
 
   /** The next line. */
@@ -45,7 +45,7 @@ class Probe implements AsyncDisposable {
     return [...found].toSorted();
   }
 
-  async #tell(message: unknown): Promise<void> {
+  async #send(message: unknown): Promise<void> {
     await this.#writer.write(new TextEncoder().encode(`${JSON.stringify(message)}\n`));
   }
 

@@ -27,7 +27,7 @@ Deno.test("of all that ssh says, one line has the reason and what to do", () => 
   for (const [said, reason] of Object.entries(SAID)) assert.equal(reasonOf(said), reason);
 });
 
-Deno.test("only what a start can mend is waited for", () => {
+Deno.test("only errors that a boot can cause are retried", () => {
   assert.ok(isStarting("connect to host a port 22: Connection refused"));
   assert.ok(
     isStarting('"System is booting up. Unprivileged users are not permitted to log in yet."'),
