@@ -1,8 +1,4 @@
-/**
- * The help page of a command: its options from its parser, the rest from its module.
- *
- * @module
- */
+/** Formats a command's help page. The options come from its parser, the rest from its module. */
 
 import { type DocSection, formatDocPage } from "@optique/core/doc";
 import { formatMessage, text } from "@optique/core/message";
@@ -20,7 +16,7 @@ import {
 } from "../../core/cli/help_page.ts";
 import { topicsOf } from "./topics.ts";
 
-/** The page of a command; `table` holds all commands, to find the subcommands of this one. */
+/** Returns a command's help page. `table` is used to find its subcommands. */
 export function commandHelp(
   name: string,
   table: CommandTable,

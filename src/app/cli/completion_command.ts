@@ -23,10 +23,13 @@ const SHELLS: ReadonlyMap<string, ShellCompletion> = new Map([
   ["fish", fish],
 ]);
 
-/** The script puts this before the words to complete. Nobody types it by mistake. */
+/**
+ * The completion script passes this argument before the words to complete. Users are unlikely to
+ * type it by accident.
+ */
 const NEXT = "next";
 
-/** Completes nothing. */
+/** A parser that offers no completions. */
 const NOTHING = object({});
 
 const parser = merge(
@@ -51,8 +54,10 @@ const parser = merge(
   outputOptions,
 );
 
-/** The options of `mpcomm completion`; the script calls it with {@linkcode NEXT} and the words before
- * the cursor. */
+/**
+ * The options of `mpcomm completion`. The script passes {@linkcode NEXT} and the words before the
+ * cursor.
+ */
 export type CompletionOptions = InferValue<typeof parser>;
 
 export const command: Command<CompletionOptions> = {
@@ -74,22 +79,23 @@ export const command: Command<CompletionOptions> = {
     "completion zsh": 'in ~/.zshrc: eval "$(mpcomm completion zsh)"',
     "completion fish": "in config.fish: mpcomm completion fish | source",
   },
-  check({ words: [mark, begun] }) {
-    const stray = mark !== undefined && (mark !== NEXT || begun === undefined);
-    if (stray) throw new UsageError(`unexpected argument ${quote(mark)}`);
+  check({ words: [marker, firstWord] }) {
+    const stray = marker !== undefined && (marker !== NEXT || firstWord === undefined);
+    if (stray) throw new UsageError(`unexpected argument ${quote(marker)}`);
   },
   async run(options, terminal, table) {
     const shell = SHELLS.get(options.shell);
-    if (shell === undefined) throw new RangeError(`There is no shell ${quote(options.shell)}`);
-    const [mark, ...words] = options.words;
-    if (mark !== undefined) {
+    if (shell === undefined) throw new RangeError(`Unknown shell ${quote(options.shell)}`);
+    const [marker, ...words] = options.words;
+    if (marker !== undefined) {
       const suggestions = await suggestNext(words, table);
-      // One per line: the parts for zsh contain no line breaks, those for other shells do.
+      // Print one suggestion per line. Optique emits separate line breaks for every shell except
+      // zsh.
       const parts = [...shell.encodeSuggestions(suggestions)].filter((part) => part !== "\n");
       terminal.write(parts.map((part) => `${part}\n`).join(""));
       return 0;
     }
-    // The two hyphens keep options among the words from being taken for options of this command.
+    // `--` keeps the words to complete from being parsed as options of this command.
     const script = shell.generateScript("mpcomm", ["completion", options.shell, NEXT, "--"]);
     terminal.event({ event: "completion", shell: options.shell, script });
     if (!terminal.json) terminal.write(`${script}\n`);
@@ -109,25 +115,27 @@ export async function suggestNext(
 
 type AnyParser = Parser<"sync", unknown, unknown>;
 
-/** One parser for the whole program. It loads only the commands that the words name, since people
- * are waiting for the completion. */
+/**
+ * Builds a parser for the whole program. To keep completion fast, it loads only the commands that
+ * `words` name.
+ */
 async function programParser(table: CommandTable, words: readonly string[]): Promise<AnyParser> {
   const [first, second] = words;
   const parsers = await Promise.all(
     Object.entries(table).filter(([name]) => !name.includes(" ")).map(async ([name, entry]) => {
-      const children = childrenOf(name, table);
-      const behind = name !== first || words.length < 2
+      const children = findSubcommands(name, table);
+      const argsParser = name !== first || words.length < 2
         ? NOTHING
         : name === "help"
         ? helpParser(table)
         : await commandParser(entry, children, words.length > 2 ? second : undefined);
-      return describedCommand(name, behind, entry.brief);
+      return describedCommand(name, argsParser, entry.brief);
     }),
   );
   return anyOf([...parsers, option("-h", "--help"), option("--version")]);
 }
 
-/** What follows a command: its own options, or one of its commands. */
+/** Builds the parser for a command's arguments: its own options, or a subcommand. */
 async function commandParser(
   { load }: CommandEntry,
   children: CommandTable,
@@ -145,37 +153,39 @@ async function commandParser(
   return anyOf([...parsers, (await load()).command.parser]);
 }
 
-/** What follows `help`: a command and perhaps one of its commands, or a topic. */
+/**
+ * Builds the parser for the arguments of `help`: a command with an optional subcommand, or a topic.
+ */
 function helpParser(table: CommandTable): AnyParser {
   const topics = Object.entries(TOPICS)
     .map(([name, { brief }]) => describedCommand(name, NOTHING, brief));
   const commands = Object.entries(table).filter(([name]) => !name.includes(" "))
     .map(([name, { brief }]) => {
-      const children = Object.entries(childrenOf(name, table))
+      const children = Object.entries(findSubcommands(name, table))
         .map(([word, entry]) => describedCommand(word, NOTHING, entry.brief));
       return describedCommand(name, anyOf([...children, NOTHING]), brief);
     });
   return anyOf([...topics, ...commands]);
 }
 
-/** The commands of a command, by the word that follows it. */
-function childrenOf(name: string, table: CommandTable): CommandTable {
+/** Returns a command's subcommands, keyed by their second word. */
+function findSubcommands(name: string, table: CommandTable): CommandTable {
   const children = Object.entries(table).filter(([child]) => child.startsWith(`${name} `));
   return Object.fromEntries(
     children.map(([child, entry]) => [child.slice(name.length + 1), entry]),
   );
 }
 
-function describedCommand(name: string, behind: AnyParser, brief: string): AnyParser {
-  return subcommand(name, behind, { description: [text(brief)] });
+function describedCommand(name: string, argsParser: AnyParser, brief: string): AnyParser {
+  return subcommand(name, argsParser, { description: [text(brief)] });
 }
 
-/** `or` of any number of parsers, whose types no longer matter. */
+/** Like `or`, for any number of parsers of any type. */
 function anyOf(parsers: readonly AnyParser[]): AnyParser {
   return parsers.reduceRight((others, parser) => or(parser, others));
 }
 
 function parseShell(name: string): string {
   if (SHELLS.has(name)) return name;
-  throw new RangeError(`There is no completion for ${quote(name)}: use bash, zsh or fish`);
+  throw new RangeError(`No completion is available for ${quote(name)}: use bash, zsh or fish`);
 }

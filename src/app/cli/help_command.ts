@@ -1,8 +1,4 @@
-/**
- * `mpcomm help`: the help on the program and on topics. Each command has its own help.
- *
- * @module
- */
+/** `mpcomm help`: the program's overview and the help topics. */
 
 import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";
@@ -22,32 +18,30 @@ const parser = merge(
   outputOptions,
 );
 
-/** The options of `mpcomm help`. */
 export type HelpOptions = InferValue<typeof parser>;
 
 export const command: Command<HelpOptions> = {
   usage: ["help", "help COMMAND", "help TOPIC"],
   description: [
-    "Prints the help on a command, like its --help, or on a topic: " +
+    "Prints the help for a command, like its --help, or for a topic: " +
     `${Object.keys(TOPICS).join(", ")}. Without an argument, it lists the commands and topics.`,
     "The man page contains all of it: see mpcomm man --help.",
   ],
   parser,
   examples: {
     "help": "all commands and topics",
-    "help order": "what the orders promise",
+    "help order": "what each order guarantees",
     "help coordinator": "the same as mpcomm coordinator --help",
     "help td --json": "a page in JSON",
   },
-  /** Prints a page; returns the exit code. The program handles `help COMMAND` itself, before it
-   * gets here. */
+  /** `help COMMAND` never gets here: `runProgram` rewrites it to `COMMAND --help`. */
   async run({ topic }, terminal, table) {
-    printHelp(terminal, await pageOf(topic, table));
+    printHelp(terminal, await loadPage(topic, table));
     return 0;
   },
 };
 
-async function pageOf(
+async function loadPage(
   topic: string | undefined,
   table: CommandTable,
 ): Promise<(layout: HelpLayout) => string> {

@@ -14,8 +14,8 @@ const parser = outputOptions;
 export const command: Command<OutputOptions> = {
   usage: ["man [OPTIONS]"],
   description: [
-    "Prints the source of the man page mpcomm(1), which has all commands, options and topics, " +
-    "for man, mandoc and groff.",
+    "Prints the source of the man page mpcomm(1), for man, mandoc and groff. It covers all " +
+    "commands, options and topics.",
     "To read the page, pipe it into man -l - on Linux, or into mandoc -a elsewhere. To " +
     "install it, save it in a folder of man pages, for example as " +
     "~/.local/share/man/man1/mpcomm.1; then man mpcomm shows it.",

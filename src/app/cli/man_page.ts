@@ -30,10 +30,10 @@ import { FENCE_VARIABLE } from "../../token_ring/host/guard/guard_channel.ts";
 import { DATA_VARIABLE } from "../../trial/protocol/messages.ts";
 import { CERTIFICATE_VARIABLES } from "../../core/host/runtime_variables.ts";
 
-/** The widest term that shares a line with its text. */
+/** A wider term gets a line to itself. */
 const TERM_COLUMNS_MAX = 19;
 
-/** The title of the options that all commands have. */
+/** The title of the section with the options common to all commands. */
 const OUTPUT = "Output";
 
 /** Environment variables that a user may set or read. */
@@ -46,7 +46,7 @@ export const VARIABLES: readonly Item[] = [
   ],
   [
     DATA_VARIABLE,
-    "A node's own folder, which outlives a --restart; test sets it for the program that it runs.",
+    "A node's data folder, which survives a --restart; test sets it for the program that it runs.",
   ],
   [
     SECRET_VARIABLE,
@@ -58,7 +58,7 @@ export const VARIABLES: readonly Item[] = [
   ],
   ["NATS_PASSWORD", "The password of NATS_USER."],
   ["NATS_PASSWORD_FILE", "A file with that password."],
-  ["NATS_TOKEN", "A token in place of a user and a password."],
+  ["NATS_TOKEN", "A token, instead of a user and a password."],
   ["NATS_TOKEN_FILE", "A file with that token."],
   ["NATS_CREDS", "A NATS credentials file, with a user's JWT and seed."],
   ["NATS_NKEY", "A file with the seed of a NATS user's nkey."],
@@ -68,20 +68,20 @@ export const VARIABLES: readonly Item[] = [
     "NATS_TLS_FIRST",
     "If it is true, TLS starts before a NATS server's greeting (handshake_first).",
   ],
-  ["NATS_CA", "The certificate of the authority that those of the NATS servers are from."],
+  ["NATS_CA", "The certificate of the CA that signed the NATS servers' certificates."],
   [
     "MPCOMM_DEBUG",
     "If it is 1, errors are printed with a stack trace.",
   ],
   [
     "MPCOMM_LAB_SILENCE",
-    "After how many milliseconds without a sign of life from a lab its hosts end everything " +
-    "(default: 7200000, two hours).",
+    "How many milliseconds the hosts of a lab wait for its heartbeat before they stop all its " +
+    "processes (default: 7200000, two hours).",
   ],
   [
     "XDG_STATE_HOME",
-    "Where a node of a token ring keeps its vote, a manager its groups of programs, and a member " +
-    "the record that its group has run (default: ~/.local/state).",
+    "Where a token ring node stores its vote, a manager its named groups, and a member the " +
+    "record that its group has run (default: ~/.local/state).",
   ],
   [
     "XDG_CACHE_HOME",
@@ -118,11 +118,11 @@ const FILES: readonly Item[] = [
 /** The build that the page describes. */
 export interface ManOrigin {
   readonly version: string;
-  /** The date of its sources in ISO 8601; empty if it isn't known. */
+  /** The commit date in ISO 8601, or empty if unknown. */
   readonly day: string;
 }
 
-/** The source of the page mpcomm(1). */
+/** Returns the roff source of mpcomm(1). */
 export async function manPage(
   commands: CommandTable,
   { version, day }: ManOrigin,
@@ -147,7 +147,7 @@ export async function manPage(
     ...(await Promise.all(
       Object.entries(TOPICS).map(([name, entry]) => topicParts(name, entry)),
     )).flat(),
-    ...listSection("Exit status", EXIT_CODES.map(([code, means]) => [code, `${means}.`])),
+    ...listSection("Exit status", EXIT_CODES.map(([code, meaning]) => [code, `${meaning}.`])),
     paragraph(
       "tokenring ... lock exits with the code of the command that it runs, or with codes of " +
         "its own.",
@@ -171,9 +171,9 @@ function overview(commands: CommandTable): readonly string[] {
       .map(synopsis)),
     section("Description"),
     paragraph(
-      "mpcomm runs processes that send each other messages: in one of several orders, by " +
-        "gossip, through a coordinator, or with a token. They run on one machine, on many, or " +
-        "in a simulated world, and mpcomm checks what they did. Begin with mpcomm lab.",
+      "mpcomm runs processes that send each other messages: in one of several orders, by gossip, " +
+        "through a coordinator, or with a token. They run on one machine, on many, or in a " +
+        "simulator, and mpcomm checks what they did. Start with mpcomm lab.",
     ),
     paragraph("These are the commands, which are explained below:"),
     ...itemParts(names.map((name) => [name, `${commands[name]?.brief}.`])),
@@ -205,15 +205,15 @@ function optionParts({ title, entries }: DocSection): readonly string[] {
   return [...(title === undefined ? [] : [written([`${bold(title)}:`])]), ...options];
 }
 
-/** An option and its description; null if the help doesn't show it. */
+/** Formats an option and its description. Returns null for a hidden option. */
 function optionPart({ term, description, default: fallback }: DocEntry): string | null {
   const shown = formatUsageTerm(term, { optionsSeparator: ", ", context: "doc" }).trim();
   if (shown === "") return null;
   const text = formatMessage(description ?? [], { quotes: false });
-  const by = fallback === undefined
+  const defaultNote = fallback === undefined
     ? ""
     : ` (default: ${formatMessage(fallback, { quotes: false })})`;
-  return tagged(synopsis(shown), `${text}${by}.`);
+  return tagged(synopsis(shown), `${text}${defaultNote}.`);
 }
 
 function commonOptions(command: Command | undefined): readonly string[] {
@@ -229,7 +229,9 @@ function commonOptions(command: Command | undefined): readonly string[] {
 
 function exampleLines(examples: Examples): string {
   return verbatim(
-    Object.entries(examples).flatMap(([args, does]) => [`# ${does}`, `mpcomm ${args}`]),
+    Object.entries(examples).flatMap((
+      [args, description],
+    ) => [`# ${description}`, `mpcomm ${args}`]),
   );
 }
 

@@ -1,8 +1,6 @@
 /**
- * From the program's arguments to its exit code: finds the command, prints help, version and
- * errors, and runs.
- *
- * @module
+ * Dispatches the command line: finds the command, runs it, prints help, version and errors, and
+ * returns the exit code.
  */
 
 import type { CommandEntry, CommandTable } from "../../core/cli/command.ts";
@@ -24,25 +22,26 @@ import { exitWith } from "./start_up.ts";
 const HELP = ["-h", "--help"];
 const OUTPUT_OPTIONS = ["--json", "--quiet", "--no-color"];
 
-/** How long a command that was stopped, or has failed, waits for a reader that takes nothing, in
- * milliseconds. */
-const PATIENCE_MS = 2000;
+/** How long a stopped or failed command waits for a stalled reader of its output. */
+const DRAIN_TIMEOUT_MS = 2000;
 
-/** Nearly all output is read within this time, in milliseconds. */
-const MOMENT_MS = 50;
+/** Output is nearly always read within this time. */
+const QUICK_DRAIN_MS = 50;
 
-/** Runs the program and exits with its exit code, even if an error is thrown where nobody awaits
- * it. */
+/**
+ * Runs the program and exits with its exit code. Also reports uncaught errors and unhandled
+ * rejections.
+ */
 export async function runToExit(table: CommandTable, args: readonly string[]): Promise<never> {
   let hasFailed = false;
   const fail = async (error: unknown) => {
     if (hasFailed) return;
     hasFailed = true;
-    const look = { command: "mpcomm", logFormat: logFormatOf(args) };
+    const terminalOptions = { command: "mpcomm", logFormat: findLogFormat(args) };
     try {
-      Deno.exit(await letRead(reportError(error, look), PATIENCE_MS));
+      Deno.exit(await drainOutput(reportError(error, terminalOptions), DRAIN_TIMEOUT_MS));
     } catch {
-      // Reporting failed too. Thrown from here, that error would be ignored as a second one.
+      // Reporting failed too. Rethrowing would not help, because `fail` ignores a second error.
       exitWith(EXIT_FAILURE, error instanceof Error ? error.message : String(error));
     }
   };
@@ -54,52 +53,60 @@ export async function runToExit(table: CommandTable, args: readonly string[]): P
     event.preventDefault();
     void fail(event.error);
   });
-  // A changed argument would name another file, or reach a command with other bytes.
+  // Deno replaces invalid UTF-8, so such an argument would name a different file or reach a child
+  // process altered.
   const changed = changedArgument();
   if (changed !== undefined) await fail(new UsageError(`${quote(changed)} isn't valid UTF-8`));
   const code = await runProgram(table, args);
-  // Deno caches compiled code for the next start in the first turn of the event loop. Without one,
-  // `--help` would compile the whole program at each start, which doubles the time.
+  // Deno writes its code cache in the first turn of the event loop. Without that turn, `--help`
+  // would recompile the whole program on every start and take twice as long.
   await new Promise((resolve) => setTimeout(resolve, 0));
   Deno.exit(code);
 }
 
 /**
- * Runs the program with the given commands, on `streams` in place of the process's own if given.
+ * Runs the program with the given commands. `streams` replaces the standard streams.
  *
- * @returns The exit code, 0 to 3, or 128 + n if the command was stopped by signal n. Everything
- *   has been written by then, so the caller may exit at once.
+ * @returns The exit code: 0 to 3, or 128 + n if signal n stopped the command. All output has been
+ * written by then, so the caller may exit immediately.
  */
 export async function runProgram(
   table: CommandTable,
-  words: readonly string[],
+  argv: readonly string[],
   streams?: Streams,
 ): Promise<number> {
-  const named = findCommand(table, words);
+  const named = findCommand(table, argv);
   const title = Deno.env.get(TITLE_VARIABLE) ??
     (named === undefined ? "mpcomm" : `mpcomm ${named.name}`);
-  const color = !Deno.noColor && !ownWords(words).includes("--no-color");
-  const logFormat = logFormatOf(words);
-  const look: TerminalOptions = { command: title, color, logFormat, ...streams && { streams } };
+  const color = !Deno.noColor && !ownArgs(argv).includes("--no-color");
+  const logFormat = findLogFormat(argv);
+  const terminalOptions: TerminalOptions = {
+    command: title,
+    color,
+    logFormat,
+    ...streams && { streams },
+  };
   try {
-    const args = await asOption(table, words);
+    const args = await rewriteHelpCommand(table, argv);
     const found = findCommand(table, args);
     const code = found === undefined
-      ? await runWithoutCommand(table, args, look)
-      : await runCommand(table, found, look);
-    return await letRead(code, code > 128 ? PATIENCE_MS : Infinity, streams);
+      ? await runWithoutCommand(table, args, terminalOptions)
+      : await runCommand(table, found, terminalOptions);
+    return await drainOutput(code, code > 128 ? DRAIN_TIMEOUT_MS : Infinity, streams);
   } catch (error) {
-    return await letRead(reportError(error, look), PATIENCE_MS, streams);
+    return await drainOutput(reportError(error, terminalOptions), DRAIN_TIMEOUT_MS, streams);
   }
 }
 
-/** Waits until everything printed has been read, or nothing is read for `patienceMs`, or a signal
- * comes; returns the exit code. */
-async function letRead(code: number, patienceMs: number, streams?: Streams): Promise<number> {
+/**
+ * Waits until all output has been read, the reader stalls for `timeoutMs`, or a signal arrives.
+ * Returns the exit code.
+ */
+async function drainOutput(code: number, timeoutMs: number, streams?: Streams): Promise<number> {
   const terminal = new Terminal({ command: "mpcomm", ...streams && { streams } });
-  if (await terminal.written(MOMENT_MS)) return terminal.exitCode(code);
+  if (await terminal.written(QUICK_DRAIN_MS)) return terminal.exitCode(code);
   using signals = catchSignals();
-  await Promise.race([terminal.written(patienceMs), signals.untilStopped()]);
+  await Promise.race([terminal.written(timeoutMs), signals.untilStopped()]);
   return signals.exitCode(terminal.exitCode(code));
 }
 
@@ -108,27 +115,27 @@ async function letRead(code: number, patienceMs: number, streams?: Streams): Pro
  *
  * @returns The exit code: 2 for a {@linkcode UsageError}, 1 for any other.
  */
-function reportError(error: unknown, look: TerminalOptions): number {
-  // In JSON mode, text for people goes to stderr, where the stack belongs.
-  const terminal = new Terminal({ ...look, json: true, color: !Deno.noColor });
+function reportError(error: unknown, terminalOptions: TerminalOptions): number {
+  // JSON mode sends human-readable text to stderr, where the stack belongs.
+  const terminal = new Terminal({ ...terminalOptions, json: true, color: !Deno.noColor });
   terminal.error(error instanceof Error ? error.message || error.name : String(error));
-  if (debugging() && error instanceof Error) terminal.say(error.stack ?? "");
+  if (isDebugEnabled() && error instanceof Error) terminal.say(error.stack ?? "");
   return error instanceof UsageError ? EXIT_USAGE : EXIT_FAILURE;
 }
 
-/** `help COMMAND` is `COMMAND --help`; any other `help` is a command of its own. */
-async function asOption(
+/** Rewrites `help COMMAND` to `COMMAND --help`, and returns other arguments unchanged. */
+async function rewriteHelpCommand(
   table: CommandTable,
-  words: readonly string[],
+  argv: readonly string[],
 ): Promise<readonly string[]> {
-  const [first, ...others] = words;
+  const [first, ...others] = argv;
   const help = Object.hasOwn(table, "help") && first === "help" ? table["help"] : undefined;
   const found = help && findCommand(table, others);
-  if (help === undefined || found === undefined) return words;
+  if (help === undefined || found === undefined) return argv;
   // With a command as the topic, only output options may follow.
   const { parseOptions } = await import("../../core/cli/parse_options.ts");
   const { command } = await help.load();
-  parseOptions(command, [found.name, ...found.args], subcommandsOf(table, found.name));
+  parseOptions(command, [found.name, ...found.args], subcommandNames(table, found.name));
   return [...others, "--help"];
 }
 
@@ -138,12 +145,12 @@ interface FoundCommand {
   readonly args: readonly string[];
 }
 
-/** The command that the first one or two words name; the longer name wins. */
+/** Finds the command named by the first one or two arguments. The longer name wins. */
 function findCommand(table: CommandTable, args: readonly string[]): FoundCommand | undefined {
-  for (const words of [2, 1]) {
-    const name = args.slice(0, words).join(" ");
+  for (const count of [2, 1]) {
+    const name = args.slice(0, count).join(" ");
     const entry = Object.hasOwn(table, name) ? table[name] : undefined;
-    if (entry !== undefined) return { name, entry, args: args.slice(words) };
+    if (entry !== undefined) return { name, entry, args: args.slice(count) };
   }
   return undefined;
 }
@@ -151,20 +158,23 @@ function findCommand(table: CommandTable, args: readonly string[]): FoundCommand
 async function runCommand(
   table: CommandTable,
   { name, entry, args }: FoundCommand,
-  look: TerminalOptions,
+  terminalOptions: TerminalOptions,
 ): Promise<number> {
   const { command } = await entry.load();
   if (asksForHelp(args)) {
     const { commandHelp } = await import("./command_help.ts");
-    printHelp(helpTerminal(look, args), (layout) => commandHelp(name, table, command, layout));
+    printHelp(
+      helpTerminal(terminalOptions, args),
+      (layout) => commandHelp(name, table, command, layout),
+    );
     return EXIT_SUCCESS;
   }
   const { parseOptions } = await import("../../core/cli/parse_options.ts");
-  const options = parseOptions(command, args, subcommandsOf(table, name));
+  const options = parseOptions(command, args, subcommandNames(table, name));
   const { json, quiet, noColor } = options;
-  const color = look.color === true && !noColor;
+  const color = terminalOptions.color === true && !noColor;
   const { takesStdout: isStdoutTaken } = command;
-  const terminal = new Terminal({ ...look, json, isStdoutTaken, quiet, color });
+  const terminal = new Terminal({ ...terminalOptions, json, isStdoutTaken, quiet, color });
   const { inService } = await import("../../core/cli/service.ts");
   const { withRollback } = await import("../../core/cli/rollback.ts");
   const run = () => withRollback(terminal, () => command.run(options, terminal, table));
@@ -176,35 +186,35 @@ async function runCommand(
 async function runWithoutCommand(
   table: CommandTable,
   args: readonly string[],
-  look: TerminalOptions,
+  terminalOptions: TerminalOptions,
 ): Promise<number> {
-  const [word] = args;
-  if (word === undefined) {
-    throw new UsageError("no command: begin with 'mpcomm lab', or see 'mpcomm --help'");
+  const [arg] = args;
+  if (arg === undefined) {
+    throw new UsageError("no command: start with 'mpcomm lab', or see 'mpcomm --help'");
   }
-  if (HELP.includes(word)) {
+  if (HELP.includes(arg)) {
     const { programHelp } = await import("./program_help.ts");
-    printHelp(helpTerminal(look, args), (layout) => programHelp(table, layout));
+    printHelp(helpTerminal(terminalOptions, args), (layout) => programHelp(table, layout));
     return EXIT_SUCCESS;
   }
-  if (word === "--version") {
-    new Terminal(look).result(versionLine());
+  if (arg === "--version") {
+    new Terminal(terminalOptions).result(versionLine());
     return EXIT_SUCCESS;
   }
-  if (OUTPUT_OPTIONS.includes(word)) {
-    throw new UsageError(`${word} goes after the command, as in 'mpcomm lab ${word}'`);
+  if (OUTPUT_OPTIONS.includes(arg)) {
+    throw new UsageError(`${arg} goes after the command, as in 'mpcomm lab ${arg}'`);
   }
-  if (word.startsWith("-")) throw new UsageError(`unknown option ${quote(word)}`);
+  if (arg.startsWith("-")) throw new UsageError(`unknown option ${quote(arg)}`);
   const { didYouMean } = await import("../../core/cli/parse_options.ts");
   const { findTopic } = await import("./topics.ts");
-  const hint = findTopic(word) !== undefined
-    ? `: it is a help topic, see 'mpcomm help ${word}'`
-    : didYouMean(word, Object.keys(table)) || " (see 'mpcomm --help')";
-  throw new UsageError(`unknown command ${quote(word)}${hint}`);
+  const hint = findTopic(arg) !== undefined
+    ? `: it is a help topic, see 'mpcomm help ${arg}'`
+    : didYouMean(arg, Object.keys(table)) || " (see 'mpcomm --help')";
+  throw new UsageError(`unknown command ${quote(arg)}${hint}`);
 }
 
-/** The second words of a command's subcommands. */
-function subcommandsOf(table: CommandTable, name: string): string[] {
+/** Returns the second words of a command's subcommands. */
+function subcommandNames(table: CommandTable, name: string): string[] {
   return Object.keys(table).filter((other) => other.startsWith(`${name} `))
     .map((other) => other.slice(name.length + 1));
 }
@@ -212,30 +222,33 @@ function subcommandsOf(table: CommandTable, name: string): string[] {
 /** Whether `--help` is anywhere before `--`. It takes precedence over everything else, valid or
  * not. */
 function asksForHelp(args: readonly string[]): boolean {
-  return ownWords(args).some((word) => HELP.includes(word));
+  return ownArgs(args).some((arg) => HELP.includes(arg));
 }
 
-/** The terminal for help. Other options aren't parsed, but `--json` still counts. */
-function helpTerminal(look: TerminalOptions, args: readonly string[]): Terminal {
-  return new Terminal({ ...look, json: ownWords(args).includes("--json") });
+/** Creates the terminal for help. `--json` is honoured although the options aren't parsed. */
+function helpTerminal(terminalOptions: TerminalOptions, args: readonly string[]): Terminal {
+  return new Terminal({ ...terminalOptions, json: ownArgs(args).includes("--json") });
 }
 
-/** How errors are written, before and after the options are parsed: wrong ones are errors, too. */
-function logFormatOf(args: readonly string[]): LogFormat {
-  const isJson = ownWords(args).some((word, i, words) =>
-    word === "--log-format=json" || word === "--log-format" && words[i + 1] === "json"
+/**
+ * Finds the log format without the option parser, so that usage errors are printed in that format
+ * too.
+ */
+function findLogFormat(args: readonly string[]): LogFormat {
+  const isJson = ownArgs(args).some((arg, i, all) =>
+    arg === "--log-format=json" || arg === "--log-format" && all[i + 1] === "json"
   );
   return isJson ? "json" : "text";
 }
 
-/** The program's own arguments, without those of a command that it runs. */
-function ownWords(args: readonly string[]): readonly string[] {
+/** Returns the arguments before `--`. The rest belong to a child command. */
+function ownArgs(args: readonly string[]): readonly string[] {
   const end = args.indexOf("--");
   return args.slice(0, end < 0 ? args.length : end);
 }
 
 /** Checks the permission first, since reading the variable without it would prompt the user. */
-function debugging(): boolean {
+function isDebugEnabled(): boolean {
   const { state } = Deno.permissions.querySync({ name: "env", variable: "MPCOMM_DEBUG" });
   return state === "granted" && Deno.env.get("MPCOMM_DEBUG") === "1";
 }

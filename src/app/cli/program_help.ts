@@ -1,8 +1,4 @@
-/**
- * The help page of the program. It doesn't load the command-line parser, so it appears at once.
- *
- * @module
- */
+/** The program's help page. To print quickly, it doesn't load the option parser. */
 
 import type { CommandTable } from "../../core/cli/command.ts";
 import { EXIT_CODES } from "../../core/cli/exit_codes.ts";
@@ -15,10 +11,10 @@ import {
 } from "../../core/cli/help_page.ts";
 import { TOPICS } from "./topics.ts";
 
-/** The page of the program: its commands, its topics, its options, its exit codes. */
+/** Returns the page that lists the commands, topics, options and exit codes. */
 export function programHelp(table: CommandTable, layout: HelpLayout): string {
   return joinBlocks([
-    "Run, compare and check group-communication protocols. Begin with: mpcomm lab",
+    "Run, compare and check group-communication protocols. Start with: mpcomm lab",
     usageLines(["COMMAND [OPTIONS]", "COMMAND --help", "help TOPIC"], layout),
     commandList(Object.keys(table), table, layout),
     topicList(layout),
@@ -29,7 +25,7 @@ export function programHelp(table: CommandTable, layout: HelpLayout): string {
     ].join("\n"),
     [
       heading("Exit codes", layout),
-      ...EXIT_CODES.map(([code, means]) => `  ${code.padEnd(5)}  ${means}`),
+      ...EXIT_CODES.map(([code, meaning]) => `  ${code.padEnd(5)}  ${meaning}`),
     ].join("\n"),
   ]);
 }

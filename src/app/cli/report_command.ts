@@ -1,8 +1,4 @@
-/**
- * `mpcomm report`: pictures from the logs of runs.
- *
- * @module
- */
+/** `mpcomm report`: renders the logs of runs as an HTML report. */
 
 import { merge, object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
@@ -26,8 +22,8 @@ const parser = merge(
     order: maybe(
       "--order",
       order(),
-      "If there are several runs, show only this order's; if there is one, judge it by the " +
-        "promises of this order (default: the order in run.json, or else lamport)",
+      "If there are several runs, show only the run with this order; if there is one, check it " +
+        "against this order's guarantees (default: the order in run.json, or else lamport)",
     ),
   }),
   outputOptions,
@@ -36,14 +32,15 @@ const parser = merge(
 export const command: Command<ReportOptions> = {
   usage: ["report DIR [OPTIONS]"],
   description: [
-    "Makes a page with pictures from the logs of runs: those kept by compare, lab or simulate " +
-    "order, or logs from anywhere. The page is a single file that opens in any browser.",
+    "Creates an HTML report with diagrams from the logs of runs: those kept by compare, lab or " +
+    "simulate order, or by any other program. The report is a single file that opens in any " +
+    "browser.",
     "DIR contains the *.jsonl files of one run, or a subfolder for each run, named after its " +
     "order.",
     "With --shiviz, it writes a file for ShiViz instead; add --out to get both. ShiViz is " +
     "slow with many events, so the file contains at most 5000: the beginning of each run.",
-    "The exit code doesn't depend on the verdicts; that of compare --logs does. It is 1 if a log " +
-    "is damaged or has nothing to judge; the files are still written.",
+    "Unlike that of compare --logs, the exit code doesn't depend on the verdicts. It is 1 if a " +
+    "log is damaged or has nothing to check; the files are still written.",
   ],
   parser,
   examples: {

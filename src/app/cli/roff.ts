@@ -1,15 +1,13 @@
 /**
- * Text as the source of a man page, in those macros of man(7) that every formatter knows.
+ * Generates roff source, using only the portable macros of man(7).
  *
- * Text always stays text: no character in it is taken for a request, and copying from the page
- * gives what was written, including hyphens and quotes.
- *
- * @module
+ * All text is escaped: no character is interpreted as a request, and text copied from the page
+ * keeps its hyphens and quotes.
  */
 
 import { wrapWords } from "../../core/cli/terminal/text_layout.ts";
 
-/** Columns of the source, which people may read as well. */
+/** The source is wrapped so that it stays readable. */
 const SOURCE_COLUMNS = 78;
 
 /** Characters that formatters interpret, or replace with typographic ones. */
@@ -38,18 +36,16 @@ function textLine(text: string): string {
   return /^[.\s]|^$/.test(escaped) ? `\\&${escaped}` : escaped;
 }
 
-/** Wraps sentences into lines of text. */
-function filled(text: string): string {
+function fillText(text: string): string {
   return wrapWords(text, 0, SOURCE_COLUMNS).split("\n").map((line) => textLine(line.trim()))
     .join("\n");
 }
 
-/** Bold text within a line. */
 export function bold(text: string): string {
   return `\\fB${escapeRoff(text)}\\fR`;
 }
 
-/** A command line or a part of one: words to type as they are become bold, placeholders italic. */
+/** Formats a command line or a part of one, with literals in bold and placeholders in italics. */
 export function synopsis(text: string): string {
   const parts = /(?<typed>--?[a-z][a-z-]*|[a-z]+)|(?<meant>[A-Z][A-Z_]*)|(?<other>[^A-Za-z-]+|-)/g;
   return [...text.matchAll(parts)].map(({ groups }) => {
@@ -67,12 +63,12 @@ export function joinParts(parts: readonly string[]): string {
     .map((part) => `${part}\n`).join("");
 }
 
-/** The first line of a page. */
+/** Returns the `.TH` header line. */
 export function pageTitle(
   name: string,
   { section, date, source, manual }: {
     readonly section: number;
-    /** In ISO 8601; empty if it isn't known. */
+    /** In ISO 8601, or empty if unknown. */
     readonly date: string;
     readonly source: string;
     readonly manual: string;
@@ -81,37 +77,34 @@ export function pageTitle(
   return `.TH ${name} ${section} "${date}" "${escapeRoff(source)}" "${escapeRoff(manual)}"`;
 }
 
-/** The title of a section. */
 export function section(title: string): string {
   return `.SH ${escapeRoff(title.toUpperCase())}`;
 }
 
-/** The title of a part of a section. */
 export function subsection(title: string): string {
   return `.SS ${escapeRoff(title)}`;
 }
 
-/** A paragraph of sentences. */
 export function paragraph(text: string): string {
-  return `.PP\n${filled(text)}`;
+  return `.PP\n${fillText(text)}`;
 }
 
-/** A paragraph of one or more lines that are already escaped. */
+/** Formats a paragraph of already escaped lines, keeping the line breaks. */
 export function written(lines: readonly string[]): string {
   return `.PP\n${lines.join("\n.br\n")}`;
 }
 
 /**
- * A term that is already escaped, and its description.
+ * Formats an already escaped term with its description.
  *
  * @param columns The width of the term column; the formatter's default if omitted. A longer term
- *   gets its own line.
+ * gets its own line.
  */
 export function tagged(term: string, text: string, columns?: number): string {
-  return `.TP${columns === undefined ? "" : ` ${columns}`}\n${term}\n${filled(text)}`;
+  return `.TP${columns === undefined ? "" : ` ${columns}`}\n${term}\n${fillText(text)}`;
 }
 
-/** Lines that aren't wrapped. */
+/** Formats an indented block whose lines aren't wrapped. */
 export function verbatim(lines: readonly string[]): string {
   return [".PP", ".RS 4", ".nf", ...lines.map(textLine), ".fi", ".RE"].join("\n");
 }

@@ -1,7 +1,5 @@
 /**
- * Runs `mpcomm report`: reads logs, judges them, and writes the page and the file for ShiViz.
- *
- * @module
+ * Runs `mpcomm report`: reads and checks the logs, then writes the HTML report and the ShiViz file.
  */
 
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
@@ -35,7 +33,7 @@ export interface ReportOptions extends OutputOptions {
   readonly order: Order | undefined;
 }
 
-/** Makes the files; returns the exit code. */
+/** Writes the files and returns the exit code. */
 export async function runReport(options: ReportOptions, terminal: Terminal): Promise<number> {
   const { dir, shiviz } = options;
   const read = await readAll(options);
@@ -53,32 +51,34 @@ export async function runReport(options: ReportOptions, terminal: Terminal): Pro
   if (out !== undefined && shiviz !== undefined && await placeOf(out) === await placeOf(shiviz)) {
     throw new UsageError(`--shiviz: ${shiviz} is already the file for the page`);
   }
-  const runs = choose(ofKnownOrders(read, dir, terminal), options);
+  const runs = selectRuns(ofKnownOrders(read, dir, terminal), options);
   for (const run of runs) tellSkipped(run, terminal);
-  // This may refuse the logs, so it comes before anything is written.
-  const exported = shiviz === undefined ? null : { file: shiviz, ...shivizOf(runs) };
-  let isUnderstood = runs.every(isUnderstoodRun);
+  // The export may reject the logs, so do it before writing anything.
+  const exported = shiviz === undefined ? null : { file: shiviz, ...toShiviz(runs) };
+  let isComplete = runs.every(isFullyRead);
   if (out !== undefined) {
-    const judged: JudgedLog[] = [];
+    const checked: JudgedLog[] = [];
     for (const [i, run] of runs.entries()) {
-      terminal.progress(`Judging ${run.order}: ${i + 1} of ${runs.length}`);
+      terminal.progress(`Checking ${run.order}: ${i + 1} of ${runs.length}`);
       const log = judgeLogged(run);
       tellNothing(run, runTitle(log.event), terminal);
-      judged.push(log);
+      checked.push(log);
     }
     terminal.progress("");
-    const data = await loggedReport(judged, terminal, options, () => isUnderstood = false);
+    const data = await loggedReport(checked, terminal, options, () => isComplete = false);
     await writeReport(out, data, terminal);
   }
   if (exported !== null) await writeShiviz(exported, terminal);
-  if (isUnderstood) return 0;
-  terminal.error("the result is incomplete, because some of the input can't be read or judged");
+  if (isComplete) return 0;
+  terminal.error("the result is incomplete, because some of the input can't be read or checked");
   return 1;
 }
 
-/** Whether there is something to judge, and nothing was left out. A run that was cut short may be
- * understood. */
-function isUnderstoodRun(run: LoggedRun): boolean {
+/**
+ * Whether the run has events to check and no input was skipped. A run that ended early still
+ * counts.
+ */
+function isFullyRead(run: LoggedRun): boolean {
   return !isMeaningless(run) && run.damaged.size === 0 && run.unseen === null;
 }
 
@@ -90,7 +90,10 @@ async function readAll({ dir, order }: ReportOptions): Promise<LoggedRun[]> {
   }
 }
 
-function choose(runs: readonly LoggedRun[], { dir, order }: ReportOptions): readonly LoggedRun[] {
+function selectRuns(
+  runs: readonly LoggedRun[],
+  { dir, order }: ReportOptions,
+): readonly LoggedRun[] {
   const chosen = order === undefined ? runs : runs.filter((run) => run.order === order);
   if (chosen.length > 0) return chosen;
   const orders = runs.map((run) => run.order).join(", ");
@@ -99,7 +102,7 @@ function choose(runs: readonly LoggedRun[], { dir, order }: ReportOptions): read
 
 type Shiviz = ReturnType<typeof exportShiviz>;
 
-function shivizOf(runs: readonly LoggedRun[]): Shiviz {
+function toShiviz(runs: readonly LoggedRun[]): Shiviz {
   const exported = exportShiviz(
     runs.map(({ order, run, latencyOf, notes }) => ({
       title: order,
@@ -126,7 +129,7 @@ async function writeShiviz(
   const shortened = parts.filter(({ events, total }) => events < total);
   for (const { title, events, total } of shortened) {
     const shown = formatInteger(events);
-const all = formatInteger(total);
+    const all = formatInteger(total);
     terminal.say(`${title}: only the first ${shown} of ${all} events are included.`);
   }
   if (shortened.length > 0 && parts.length > 1) {

@@ -20,19 +20,18 @@ export const command: Command<OutputOptions> = {
     "simulate gossip [OPTIONS]",
   ],
   description: [
-    "Runs the protocols in a simulated world, in virtual time and with faults. A seed " +
-    "determines everything, so every run can be repeated exactly.",
+    "Runs the protocols in a simulator, with virtual time and injected faults. A seed determines " +
+    "everything, so every run can be repeated exactly.",
   ],
   parser,
   examples: {
     "simulate --help": "list the simulations",
   },
-  /** Asks for a protocol: there is nothing to do without one. */
   run(_options) {
     throw new UsageError(
-      "no protocol: begin with 'mpcomm simulate order', 'mpcomm simulate path', " +
-        "'mpcomm simulate member', " +
-        "'mpcomm simulate persistent', 'mpcomm simulate tokenring' or 'mpcomm simulate gossip'",
+      "no protocol: start with 'mpcomm simulate order', 'mpcomm simulate path', 'mpcomm simulate " +
+        "member', 'mpcomm simulate persistent', 'mpcomm simulate tokenring' or 'mpcomm simulate " +
+        "gossip'",
     );
   },
 };

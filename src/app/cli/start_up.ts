@@ -1,8 +1,7 @@
 /**
- * What every process of mpcomm does first: it checks how Deno was started, and replaces Deno's
- * defaults. This imports little, so that it runs early, and without permissions or packages.
- *
- * @module
+ * The first thing that every mpcomm process runs: it checks how Deno was started and overrides
+ * Deno's defaults. This module has few imports, so that it runs early and needs no permissions or
+ * packages.
  */
 
 import { EXIT_FAILURE, EXIT_USAGE } from "../../core/cli/exit_codes.ts";
@@ -14,9 +13,9 @@ import { reapOrphansAsInit } from "../../core/host/subprocess.ts";
 /** Deno opens files in /dev, /proc and /sys only with all of these. */
 const PERMISSIONS = ["read", "write", "net", "env", "sys", "run", "ffi", "import"] as const;
 
-/** Prepares this process, or exits with a message of one line. */
+/** Prepares this process, or exits with a one-line error. */
 export async function startUp(): Promise<void> {
-  // Every successful run ends with an explicit exit code.
+  // A successful run always sets its exit code explicitly.
   Deno.exitCode = EXIT_FAILURE;
   const missing = missingFlag();
   if (missing !== null) exitWith(EXIT_USAGE, missing);
@@ -31,7 +30,7 @@ export async function startUp(): Promise<void> {
   }
 }
 
-/** Says what is missing from Deno's command line; null if nothing is. */
+/** Describes the flag missing from Deno's command line, or returns null. */
 function missingFlag(): string | null {
   const hasAll = PERMISSIONS.every((name) => {
     const { state, partial } = Deno.permissions.querySync({ name });
@@ -45,7 +44,7 @@ function missingFlag(): string | null {
     "deno.json beside main.ts";
 }
 
-/** The configuration enables UDP, and names the packages unless they are bundled. */
+/** deno.json enables UDP, and maps the package names unless the packages are bundled. */
 function hasConfig(): boolean {
   if (!("listenDatagram" in Deno)) return false;
   try {

@@ -1,8 +1,4 @@
-/**
- * The help page of a topic.
- *
- * @module
- */
+/** Formats a help topic for the terminal. */
 
 import {
   exampleLines,
@@ -16,10 +12,10 @@ import type { Block, Item, Topic } from "../../core/cli/topics/topic.ts";
 import { wrapWords } from "../../core/cli/terminal/text_layout.ts";
 
 const INDENT = 2;
-/** A longer term gets its own line, and its text begins below it. */
+/** A longer term gets its own line, with its text below. */
 const TERM_COLUMNS_MAX = 18;
 
-/** The page of a topic; `commands` are those that it refers to. */
+/** Returns a topic's help page. `commands` are listed under "See also". */
 export function topicHelp(
   topic: Topic,
   commands: readonly string[],
@@ -29,7 +25,7 @@ export function topicHelp(
   return joinBlocks([
     layout.colors ? `\x1b[1m${title}\x1b[22m` : title,
     ...joinHeadings(topic.blocks).map((blocks) =>
-      blocks.map((block) => showBlock(block, layout)).join("\n")
+      blocks.map((block) => formatBlock(block, layout)).join("\n")
     ),
     seeAlso(commands.map((command) => `mpcomm ${command} --help`), layout),
   ]);
@@ -39,14 +35,14 @@ export function topicHelp(
 function joinHeadings(blocks: readonly Block[]): readonly (readonly Block[])[] {
   const joined: Block[][] = [];
   for (const block of blocks) {
-    const before = joined.at(-1);
-    if (before?.at(-1)?.type === "heading") before.push(block);
+    const previous = joined.at(-1);
+    if (previous?.at(-1)?.type === "heading") previous.push(block);
     else joined.push([block]);
   }
   return joined;
 }
 
-function showBlock(block: Block, layout: HelpLayout): string {
+function formatBlock(block: Block, layout: HelpLayout): string {
   const width = pageWidth(layout);
   switch (block.type) {
     case "heading":
@@ -54,7 +50,7 @@ function showBlock(block: Block, layout: HelpLayout): string {
     case "paragraph":
       return wrapWords(block.text, 0, width);
     case "items":
-      return showItems(block.items, width, layout.colors);
+      return formatItems(block.items, width, layout.colors);
     case "lines":
       return block.lines.map((line) => `${" ".repeat(INDENT)}${line}`).join("\n");
     case "examples":
@@ -62,7 +58,7 @@ function showBlock(block: Block, layout: HelpLayout): string {
   }
 }
 
-function showItems(items: readonly Item[], width: number, colors: boolean): string {
+function formatItems(items: readonly Item[], width: number, colors: boolean): string {
   const longest = Math.max(...items.map(([term]) => term.length));
   const column = INDENT + Math.min(longest, TERM_COLUMNS_MAX) + 2;
   return items.map(([term, text]) => {

@@ -1,25 +1,20 @@
-/**
- * The topics of the help: what each is about, and which commands it concerns.
- *
- * @module
- */
+/** The index of help topics. */
 
 import type { Topic } from "../../core/cli/topics/topic.ts";
 
-/** A topic's place in the program. */
 export interface TopicEntry {
   /** One line for the list of all topics. */
   readonly brief: string;
   /** The commands whose help refers to the topic. */
   readonly commands: readonly string[];
-  /** Loads the topic, so that starting doesn't wait for topics that nobody reads. */
+  /** Topics are loaded lazily to keep startup fast. */
   readonly load: () => Promise<Topic>;
 }
 
-/** All topics by their names. No command has one of these names. */
+/** All topics by name. The names must differ from those of commands. */
 export const TOPICS: Readonly<Record<string, TopicEntry>> = {
   "order": {
-    brief: "What each order promises and costs, and what it doesn't promise",
+    brief: "What each order guarantees and costs, and what it doesn't guarantee",
     commands: ["lab", "compare", "chat", "simulate order", "report"],
     load: () => import("./topics/order.ts"),
   },
@@ -40,17 +35,19 @@ export const TOPICS: Readonly<Record<string, TopicEntry>> = {
     load: () => import("./topics/td.ts"),
   },
   "faults": {
-    brief: "How to make things go wrong, on real sockets and in simulations",
+    brief: "How to inject faults, on real sockets and in simulations",
     commands: [
       "lab",
-        "peer",
-        "test",
-        "chat",
-        "gossip",
-        "simulate",
-        "simulate order",
-        "simulate persistent",
-      "simulate tokenring", "simulate gossip", "simulate path",
+      "peer",
+      "test",
+      "chat",
+      "gossip",
+      "simulate",
+      "simulate order",
+      "simulate persistent",
+      "simulate tokenring",
+      "simulate gossip",
+      "simulate path",
       "simulate member",
     ],
     load: () => import("./topics/faults.ts"),
@@ -61,21 +58,28 @@ export const TOPICS: Readonly<Record<string, TopicEntry>> = {
     load: () => import("./topics/topology.ts"),
   },
   "security": {
-    brief: "How to close a group, which ports are open, and what isn't protected",
+    brief: "How to secure a group, which ports are open, and what isn't protected",
     commands: [
-      "lab", "manager", "peer", "compare", "chat", "coordinator", "participant", "tokenring",
-      "gossip", "secret",
+      "lab",
+      "manager",
+      "peer",
+      "compare",
+      "chat",
+      "coordinator",
+      "participant",
+      "tokenring",
+      "gossip",
+      "secret",
     ],
     load: () => import("./topics/security.ts"),
   },
 };
 
-/** The names of the topics that the help of a command refers to. */
+/** Returns the names of the topics that a command's help refers to. */
 export function topicsOf(command: string): readonly string[] {
   return Object.keys(TOPICS).filter((name) => TOPICS[name]!.commands.includes(command));
 }
 
-/** The topic of that name, if there is one. */
 export function findTopic(name: string): TopicEntry | undefined {
   return Object.hasOwn(TOPICS, name) ? TOPICS[name] : undefined;
 }

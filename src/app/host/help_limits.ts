@@ -1,8 +1,6 @@
 /**
- * Limits and times that the help mentions. The command line doesn't import the wire layer and the
- * protocols itself.
- *
- * @module
+ * Re-exports the limits and timeouts that the help mentions, because the cli layer may not import
+ * the wire and protocol layers.
  */
 
 export { MAX_DATAGRAM_BYTES } from "../../core/wire/tuples.ts";

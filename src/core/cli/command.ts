@@ -1,45 +1,43 @@
-/**
- * What a command is: a parser, its help as data, and what it does.
- *
- * @module
- */
+/** The interface of a command: its parser, its help and its entry point. */
 
 import type { Parser } from "@optique/core/parser";
 import type { OutputOptions } from "./options.ts";
 import type { Terminal } from "./terminal/terminal.ts";
 
-/** Working command lines with short descriptions. A line is what follows `mpcomm`, without quotes:
- * words separated by single spaces. */
+/**
+ * Maps working command lines to short descriptions. A line omits `mpcomm`, has no quotes, and
+ * separates its arguments by single spaces.
+ */
 export type Examples = Readonly<Record<string, string>>;
 
 /** A command. Every module named `*_command.ts` exports one as `command`. */
 export interface Command<Options extends OutputOptions = OutputOptions> {
-  /** What follows `mpcomm` in the help's first lines, one for each use. */
+  /** The usage lines of the help, without `mpcomm`. */
   readonly usage: readonly string[];
-  /** Paragraphs: what the command does, and what users must know. */
+  /** The paragraphs of the help. */
   readonly description: readonly string[];
-  /** Parsed by the tests. */
+  /** The tests check that these parse. */
   readonly examples: Examples;
-  /** Whether it writes to stdout itself, as part of its work. */
+  /** Whether the command writes its own data to stdout. */
   readonly takesStdout?: boolean;
-  /** What to write instead of options that people know from other programs, by their names there. */
+  /** Hints for options that users may know from other programs, keyed by those options. */
   readonly foreignOptions?: Readonly<Record<string, string>>;
-  /** Reads the options. */
   readonly parser: Parser<"sync", Options, unknown>;
-  /** Rejects conflicting options; throws a UsageError that names them. `args` is what they were read
-   * from. */
+  /**
+   * Rejects conflicting options with a UsageError that names them. `args` are the raw arguments.
+   */
   check?(options: Options, args: readonly string[]): void;
-  /** Does the work and returns the exit code. `table` holds all commands of the program. */
+  /** Runs the command and returns the exit code. `table` holds all commands of the program. */
   run(options: Options, terminal: Terminal, table: CommandTable): Promise<number>;
 }
 
-/** A command's place in the program. */
+/** An entry in the command table. */
 export interface CommandEntry {
   /** One line for the list of all commands. */
   readonly brief: string;
-  /** Loads the command: only the one being run costs time. */
+  /** Commands are loaded lazily to keep startup fast. */
   readonly load: () => Promise<{ readonly command: Command }>;
 }
 
-/** All commands by what users type: `lab`, or `manager list` for a subcommand. */
+/** All commands by name: `lab`, or `manager list` for a subcommand. */
 export type CommandTable = Readonly<Record<string, CommandEntry>>;

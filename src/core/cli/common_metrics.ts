@@ -1,26 +1,23 @@
-/**
- * Metrics that several commands have.
- *
- * @module
- */
+/** Metrics shared by several commands. */
 
 import type { Refusal, Refusals } from "../host/door.ts";
 import { counter, each, type Metrics } from "../host/metrics.ts";
 import { TURNED_AWAY } from "./warnings.ts";
 
-/** What a process doesn't let in. */
+/** Traffic rejected by the authenticator. */
 export const DOOR_METRICS: Metrics<{ readonly refused: Refusals }> = {
   mpcomm_refused_total: each(
     "reason",
     "counter",
-    "Datagrams and connections that weren't let in, as in a closed group without its secret",
-    // A counter that isn't there before it counts something seems to begin with that.
+    "Datagrams and connections that were rejected, for example for lack of a closed group's " +
+      "secret",
+    // Report zeros too: a counter that first appears with a non-zero value shows no increase.
     ({ refused }) =>
       Object.keys(TURNED_AWAY).map((reason) => [reason, refused[reason as Refusal] ?? 0]),
   ),
 };
 
-/** What a process sends, and what it can't read. */
+/** Datagram counters. */
 export const TRAFFIC_METRICS: Metrics<{
   readonly datagrams: number;
   readonly bytes: number;
@@ -34,12 +31,12 @@ export const TRAFFIC_METRICS: Metrics<{
     ({ unsent }) => unsent,
   ),
   mpcomm_malformed_datagrams_total: counter(
-    "Datagrams that made no sense",
+    "Datagrams that couldn't be decoded",
     ({ malformed }) => malformed,
   ),
 };
 
-/** What a server's connections bring. */
+/** A TCP server's connection counters. */
 export const SERVER_METRICS: Metrics<{
   readonly accepted: number;
   readonly turnedAway: number;
@@ -47,11 +44,11 @@ export const SERVER_METRICS: Metrics<{
 }> = {
   mpcomm_accepted_connections_total: counter("Connections served", ({ accepted }) => accepted),
   mpcomm_excess_connections_total: counter(
-    "Connections closed at once because there were too many",
+    "Connections closed immediately because there were too many",
     ({ turnedAway }) => turnedAway,
   ),
   mpcomm_malformed_connections_total: counter(
-    "Connections on which something came that made no sense",
+    "Connections that sent malformed data",
     ({ malformed }) => malformed,
   ),
 };

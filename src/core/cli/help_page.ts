@@ -1,15 +1,10 @@
-/**
- * Elements of all help pages.
- *
- * @module
- */
+/** Building blocks of the help pages. */
 
 import type { CommandTable, Examples } from "./command.ts";
 import type { Terminal } from "./terminal/terminal.ts";
 
-/** The layout of a page. */
 export interface HelpLayout {
-  /** Columns. */
+  /** In columns. */
   readonly width: number;
   /** Whether to use ANSI styles. */
   readonly colors: boolean;
@@ -18,23 +13,22 @@ export interface HelpLayout {
 const WIDTH_MIN = 60;
 const WIDTH_MAX = 100;
 
-/** The width of a page: longer lines are hard to read, even on a wide terminal. */
+/** Returns the width of a page. It is capped, because long lines are hard to read. */
 export function pageWidth({ width }: HelpLayout): number {
   return Math.max(WIDTH_MIN, Math.min(width, WIDTH_MAX));
 }
 
-/** A section's title, or the text before the usage. */
 export function heading(title: string, { colors }: HelpLayout): string {
   return colors ? `\x1b[1m${title}:\x1b[22m` : `${title}:`;
 }
 
-/** The ways to use a command, without the program's name, one per line. */
+/** Formats the usage lines, adding the program's name to each. */
 export function usageLines(usage: readonly string[], layout: HelpLayout): string {
   const lines = usage.map((line, index) => `${index === 0 ? "" : "       "}mpcomm ${line}`);
   return `${heading("Usage", layout)} ${lines.join("\n")}`;
 }
 
-/** Commands and what they do. */
+/** Formats a list of commands with their summaries. */
 export function commandList(
   names: readonly string[],
   table: CommandTable,
@@ -47,15 +41,15 @@ export function commandList(
   ].join("\n");
 }
 
-/** Command lines below their descriptions. */
+/** Formats each example below its description. */
 export function exampleLines(examples: Examples, { colors }: HelpLayout): string[] {
-  return Object.entries(examples).flatMap(([args, does]) => [
-    colors ? `  \x1b[2m# ${does}\x1b[22m` : `  # ${does}`,
+  return Object.entries(examples).flatMap(([args, description]) => [
+    colors ? `  \x1b[2m# ${description}\x1b[22m` : `  # ${description}`,
     `  mpcomm ${args}`,
   ]);
 }
 
-/** Further help, as whole command lines; empty if there is none. */
+/** Formats the "See also" section. Returns "" for an empty list. */
 export function seeAlso(commandLines: readonly string[], layout: HelpLayout): string {
   const title = "See also";
   const indent = title.length + 2;
@@ -79,10 +73,10 @@ export function joinBlocks(blocks: readonly string[]): string {
     .replace(/ +$/gm, "");
 }
 
-/** In JSON a page never depends on the terminal. */
+/** JSON output must not depend on the terminal. */
 const PLAIN: HelpLayout = { width: 80, colors: false };
 
-/** Prints a page on stdout, even with `--quiet`: it was asked for. */
+/** Prints a page on stdout, even with `--quiet`, since the user asked for it. */
 export function printHelp(terminal: Terminal, page: (layout: HelpLayout) => string): void {
   if (terminal.json) terminal.event({ event: "help", page: `${page(PLAIN)}\n` });
   else terminal.result(page({ width: terminal.width, colors: terminal.colors }));

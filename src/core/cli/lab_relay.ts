@@ -1,56 +1,54 @@
 /**
- * The sending end of a relay, at the comparison server that a lab runs on another host. Whatever it
- * would print, tell the lab or write to files goes to the lab through its stdout, in frames.
- *
- * @module
+ * The sending end of the relay between a lab and its comparison server on another host. The
+ * server's output, control messages and files all travel to the lab as frames on its stdout.
  */
 
 import { encodeFrames, type FrameKind } from "../host/relay_frames.ts";
 import type { Streams } from "./terminal/streams.ts";
 import { writeFully } from "./terminal/write_fully.ts";
 
-/** The variable with which a lab asks for frames. Its value describes the lab's terminal. */
+/** A lab sets this variable to enable the relay. Its value describes the lab's terminal. */
 export const RELAY_VARIABLE = "MPCOMM_RELAY";
 
 /** The properties of the lab's terminal. */
 export interface ShownTerminal {
-  /** Whether people see stdout there. */
+  /** Whether the lab's stdout is a terminal. */
   readonly stdout: boolean;
-  /** Whether people see stderr there. */
+  /** Whether the lab's stderr is a terminal. */
   readonly stderr: boolean;
   readonly columns: number;
 }
 
-/** Messages to the lab, in addition to text. */
+/** Control messages to the lab. */
 export type RelayMessage =
   /** The processes may be started. */
   | { readonly type: "ring" }
-  /** The page is being served. */
+  /** The live page is being served. */
   | { readonly type: "live" }
-  /** What follows is a file: the report, or one of a folder of logs. */
+  /** The following data frames are a file: the report, or a log. */
   | { readonly type: "file"; readonly name: string }
   /** The file is complete. */
   | { readonly type: "end" };
 
-/** The name of the report among the files. */
+/** The file name under which the report is sent. */
 export const REPORT_NAME = "report";
 
-/** Formats the value of the variable. */
+/** Formats the value of {@linkcode RELAY_VARIABLE}. */
 export function formatShownTerminal(terminal: ShownTerminal): string {
   return JSON.stringify(terminal);
 }
 
 /** Whether this process sends its output to a lab on another machine. */
 export function isRelayed(): boolean {
-  return shownTerminal() !== null;
+  return readLabTerminal() !== null;
 }
 
-/** The streams to that lab; null if there is none. */
+/** Returns streams that are relayed to the lab, or null if the relay isn't enabled. */
 export function relayedStreams(): Streams | null {
-  const shown = shownTerminal();
-  if (shown === null) return null;
+  const labTerminal = readLabTerminal();
+  if (labTerminal === null) return null;
   const sink = (kind: "stdout" | "stderr") => ({
-    isTerminal: () => shown[kind],
+    isTerminal: () => labTerminal[kind],
     writeSync: (bytes: Uint8Array) => {
       send(kind, bytes);
       return bytes.length;
@@ -60,16 +58,14 @@ export function relayedStreams(): Streams | null {
     stdin: { isTerminal: () => false, read: (buffer) => Deno.stdin.read(buffer) },
     stdout: sink("stdout"),
     stderr: sink("stderr"),
-    columns: () => shown.columns,
+    columns: () => labTerminal.columns,
   };
 }
 
-/** Sends a message to the lab. */
 export function tellLab(message: RelayMessage): void {
   send("message", new TextEncoder().encode(JSON.stringify(message)));
 }
 
-/** Sends a report to the lab. */
 export function handOverReport(html: string): void {
   tellLab({ type: "file", name: REPORT_NAME });
   send("data", new TextEncoder().encode(html));
@@ -89,19 +85,19 @@ export async function handOverFolder(folder: string, name: string, last: string)
   }
 }
 
-/** @throws {Deno.errors.BrokenPipe} if nobody reads there any more. */
+/** @throws {Deno.errors.BrokenPipe} if the lab has closed the pipe. */
 function send(kind: FrameKind, bytes: Uint8Array): void {
   if (bytes.length === 0) return;
   if (!writeFully(Deno.stdout, encodeFrames(kind, bytes))) throw new Deno.errors.BrokenPipe();
 }
 
-function shownTerminal(): ShownTerminal | null {
+function readLabTerminal(): ShownTerminal | null {
   const text = Deno.env.get(RELAY_VARIABLE);
   if (text === undefined) return null;
   try {
     const { stdout, stderr, columns } = JSON.parse(text);
     return { stdout: stdout === true, stderr: stderr === true, columns: Number(columns) };
   } catch {
-    return null; // No lab of ours wrote it.
+    return null; // The value didn't come from a lab.
   }
 }

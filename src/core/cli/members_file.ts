@@ -8,7 +8,7 @@
  * bob      [::1]:7002       # another comment
  * ```
  *
- * `typed_files` says in which other ways people may write it. This module is in the `cli` layer because
+ * `typed_files` describes the other accepted formats. This module is in the `cli` layer because
  * names and addresses have the same syntax as on the command line.
  *
  * @module
@@ -22,19 +22,19 @@ import { readEntries, type Warn } from "./typed_files/typed_file.ts";
 import { parseTypedAddress } from "./values/address.ts";
 import { parseName } from "./values/words.ts";
 
-/** A member of the group. */
 export interface GroupMember {
   /** Unique in the file. */
   readonly name: string;
-  /** Unique in the file as written, apart from `localhost`; other names for the same machine aren't
-   * detected. */
+  /**
+   * Unique in the file, with `localhost` counting as 127.0.0.1. Other aliases of one machine aren't
+   * detected.
+   */
   readonly address: Address;
 }
 
-/** The longest members file that is read, in bytes. */
-const LONGEST_FILE_BYTES = 2 ** 20;
+const MAX_FILE_BYTES = 2 ** 20;
 
-/** The most members that a group can have, unless told otherwise. */
+/** The default limit on a group's size. */
 export const MEMBERS_MAX = 200;
 
 const MEMBERS = new FileKind({
@@ -62,30 +62,30 @@ const MEMBERS = new FileKind({
 
 type MemberEntry = Entry<"name" | "address" | "host" | "port">;
 
-/** What can only be an address. */
+/** Matches text that can't be a name. */
 const ADDRESS = /^(?:localhost|\d+(?:\.\d+){3}|\[.*\]|.*:\d+)$/;
 
 /**
  * Reads a file of at most `max` members.
  *
- * @throws {SyntaxError} If it is no such file; the message is one line with file and line.
- * @throws {Error} If it can't be read; the message is one line and names it.
+ * @throws {SyntaxError} with file and line, if the file is malformed.
+ * @throws {Error} naming the file, if it can't be read.
  */
 export async function loadMembers(
   path: string,
   max = MEMBERS_MAX,
   warn?: Warn,
 ): Promise<readonly GroupMember[]> {
-  return await parseMembers(await readTextFile(path, LONGEST_FILE_BYTES), path, max, warn);
+  return await parseMembers(await readTextFile(path, MAX_FILE_BYTES), path, max, warn);
 }
 
 /**
- * Reads members from text.
+ * Parses a members file.
  *
- * @param fileName What the messages are to call it.
- * @returns The members in the sequence of the file, at least one.
- * @throws {SyntaxError} If an entry is wrong, a name or an address comes twice, or there are none
- *   or too many; the message is one line with file and line: `peers.txt:3: ...`.
+ * @param fileName Used in error messages.
+ * @returns At least one member, in file order.
+ * @throws {SyntaxError} if an entry is invalid, a name or an address is repeated, or there are no
+ * members or too many. The message starts with file and line: `peers.txt:3: ...`.
  */
 export async function parseMembers(
   text: string,
@@ -94,20 +94,20 @@ export async function parseMembers(
   warn?: Warn,
 ): Promise<readonly GroupMember[]> {
   const members: GroupMember[] = [];
-  const taken = new Map<string, GroupMember & { readonly line: number }>(); // names and addresses
-  let first: TypedMember | undefined;
-  const check = (entry: MemberEntry) => checked(typedMember(entry), new Map());
+  const taken = new Map<string, GroupMember & { readonly line: number }>(); // By name and by address.
+  let first: RawMember | undefined;
+  const check = (entry: MemberEntry) => validateMember(parseRawMember(entry), new Map());
   for (const entry of await readEntries(text, fileName, MEMBERS, { check, warn })) {
     const member = inContext(`${fileName}:${entry.line}`, () => {
-      const typed = typedMember(entry);
-      first ??= typed;
-      // Of `lab1 ada 5000` alone, nobody knows which is the host.
-      if (typed.isNameFirst !== first.isNameFirst) {
-        const what = typed.isNameFirst ? "name" : "address";
+      const raw = parseRawMember(entry);
+      first ??= raw;
+      // A line such as `lab1 ada 5000` is ambiguous, so all lines must use the same order.
+      if (raw.isNameFirst !== first.isNameFirst) {
+        const what = raw.isNameFirst ? "name" : "address";
         const difference = `unlike line ${first.line}, this has the ${what} first`;
         throw new SyntaxError(`${difference}: write NAME HOST:PORT on all lines`);
       }
-      return checked(typed, taken);
+      return validateMember(raw, taken);
     });
     members.push(member);
     if (members.length > max) {
@@ -118,64 +118,66 @@ export async function parseMembers(
   return members;
 }
 
-/** A member as it is written. */
-interface TypedMember {
+/** A member before validation. */
+interface RawMember {
   readonly name: string;
   readonly address: string;
   readonly isNameFirst: boolean;
   readonly line: number;
 }
 
-/** Tells the name from the address, which may stand before it, as in `/etc/hosts`. If nothing but the
- * host has a name, this is the member's. */
-function typedMember(entry: MemberEntry): TypedMember {
+/**
+ * Separates the name from the address, which may come first, as in `/etc/hosts`. If an entry has
+ * both an address and a host but no name, the host serves as the name.
+ */
+function parseRawMember(entry: MemberEntry): RawMember {
   const address = entry.find("address");
   const host = entry.find("host");
   const port = entry.find("port");
-  const place = address ?? host ?? entry.get("address");
+  const location = address ?? host ?? entry.get("address");
   const name = entry.find("name") ?? (address && host) ?? entry.get("name");
   const { line } = entry;
-  if (port !== undefined) return { name, address: `${place} ${port}`, isNameFirst: true, line };
-  if (/^\d+$/.test(place)) {
+  if (port !== undefined) return { name, address: `${location} ${port}`, isNameFirst: true, line };
+  if (/^\d+$/.test(location)) {
     throw new SyntaxError(`expected ${MEMBERS.expected}, found ${quote(entry.text)}`);
   }
-  const words = place.split(/[\s,;]+/);
-  const [other, ...more] = words.filter((word) => !/^\d+$/.test(word));
+  const parts = location.split(/[\s,;]+/);
+  const [other, ...more] = parts.filter((word) => !/^\d+$/.test(word));
   if (!ADDRESS.test(name) || other === undefined || more.length > 0 || ADDRESS.test(other)) {
-    return { name, address: place, isNameFirst: true, line };
+    return { name, address: location, isNameFirst: true, line };
   }
-  const rest = words.filter((word) => word !== other);
+  const rest = parts.filter((word) => word !== other);
   return { name: other, address: [name, ...rest].join(" "), isNameFirst: false, line };
 }
 
-/** Returns the member, unless an earlier one has its name or address. */
-function checked(
-  typed: TypedMember,
+/** Validates a member and adds it to `taken`. Throws if its name or address is already there. */
+function validateMember(
+  raw: RawMember,
   taken: Map<string, GroupMember & { readonly line: number }>,
 ): GroupMember {
-  const name = parseName(typed.name);
-  const address = parseTypedAddress(typed.address);
+  const name = parseName(raw.name);
+  const address = parseTypedAddress(raw.address);
   if (isUnspecified(address.host)) {
     throw new SyntaxError(
       `${address.host} isn't an address that others can send to: write the machine's own address`,
     );
   }
-  const namesake = taken.get(name);
-  if (namesake !== undefined) {
-    throw new SyntaxError(`${name} is already on line ${namesake.line}`);
+  const sameName = taken.get(name);
+  if (sameName !== undefined) {
+    throw new SyntaxError(`${name} is already on line ${sameName.line}`);
   }
-  const written = formatAddress(address);
-  const place = ` ${written.toLowerCase().replace(/^localhost:/, "127.0.0.1:")}`;
-  const neighbour = taken.get(place);
-  if (neighbour !== undefined) {
-    const other = formatAddress(neighbour.address);
-    const same = other.toLowerCase() === written.toLowerCase() ? "" : `the same as ${other}, `;
+  const formatted = formatAddress(address);
+  const addressKey = ` ${formatted.toLowerCase().replace(/^localhost:/, "127.0.0.1:")}`;
+  const sameAddress = taken.get(addressKey);
+  if (sameAddress !== undefined) {
+    const other = formatAddress(sameAddress.address);
+    const same = other.toLowerCase() === formatted.toLowerCase() ? "" : `the same as ${other}, `;
     throw new SyntaxError(
-      `${written} is ${same}the address of ${neighbour.name} on line ${neighbour.line}`,
+      `${formatted} is ${same}the address of ${sameAddress.name} on line ${sameAddress.line}`,
     );
   }
   const member = { name, address };
-  taken.set(name, { ...member, line: typed.line });
-  taken.set(place, { ...member, line: typed.line });
+  taken.set(name, { ...member, line: raw.line });
+  taken.set(addressKey, { ...member, line: raw.line });
   return member;
 }

@@ -1,9 +1,4 @@
-/**
- * Functions with which commands declare their options: a name, a kind of value, a description, and
- * perhaps a default.
- *
- * @module
- */
+/** Helpers for declaring command-line options with Optique. */
 
 import { object } from "@optique/core/constructs";
 import { text } from "@optique/core/message";
@@ -64,7 +59,7 @@ export function defaulted<T>(
   );
 }
 
-/** An argument whose value is undefined if it isn't given. */
+/** Declares an optional positional argument. */
 export function maybeArgument<T>(value: ValueParser<"sync", T>, description: string) {
   return optional(argument(value, { description: [text(description)] }));
 }
@@ -73,7 +68,7 @@ export function maybeArgument<T>(value: ValueParser<"sync", T>, description: str
 export const outputOptions = object("Output", {
   json: toggle(
     ["--json"],
-    "Print one JSON object per line on stdout; text for people goes to stderr",
+    "Print one JSON object per line on stdout; human-readable text goes to stderr",
   ),
   quiet: toggle(["--quiet"], "Print only results and errors"),
   noColor: toggle(["--no-color"], "Print without colours, as if NO_COLOR were set"),
@@ -90,7 +85,7 @@ export interface OutputOptions {
   readonly noColor: boolean;
 }
 
-/** Declares a Boolean flag. The help shows all names in a list. */
+/** Declares a Boolean flag. If it gets a list of names, the help shows all of them. */
 export function toggle(
   declared: readonly [OptionName, ...OptionName[]] | RenamedOption,
   description: string,

@@ -1,8 +1,4 @@
-/**
- * Parses a command's options, or explains in one line what is wrong with them.
- *
- * @module
- */
+/** Parses a command's options and turns parser errors into one-line messages. */
 
 import type { Message, MessageTerm } from "@optique/core/message";
 import { parse } from "@optique/core/parser";
@@ -14,10 +10,10 @@ import { oneLine, quote } from "./quote.ts";
 import { UsageError } from "./exit_codes.ts";
 
 /**
- * Reads and checks the options of a command.
+ * Parses and checks a command's options.
  *
  * @param subcommands Suggestions for an argument that isn't an option.
- * @throws {UsageError} If they are wrong; the message names the option.
+ * @throws {UsageError} naming the invalid option.
  */
 export function parseOptions<Options extends OutputOptions>(
   command: Command<Options>,
@@ -27,13 +23,13 @@ export function parseOptions<Options extends OutputOptions>(
   const result = parse(command.parser, args);
   if (!result.success) {
     const known = [...documentedNames(command), ...subcommands];
-    throw new UsageError(describe(result.error, known, command.foreignOptions ?? {}));
+    throw new UsageError(formatParseError(result.error, known, command.foreignOptions ?? {}));
   }
   command.check?.(result.value, args);
   return result.value;
 }
 
-/** ` (did you mean "lab"?)` if the word resembles a known one, otherwise nothing. */
+/** Returns a hint such as ` (did you mean "lab"?)` if `word` resembles a known one, or else "". */
 export function didYouMean(word: string, known: Iterable<string>): string {
   const [similar] = findSimilar(word, known, { maxDistance: 2 });
   return similar === undefined ? "" : ` (did you mean ${quote(similar)}?)`;
@@ -45,21 +41,29 @@ function documentedNames({ parser }: Pick<Command, "parser">): string[] {
   return [...parser.leadingNames].filter((name) => !name.startsWith("-") || options.has(name));
 }
 
-type Foreign = NonNullable<Command["foreignOptions"]>;
+type ForeignOptions = NonNullable<Command["foreignOptions"]>;
 
-/** The parser's message on one line, without a full stop, and in this program's style. */
-function describe(message: Message, known: readonly string[], foreign: Foreign): string {
+/** Formats Optique's message in this program's style: on one line, without a full stop. */
+function formatParseError(
+  message: Message,
+  known: readonly string[],
+  foreign: ForeignOptions,
+): string {
   const [first, second] = message;
   if (
     first?.type === "text" && first.text.startsWith("Unexpected option or argument") &&
     second?.type === "value"
   ) {
-    return unexpected(second.value, known, foreign);
+    return describeUnexpected(second.value, known, foreign);
   }
   return oneLine(message.map(describeTerm).join("")).replace(/\.$/, "");
 }
 
-function unexpected(word: string, known: readonly string[], foreign: Foreign): string {
+function describeUnexpected(
+  word: string,
+  known: readonly string[],
+  foreign: ForeignOptions,
+): string {
   const name = optionName(word);
   if (Object.hasOwn(foreign, name)) return `unknown option ${quote(name)}: ${foreign[name]}`;
   if (!word.startsWith("-")) {
@@ -85,7 +89,7 @@ function describeTerm(term: MessageTerm): string {
       return term.metavar;
     case "value":
       return quote(term.value);
-    case "values": // Words of the command line that clash with others: their options say enough.
+    case "values": // Conflicting arguments: show only the option names.
       return term.values.filter((word) => word.startsWith("--")).map(optionName).join(" ");
     case "envVar":
       return term.envVar;

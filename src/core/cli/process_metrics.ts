@@ -1,8 +1,6 @@
 /**
- * The metrics that every program has. `node:process` takes some 30 ms to load, so this is only loaded
- * with `--metrics`.
- *
- * @module
+ * The standard process metrics. `node:process` takes about 30 ms to load, so this module is loaded
+ * only with `--metrics`.
  */
 
 import process from "node:process";
@@ -11,7 +9,7 @@ import { BUILD } from "./version.ts";
 
 const US_PER_S = 1e6;
 
-/** What all programs tell of their processes, under the same names. */
+/** The names follow Prometheus's conventions. */
 export const PROCESS_METRICS: Metrics<unknown> = {
   process_cpu_seconds_total: counter("Processor time used, in seconds", () => {
     const { user, system } = process.cpuUsage();
@@ -23,15 +21,15 @@ export const PROCESS_METRICS: Metrics<unknown> = {
     "When the process started, in seconds since 1970",
     () => performance.timeOrigin / 1000,
   ),
-  mpcomm_build_info: each("version", "gauge", "Always 1; the label says which mpcomm it is", () => [
+  mpcomm_build_info: each("version", "gauge", "Always 1; the label gives mpcomm's version", () => [
     [BUILD, 1],
   ]),
 };
 
 function countOpenFiles(): number | null {
   try {
-    return Array.from(Deno.readDirSync("/proc/self/fd")).length - 1; // The listing itself takes one.
+    return Array.from(Deno.readDirSync("/proc/self/fd")).length - 1; // The listing itself uses one descriptor.
   } catch {
-    return null; // There is no /proc, or no descriptor is left to read it.
+    return null; // Either /proc is missing, or no descriptor is left to read it.
   }
 }

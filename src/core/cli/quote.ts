@@ -1,30 +1,35 @@
-/**
- * Makes outside text safe for one line of a message and the terminal.
- *
- * @module
- */
+/** Sanitizes untrusted text for one-line messages and for the terminal. */
 
 const QUOTED_LENGTH_MAX = 80;
 // Control characters, including C1, and the two separators that count as line breaks.
 // deno-lint-ignore no-control-regex
 const UNPRINTABLE = /[\u0000-\u001f\u007f-\u009f\u2028\u2029]/g;
-/** What can't be seen, but is often why a name is refused: soft hyphens, spaces of no width, and marks
- * for the direction of text. */
-const UNSEEN = /[\u00ad\u061c\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff]/g;
+/**
+ * Invisible characters, which often explain why a name is rejected: soft hyphens, zero-width spaces
+ * and bidirectional marks.
+ */
+const INVISIBLE = /[\u00ad\u061c\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff]/g;
 
-/** A group's secret, in a file that was taken for another one. */
+/**
+ * A group's secret. It can reach a message if the secret file is passed as another kind of file.
+ */
 const SECRET = /(mpcomm-secret-)[\w-]+/g;
 
-/** The login of a NATS URL that was mistyped or misplaced, and so taken for a file or an option. */
+/**
+ * Credentials in a NATS URL. They can reach a message if a mistyped or misplaced URL is parsed as a
+ * file or an option.
+ */
 const LOGIN_IN_WORD = /\b((?:nats|tls)[:/]{2,}).*@/gis;
 const LOGIN_IN_SENTENCE = /\b((?:nats|tls)[:/]{2,})\S*@/gi;
 
-/** Leaves the logins of NATS URLs out of a message. */
+/** Redacts the credentials of NATS URLs in a message. */
 export function withoutLogins(message: string): string {
   return message.replace(LOGIN_IN_SENTENCE, "$1…@");
 }
 
-/** Quotes text on one line, truncated if long; escapes unprintable characters, and leaves out secrets. */
+/**
+ * Quotes text on one line. Truncates long text, escapes unprintable characters and redacts secrets.
+ */
 export function quote(text: string): string {
   const shown = text.replace(SECRET, "$1…").replace(LOGIN_IN_WORD, "$1…@");
   const characters = [...shown];
@@ -32,12 +37,12 @@ export function quote(text: string): string {
     ? shown
     : `${characters.slice(0, QUOTED_LENGTH_MAX - 1).join("")}…`;
   return JSON.stringify(cut).replace(UNPRINTABLE, escapeCharacter)
-    .replace(UNSEEN, escapeCharacter);
+    .replace(INVISIBLE, escapeCharacter);
 }
 
 /**
- * Refuses a name with U+FFFD in it. That is what Deno makes of every byte of an argument that isn't
- * valid UTF-8, so two different names could be taken for the same.
+ * Rejects a name that contains U+FFFD. Deno substitutes that character for every invalid UTF-8 byte
+ * of an argument, so two different names could become equal.
  *
  * @throws {SyntaxError} quoting the name.
  */
@@ -56,47 +61,57 @@ export function oneLine(text: string): string {
 // deno-lint-ignore no-control-regex
 const UNSAFE = /[\u0000-\u001f\u007f-\u009f\u061c\u2028-\u202e\u200e\u200f\u2066-\u2069]/g;
 
-const SHORT: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
-
-/** Control sequences in mpcomm's own text: colors, erasing the rest of a line, and returning to its
- * beginning. */
-// deno-lint-ignore no-control-regex
-const OWN_OR_UNSAFE = /(\x1b\[[0-9;]*[mK]|[\n\r\t])|[^\x20-\x7e]/g;
-/** A possible beginning of that. */
-// deno-lint-ignore no-control-regex
-const BEGUN = /\x1b(\[[0-9;]{0,16})?$/;
+const SHORT_ESCAPES: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
 
 /**
- * The text on one line, with anything that moves the cursor, changes colors or rings written out,
- * as `\n` or `\u001b`.
+ * Matches the control sequences that mpcomm itself prints (colors, erase to end of line, carriage
+ * return), or any other character outside printable ASCII.
+ */
+// deno-lint-ignore no-control-regex
+const OWN_OR_UNSAFE = /(\x1b\[[0-9;]*[mK]|[\n\r\t])|[^\x20-\x7e]/g;
+/** Matches an incomplete escape sequence at the end of a chunk. */
+// deno-lint-ignore no-control-regex
+const PARTIAL_ESCAPE = /\x1b(\[[0-9;]{0,16})?$/;
+
+/**
+ * Escapes line breaks and all other control characters, as `\n` or `\u001b`, so that text can't
+ * manipulate the terminal.
  */
 export function printable(text: string): string {
-  return text.replace(UNSAFE, (character) => SHORT[character] ?? escapeCharacter(character));
+  return text.replace(
+    UNSAFE,
+    (character) => SHORT_ESCAPES[character] ?? escapeCharacter(character),
+  );
 }
 
 function escapeCharacter(character: string): string {
   return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }
 
-/** Relays text that mpcomm prints on another machine to the terminal here. Escape sequences that
- * mpcomm itself never uses are written out. */
+/**
+ * Sanitizes the output of a remote mpcomm process for the local terminal. It escapes all control
+ * sequences that mpcomm itself never prints.
+ */
 export class HarmlessText {
   readonly #decoder = new TextDecoder("utf-8", { ignoreBOM: true });
   readonly #encoder = new TextEncoder();
   #rest = "";
 
-  /** Takes the next bytes; returns what can be printed. */
+  /** Consumes a chunk and returns the bytes that can be printed so far. */
   push(bytes: Uint8Array): Uint8Array {
     const text = this.#rest + this.#decoder.decode(bytes, { stream: true });
-    const end = BEGUN.exec(text)?.index ?? text.length;
+    const end = PARTIAL_ESCAPE.exec(text)?.index ?? text.length;
     this.#rest = text.slice(end);
-    const harmless = text.slice(0, end)
+    const sanitized = text.slice(0, end)
       .replace(OWN_OR_UNSAFE, (match, own?: string) => own ?? printable(match));
-    return this.#encoder.encode(harmless);
+    return this.#encoder.encode(sanitized);
   }
 }
 
-/** `alice`, `alice and bob`, `alice, bob and carol`; over `max` names `alice, ... and 12 others`. */
+/**
+ * Formats names as `alice`, `alice and bob` or `alice, bob and carol`. Beyond `max` names, the list
+ * ends with `and 12 others`.
+ */
 export function nameList(names: readonly string[], max = 8): string {
   const shown = names.slice(0, max).map(printable);
   const rest = names.length - shown.length;

@@ -1,8 +1,4 @@
-/**
- * Lines at random times: a Poisson process, as in the original program.
- *
- * @module
- */
+/** Generates random chat lines as a Poisson process, like the original program. */
 
 import { type LinkClock, type LinkTimer, SYSTEM_CLOCK } from "../host/links/link_clock.ts";
 import type { Millis } from "../protocol/process.ts";
@@ -22,71 +18,73 @@ const WORDS = [
 const WORDS_MIN = 1;
 const WORDS_MAX = 5;
 
-/** Lines that are late by more than this, because the machine slept or the process was suspended,
- * are skipped: nobody wants an hour's lines at once. */
+/**
+ * Lines later than this, because the machine slept or the process was suspended, are skipped rather
+ * than sent in a burst.
+ */
 const LATE_MS: Millis = 1000;
 
-/** Generates lines until it is stopped. The pauses are exponential, so that lines are independent
- * of each other. */
+/** Generates lines at exponentially distributed intervals until it is stopped. */
 export class ChatGenerator {
   readonly #random: Random;
-  readonly #say: (line: string) => void;
+  readonly #emit: (line: string) => void;
   readonly #clock: LinkClock;
-  readonly #draw: (random: Random) => string;
-  #meanPauseMs: Millis = Infinity;
+  readonly #generate: (random: Random) => string;
+  #meanIntervalMs: Millis = Infinity;
   #due: Millis = 0;
-  /** Invariant: there is one exactly while the generator runs. */
+  /** Invariant: set exactly while the generator is running. */
   #timer: LinkTimer | undefined;
 
-  /** A generator that isn't running yet. Lines and pauses depend only on `random`.
+  /**
+   * Lines and intervals depend only on `random`.
    *
-   * @param draw Makes a line; by default a few words. */
+   * @param generate Creates a line; by default a few random words.
+   */
   constructor(
     random: Random,
-    say: (line: string) => void,
+    emit: (line: string) => void,
     clock: LinkClock = SYSTEM_CLOCK,
-    draw: (random: Random) => string = randomLine,
+    generate: (random: Random) => string = randomLine,
   ) {
     this.#random = random;
-    this.#say = say;
+    this.#emit = emit;
     this.#clock = clock;
-    this.#draw = draw;
+    this.#generate = generate;
   }
 
-  /** Whether it runs. */
   get isRunning(): boolean {
     return this.#timer !== undefined;
   }
 
-  /** Starts, with an average of `perSecond` lines per second (above 0); does nothing if it is
-   * running. */
+  /**
+   * Starts generating an average of `perSecond` lines per second, which must be positive. Does
+   * nothing if already running.
+   */
   start(perSecond: number): void {
     if (this.isRunning) return;
-    this.#meanPauseMs = 1000 / perSecond;
+    this.#meanIntervalMs = 1000 / perSecond;
     this.#schedule(this.#clock.now());
   }
 
-  /** Stops generating lines. */
   stop(): void {
     this.#timer?.stop();
     this.#timer = undefined;
   }
 
   #schedule(from: Millis): void {
-    this.#due = from + this.#random.exponential(this.#meanPauseMs);
+    this.#due = from + this.#random.exponential(this.#meanIntervalMs);
     const afterMs = Math.max(0, this.#due - this.#clock.now());
     this.#timer = this.#clock.startTimer(() => this.#onTimer(), afterMs);
   }
 
   #onTimer(): void {
     const now = this.#clock.now();
-    // From the time at which it was due, not from now: timers are late, and the rate must hold.
+    // Schedule from the due time rather than from now, so that late timers don't lower the rate.
     this.#schedule(now - this.#due > LATE_MS ? now : this.#due);
-    this.#say(this.#draw(this.#random));
+    this.#emit(this.#generate(this.#random));
   }
 }
 
-/** A line of 1 to 5 words. */
 function randomLine(random: Random): string {
   const count = WORDS_MIN + random.below(WORDS_MAX - WORDS_MIN + 1);
   return Array.from({ length: count }, () => WORDS[random.below(WORDS.length)]).join(" ");

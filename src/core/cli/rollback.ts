@@ -1,25 +1,27 @@
 /**
- * Takes back what a command has created in advance, if it fails before it has used it.
+ * Rolls back what a command created during startup, if the command fails before using it.
  *
- * A start that fails changes nothing. So a command validates and binds first, and writes last. What must
- * exist before it is sure to run, such as the folder for its results, is registered here.
- *
- * @module
+ * A failed start must change nothing, so a command validates and binds first, and writes last.
+ * Anything that it has to create earlier, such as the folder for its results, is registered here.
  */
 
 import { EXIT_FAILURE, EXIT_USAGE } from "./exit_codes.ts";
 import type { Terminal } from "./terminal/terminal.ts";
 
-/** What running commands have registered, by their terminals. */
+/** The undo actions of each running command, keyed by its terminal. */
 const undos = new WeakMap<Terminal, (() => void)[]>();
 
-/** Calls `undo` if the command throws, or ends with exit code 1 or 2. That may be long after its start,
- * so `undo` must keep whatever has contents by then. It must not throw. */
+/**
+ * Calls `undo` if the command throws, or exits with code 1 or 2. That may happen long after
+ * startup, so `undo` must keep anything that has contents by then. It must not throw.
+ */
 export function undoOnFailure(terminal: Terminal, undo: () => void): void {
   undos.getOrInsert(terminal, []).push(undo);
 }
 
-/** Runs a command and returns its exit code. If it fails, undoes what it has registered, the latest first. */
+/**
+ * Runs a command and returns its exit code. If it fails, runs its undo actions in reverse order.
+ */
 export async function withRollback(
   terminal: Terminal,
   run: () => Promise<number>,

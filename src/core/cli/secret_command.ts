@@ -1,8 +1,4 @@
-/**
- * `mpcomm secret`: a new secret for a closed group.
- *
- * @module
- */
+/** `mpcomm secret`: generates the secret of a closed group. */
 
 import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";
@@ -12,34 +8,33 @@ import { outputOptions, toggle } from "./options.ts";
 import { readHiddenLine } from "./terminal/hidden_line.ts";
 import type { Terminal } from "./terminal/terminal.ts";
 
-/** Shorter passphrases are guessed too soon, however costly each guess is. */
-const SHORTEST_PASSPHRASE = 16;
+/** Shorter passphrases can be brute-forced despite the expensive key derivation. */
+const MIN_PASSPHRASE_LENGTH = 16;
 
 const parser = merge(
   object("Options", {
     passphrase: toggle(
       ["--passphrase"],
-      "Make it from a passphrase that everybody in the group knows, in place of copying the file. " +
-        "It is asked for, or read from stdin",
+      "Derive the secret from a passphrase that the whole group knows, instead of copying the " +
+        "file. The passphrase is prompted for, or read from stdin",
     ),
   }),
   outputOptions,
 );
 
-/** The options of `mpcomm secret`. */
 export type SecretCommandOptions = InferValue<typeof parser>;
 
 export const command: Command<SecretCommandOptions> = {
   usage: ["secret > FILE"],
   description: [
-    "Prints a new secret. Only those who have it can take part in a group whose commands get " +
-    "--secret-file FILE, and nobody else can read what is sent. Copy the file to each machine of " +
-    "the group, for example with scp. See mpcomm help security.",
-    "If the output goes to a file, only you can read that.",
+    "Prints a new secret. If a group's commands get --secret-file FILE, only processes with that " +
+    "secret can take part or read the traffic. Copy the file to each machine of the group, for " +
+    "example with scp. See mpcomm help security.",
+    "If the output goes to a file, only you can read that file.",
   ],
   parser,
   examples: {
-    "secret": "a new one; with > group.key behind it, it goes to that file",
+    "secret": "a new secret; add > group.key to save it",
     "secret --passphrase": "the same secret wherever the same passphrase is typed",
   },
   async run({ passphrase }, terminal) {
@@ -56,26 +51,28 @@ export const command: Command<SecretCommandOptions> = {
   },
 };
 
-/** Asks for it, twice if it is typed.
+/**
+ * Reads the passphrase, with a confirmation if it is typed.
  *
- * @throws {UsageError} if it is too short, or there is none. */
+ * @throws {UsageError} if it is missing or too short.
+ */
 async function askPassphrase(terminal: Terminal): Promise<string> {
-  const passphrase = await nextHidden("Passphrase: ", terminal);
-  if ([...passphrase].length < SHORTEST_PASSPHRASE) {
+  const passphrase = await promptHidden("Passphrase: ", terminal);
+  if ([...passphrase].length < MIN_PASSPHRASE_LENGTH) {
     throw new UsageError(
-      `a passphrase needs at least ${SHORTEST_PASSPHRASE} characters: take five words at random`,
+      `a passphrase needs at least ${MIN_PASSPHRASE_LENGTH} characters: take five words at random`,
     );
   }
-  if (terminal.typed && await nextHidden("Again: ", terminal) !== passphrase) {
+  if (terminal.typed && await promptHidden("Again: ", terminal) !== passphrase) {
     throw new UsageError("the two passphrases differ");
   }
   return passphrase;
 }
 
-async function nextHidden(question: string, terminal: Terminal): Promise<string> {
+async function promptHidden(question: string, terminal: Terminal): Promise<string> {
   if (!terminal.typed) return (await terminal.nextLine())?.trim() ?? "";
   terminal.request(question);
   const line = await readHiddenLine();
-  if (line === null) throw new UsageError("there is no passphrase");
+  if (line === null) throw new UsageError("no passphrase was entered");
   return line.trim();
 }

@@ -1,8 +1,4 @@
-/**
- * The option with which a command takes part in a closed group.
- *
- * @module
- */
+/** The `--secret-file` option, with which a command takes part in a closed group. */
 
 import { object } from "@optique/core/constructs";
 import { Door } from "../host/door.ts";
@@ -12,48 +8,52 @@ import { quote } from "./quote.ts";
 import type { Terminal } from "./terminal/terminal.ts";
 import { file } from "./values/path.ts";
 
-/** The variable that stands for the option. */
+/** The environment variable equivalent to `--secret-file`. */
 export const SECRET_VARIABLE = "MPCOMM_SECRET_FILE";
 
-/** The variable in which a lab gives the secret itself to its processes on this machine. They can't
- * read the lab's file if that was a pipe. */
+/**
+ * A lab passes the secret itself to its local processes in this variable, because they couldn't
+ * read its file again if that was a pipe.
+ */
 export const LAB_SECRET_VARIABLE = "MPCOMM_LAB_SECRET";
 
-/** The option, for the parser of a command. */
 export const secretOptions = object("Closed group", secretOption());
 
-/** The same for commands that have it in only one of their forms.
+/**
+ * The bare option, for commands that accept it in only one of their forms.
  *
- * @param otherwise Who can take part without it. */
+ * @param otherwise Tells the user who can take part without a secret.
+ */
 export function secretOption(otherwise = "anybody can") {
   return {
     secretFile: maybe(
       "--secret-file",
       file(),
-      "The group's secret, from mpcomm secret: only those who have it can take part (default: the " +
-        `file in ${SECRET_VARIABLE}, if it is set; otherwise ${otherwise})`,
+      "The group's secret, from mpcomm secret: only processes that have it can take part " +
+        `(default: the file in ${SECRET_VARIABLE}, if it is set; otherwise ${otherwise})`,
     ),
   };
 }
 
-/** The file of the group's secret; undefined if the group is open. */
+/** Returns the path of the secret file, or undefined if the group is open. */
 export function secretFileOf(options: SecretOptions): string | undefined {
   return options.secretFile ?? (Deno.env.get(SECRET_VARIABLE) || undefined);
 }
 
 /** The values of {@linkcode secretOptions}. */
 export interface SecretOptions {
-  /** The file that was named. */
   readonly secretFile?: string | undefined;
 }
 
-/** The door of a process, which warns its user of others that can't take part.
+/**
+ * Creates the process's authenticator, which warns the user about rejected peers.
  *
- * @throws {UsageError} if there is no secret in the file. */
+ * @throws {UsageError} if the file contains no secret.
+ */
 export async function openDoor(options: SecretOptions, terminal: Terminal): Promise<Door> {
   const line = options.secretFile === undefined ? Deno.env.get(LAB_SECRET_VARIABLE) : undefined;
   const seal = line === undefined
-    ? await read(options, terminal, ({ readSecretFile }) => readSecretFile)
+    ? await loadSecret(options, terminal, ({ readSecretFile }) => readSecretFile)
     : (await import("../host/secret_file.ts")).sealOf(line);
   return new Door(seal, (reason) => {
     terminal.event({ event: "warning", reason });
@@ -61,18 +61,21 @@ export async function openDoor(options: SecretOptions, terminal: Terminal): Prom
   });
 }
 
-/** The line of the group's secret, for the processes of a lab; null if none is given.
+/**
+ * Returns the group's secret as text, for a lab to pass to its processes, or null if the group is
+ * open.
  *
- * @throws {UsageError} if there is no secret in the file. */
+ * @throws {UsageError} if the file contains no secret.
+ */
 export async function secretLineOf(
   options: SecretOptions,
   terminal: Terminal,
 ): Promise<string | null> {
-  return await read(options, terminal, ({ readSecretLine }) => readSecretLine);
+  return await loadSecret(options, terminal, ({ readSecretLine }) => readSecretLine);
 }
 
 /** Reads the file once, since it may be a pipe. */
-async function read<Secret>(
+async function loadSecret<Secret>(
   options: SecretOptions,
   terminal: Terminal,
   reader: (files: typeof import("../host/secret_file.ts")) => (path: string) => Promise<Secret>,

@@ -1,18 +1,16 @@
 /**
- * What operators see of a command that runs until it is stopped.
+ * Operational support for long-running commands: metrics, readiness and the log format.
  *
- * A command takes part with its options and one call, as soon as it does its work:
+ * A command opts in with these options, and with one call once it is ready:
  *
  * ```ts ignore
  * const parser = merge(object("Options", { ... }), serviceOptions, outputOptions);
  *
- * serve(terminal, door, GOSSIP_METRICS, () => node.report);
+ * serve(terminal, authenticator, GOSSIP_METRICS, () => node.report);
  * ```
  *
- * A command whose readiness comes later, or changes, calls {@linkcode serveMetrics} and
- * {@linkcode reportReadiness} instead.
- *
- * @module
+ * A command that becomes ready later, or whose readiness changes, calls {@linkcode serveMetrics}
+ * and {@linkcode reportReadiness} instead.
  */
 
 import { object } from "@optique/core/constructs";
@@ -27,18 +25,18 @@ import { LOG_FORMATS, type Terminal } from "./terminal/terminal.ts";
 import { listenAddress } from "./values/address.ts";
 import { word } from "./values/words.ts";
 
-/** The options, for the parser of a command. */
 export const serviceOptions = object("Operation", serviceOption());
 
-/** The same for commands that have them in only one of their forms. */
+/** The bare options, for commands that accept them in only one of their forms. */
 export function serviceOption() {
   return {
     metrics: maybe(
       "--metrics",
       listenAddress(),
-      "Serve metrics for Prometheus at http://HOST:PORT/metrics, and a readiness probe at /ready; " +
-        "port 0 means any free port, which is printed. Everybody who reaches that address can " +
-        "read them, in a closed group too, so choose one inside your network (default: serve none)",
+      "Serve metrics for Prometheus at http://HOST:PORT/metrics, and a readiness probe at " +
+        "/ready; port 0 means any free port, which is printed. Anyone who can reach that address " +
+        "can read them, in a closed group too, so choose one inside your network (default: serve " +
+        "none)",
     ),
     logFormat: defaulted(
       "--log-format",
@@ -50,22 +48,24 @@ export function serviceOption() {
   };
 }
 
-/** The values of {@linkcode serviceOptions}; commands without them have none. */
+/** The values of {@linkcode serviceOptions}. */
 export interface ServiceOptions {
   /** Where to serve metrics. */
   readonly metrics?: Address | undefined;
 }
 
-/** The servers of commands that have one, by their terminals. */
+/** The metrics server of each command, keyed by its terminal. */
 const servers = new WeakMap<Terminal, MetricsServer>();
 
-/** The notifiers of commands that have reported their readiness, by their terminals. */
+/** The systemd notifier of each command that has reported readiness, keyed by its terminal. */
 const notifiers = new WeakMap<Terminal, ServiceNotifier>();
 
-/** Runs a command, and serves its metrics if its options say so. They are there before the command does
- * anything: a port that is taken costs its group nothing, and who waits can be seen waiting.
+/**
+ * Runs a command, and serves its metrics if `--metrics` is given. The server starts first, so that
+ * a port conflict is found before the process joins a group, and a slow startup can be monitored.
  *
- * @throws {Error} in one line that names the address, if they can't be served. */
+ * @throws {Error} naming the address, if the server can't listen.
+ */
 export async function inService(
   { metrics: address }: OutputOptions & ServiceOptions,
   terminal: Terminal,
@@ -87,16 +87,18 @@ export async function inService(
   return await run();
 }
 
-/** Says that the command does its work from now on, to systemd too, and which metrics it has. `look` is
- * called when somebody asks for them, and returns the state that they are read from. */
+/**
+ * Registers a command's metrics and reports it as ready, to systemd too. `getState` is called on
+ * each scrape.
+ */
 export function serve<State>(
   terminal: Terminal,
   door: Door,
   metrics: Metrics<State>,
-  look: () => State,
+  getState: () => State,
 ): void {
   serveMetrics(terminal, DOOR_METRICS, () => door);
-  serveMetrics(terminal, metrics, look);
+  serveMetrics(terminal, metrics, getState);
   reportReadiness(terminal, { isReady: true, status: "" });
 }
 
@@ -104,17 +106,17 @@ export function serve<State>(
 export function serveMetrics<State>(
   terminal: Terminal,
   metrics: Metrics<State>,
-  look: () => State,
+  getState: () => State,
 ): void {
-  servers.get(terminal)?.add(metrics, look);
+  servers.get(terminal)?.add(metrics, getState);
 }
 
-/** Tells systemd and `/ready` whether the command does its work now. */
+/** Reports readiness to systemd and at `/ready`. */
 export function reportReadiness(terminal: Terminal, readiness: Readiness): void {
   const server = servers.get(terminal);
   if (server !== undefined) server.readiness = readiness;
   const notifier = notifiers.get(terminal) ?? new ServiceNotifier((error) => {
-    terminal.warn(`systemd can't be told that this process is ready: ${error.message}`);
+    terminal.warn(`can't notify systemd that this process is ready: ${error.message}`);
   });
   notifiers.set(terminal, notifier);
   notifier.report(readiness.isReady, readiness.status);

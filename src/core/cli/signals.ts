@@ -1,7 +1,6 @@
 /**
- * Signals: the first one asks the program to stop gracefully, the second one ends it at once.
- *
- * @module
+ * Signal handling: the first signal stops the program gracefully, and the second one exits
+ * immediately.
  */
 
 import { ignoresHangUp } from "../host/hang_up.ts";
@@ -13,12 +12,16 @@ const NUMBERS = { SIGHUP: 1, SIGINT: 2, SIGPIPE: 13, SIGTERM: 15 } as const;
 /** A signal that asks the program to stop. */
 export type StopSignal = keyof typeof NUMBERS;
 
-/** How to react to signals. */
 export interface SignalOptions {
-  /** The terminal whose closed output counts as SIGPIPE, which Deno itself never delivers, and
-   * whose closed window counts as SIGHUP. */
+  /**
+   * A closed output of this terminal counts as SIGPIPE, which Deno never delivers, and a closed
+   * window counts as SIGHUP.
+   */
   readonly terminal?: Terminal;
-  /** Called at the second signal, before the program ends, to end whatever must not outlive it. */
+  /**
+   * Called on the second signal, just before the exit, to stop anything that must not outlive the
+   * program.
+   */
   readonly onSecond?: () => void;
 }
 
@@ -48,7 +51,6 @@ export class Signals implements Disposable {
   readonly #onSecond: (() => void) | undefined;
   #caught: StopSignal | null = null;
 
-  /** Starts to catch signals. */
   constructor(options: SignalOptions = {}) {
     this.#onSecond = options.onSecond;
     for (const signal of stopSignals()) {
@@ -67,12 +69,11 @@ export class Signals implements Disposable {
     return this.#stop.signal;
   }
 
-  /** The first signal, or null if there was none. */
+  /** The first signal, or null if none has arrived. */
   get caught(): StopSignal | null {
     return this.#caught;
   }
 
-  /** Resolves at the first signal. */
   async untilStopped(): Promise<void> {
     await untilAborted(this.stop);
   }
@@ -82,12 +83,12 @@ export class Signals implements Disposable {
     this.#receive("SIGINT");
   }
 
-  /** 128 + n if signal number n asked the program to stop, otherwise the given code. */
+  /** Returns 128 + n if signal n stopped the program, or else `code`. */
   exitCode(code: number): number {
     return this.#caught === null ? code : 128 + NUMBERS[this.#caught];
   }
 
-  /** Stops catching signals; from then on they have their usual effect. */
+  /** Restores the default handling of the signals. */
   [Symbol.dispose](): void {
     for (const [signal, listener] of this.#listeners) Deno.removeSignalListener(signal, listener);
     this.#listeners.clear();
@@ -99,8 +100,8 @@ export class Signals implements Disposable {
       this.#caught = signal;
       this.#stop.abort();
     } else if (signal === "SIGINT" || signal === "SIGTERM") {
-      // A second SIGHUP doesn't mean impatience: the kernel and the shell both send one when a
-      // window closes.
+      // A second SIGHUP doesn't force an exit, because the kernel and the shell both send one when
+      // a window closes.
       this.#onSecond?.();
       const code = 128 + NUMBERS[signal];
       if (this.#terminal === undefined) Deno.exit(code);
@@ -109,18 +110,17 @@ export class Signals implements Disposable {
   }
 }
 
-/** Resolves when the signal is aborted. */
 export async function untilAborted(signal: AbortSignal): Promise<void> {
   if (signal.aborted) return;
   await new Promise((resolve) => signal.addEventListener("abort", resolve, { once: true }));
 }
 
-/** Starts to catch signals; dispose of the result when the work is done. */
+/** Starts catching signals. Dispose of the result when the work is done. */
 export function catchSignals(options: SignalOptions = {}): Signals {
   return new Signals(options);
 }
 
-/** Makes a write beyond `ulimit -f` fail, where it would otherwise kill the process. */
+/** Ignores SIGXFSZ, so that a write beyond `ulimit -f` fails instead of killing the process. */
 export function surviveFileSizeLimit(): Disposable | null {
   if (Deno.build.os === "windows") return null;
   const ignore = () => {};

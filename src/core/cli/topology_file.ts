@@ -2,13 +2,13 @@
  * Files that describe regions and the links between them.
  *
  * ```text
- * # from  to  link: one way; the way back is the same unless it has a line of its own
+ * # from  to  link: one way; also used for the way back, unless that has its own line
  * home    home    delay=0.2ms
  * home    office  delay=12ms,jitter=3ms,loss=0.5%
  * office  home    delay=30ms,jitter=9ms
  * ```
  *
- * `typed_files` says in which other ways people may write it.
+ * `typed_files` describes the other accepted formats.
  *
  * @module
  */
@@ -22,10 +22,10 @@ import { quote } from "./quote.ts";
 import { readEntries, type Warn } from "./typed_files/typed_file.ts";
 import { UsageError } from "./exit_codes.ts";
 
-/** The longest topology file accepted, in bytes: room for a full mesh of 150 regions. */
-const LONGEST_FILE_BYTES = 2 ** 20;
+/** Large enough for a full mesh of 150 regions. */
+const MAX_FILE_BYTES = 2 ** 20;
 
-/** What a link may have, in columns of their own or as `delay=40ms,loss=1%`. */
+/** A link's parameters, given either in separate columns or as `delay=40ms,loss=1%`. */
 const SETTINGS = ["delay", "jitter", "loss", "duplicate", "reorder"] as const;
 
 type Field = "from" | "to" | "link" | typeof SETTINGS[number];
@@ -48,11 +48,12 @@ const LINKS = new FileKind<Field>({
 });
 
 /**
- * The topology of that name, or in that file. A built-in name wins; `./lan` is the file.
+ * Loads a built-in topology or a topology file. A built-in name takes precedence; `./lan` is the
+ * file.
  *
- * @throws {SyntaxError} If the file is not a topology; the message names file and line.
- * @throws {Error} If the file can't be read; the one-line message names it, and the built-in
- *   topologies if it doesn't exist.
+ * @throws {SyntaxError} with file and line, if the file is malformed.
+ * @throws {Error} if the file can't be read. If it doesn't exist, the message lists the built-in
+ * topologies.
  */
 export async function loadTopology(nameOrFile: string, warn?: Warn): Promise<Topology> {
   const builtIn = BUILT_IN_TOPOLOGIES.get(nameOrFile);
@@ -66,17 +67,16 @@ export async function loadTopology(nameOrFile: string, warn?: Warn): Promise<Top
       cause: error,
     });
   });
-  const text = await readTextFile(nameOrFile, LONGEST_FILE_BYTES);
+  const text = await readTextFile(nameOrFile, MAX_FILE_BYTES);
   return await parseTopology(text, nameOrFile, warn);
 }
 
 /**
- * Reads a topology from text: lines of `REGION REGION LINK`, where LINK is what
- * {@linkcode parseLinkSpec} reads.
+ * Parses lines of `REGION REGION LINK`. See {@linkcode parseLinkSpec} for LINK.
  *
- * @param fileName The name for messages and the topology.
- * @throws {SyntaxError} If a line is wrong, a pair is repeated or missing, or there is no region;
- *   the one-line message has the file and, if there is one, the line: `topology.txt:3: ...`.
+ * @param fileName Used in error messages, and as the topology's name.
+ * @throws {SyntaxError} if a line is invalid, a pair is repeated or missing, or the file has no
+ * region. The message starts with the file, and the line if one applies: `topology.txt:3: ...`.
  */
 export async function parseTopology(
   text: string,
@@ -112,24 +112,24 @@ function readLink(entry: Entry<Field>): DirectedLink {
     throw new SyntaxError(`expected ${LINKS.expected}, found ${quote(entry.text)}`);
   }
   const spec = Object.freeze(combineLinks(PERFECT_LINK, parseLinkSpec(parts.join(","))));
-  return { from: regionIn(entry.get("from")), to: regionIn(entry.get("to")), spec };
+  return { from: parseRegion(entry.get("from")), to: parseRegion(entry.get("to")), spec };
 }
 
-/** The region's name without a colon behind it, and with accents as all systems write them. */
-function regionIn(text: string): string {
+/** Returns a region's name without a trailing colon, normalized to NFC. */
+function parseRegion(text: string): string {
   const region = text.replace(/:$/, "").normalize();
   if (!/[\p{Cc}\p{Zl}\p{Zp}]/u.test(region)) return region;
   throw new SyntaxError(`${quote(region)} can't be the name of a region`);
 }
 
 /**
- * Checks a topology that other processes will read again.
+ * Checks that other processes will be able to read the topology too.
  *
  * @throws {UsageError} if it is a pipe, or a descriptor that only this process has.
  */
 export async function refuseOneTimeTopology(name: string): Promise<void> {
   if (BUILT_IN_TOPOLOGIES.has(name)) return;
-  const info = await Deno.stat(name).catch(() => null); // Loading it reports that.
+  const info = await Deno.stat(name).catch(() => null); // Loading the file will report the error.
   if (info?.isFifo || /^\/(?:dev\/stdin$|dev\/fd\/|proc\/self\/)/.test(name)) {
     throw new UsageError(`--topology: ${name}: several processes read it, so save it to a file`);
   }

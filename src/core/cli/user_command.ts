@@ -1,18 +1,14 @@
-/**
- * Checks for commands that run a program of the user: `lock -- COMMAND` and `test -- COMMAND`.
- *
- * @module
- */
+/** Checks for commands that run a user's program: `lock -- COMMAND` and `test -- COMMAND`. */
 
 import { binaryVariables } from "../host/environment.ts";
 import { UsageError } from "./exit_codes.ts";
 import { quote } from "./quote.ts";
 
 /**
- * The first word that the parser took as part of the command although it precedes `--`, if any.
+ * Returns the first argument that the parser took as part of the command although it precedes `--`,
+ * if any.
  *
  * @param command The command as parsed: the positional arguments on both sides of `--`.
- * @param args All arguments.
  */
 export function wordBeforeSeparator(
   command: readonly string[],
@@ -22,7 +18,7 @@ export function wordBeforeSeparator(
   return separator >= 0 && command.length > args.length - separator - 1 ? command[0] : undefined;
 }
 
-/** @throws {UsageError} if the user has a variable that the command would not get. */
+/** @throws {UsageError} if an environment variable can't be passed on to the command. */
 export function refuseLostVariables(): void {
   const variable = binaryVariables().find(({ isInherited }) => !isInherited);
   if (variable === undefined) return;

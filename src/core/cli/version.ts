@@ -1,45 +1,47 @@
-/**
- * Which mpcomm this is.
- *
- * @module
- */
+/** The version and commit of this build. */
 
 import config from "../../../deno.json" with { type: "json" };
 
-/** The version that deno.json declares, for instance `0.1.0`. */
+/** The version in deno.json, such as `0.1.0`. */
 export const VERSION: string = config.version;
 
-/** In a bundle, the commit it was built from, after its day (`scripts/program_bundle.ts`), or
- * nothing if unknown; in the sources, a placeholder. */
+/**
+ * `scripts/program_bundle.ts` replaces this placeholder with the commit's date and hash, or with ""
+ * if they are unknown.
+ */
 const ORIGIN: string = "@MPCOMM_COMMIT@";
 
-/** An ISO 8601 date and a blank. */
+/** An ISO 8601 date followed by a space. */
 const DAY = /^\d{4}-\d\d-\d\d(?= )/;
 
-/** The day of the commit, or nothing if unknown. Not the day of the build: the same program says
- * the same. */
+/**
+ * The commit date, or "" if unknown. The build date isn't used, so that builds are reproducible.
+ */
 export const COMMIT_DAY: string = DAY.exec(ORIGIN)?.[0] ?? "";
 
 const COMMIT = ORIGIN.replace(DAY, "").trimStart();
 
-/** Version and commit, for reports and logs: `0.1.0 (commit 0123456789ab)`, for instance. */
-export const BUILD: string = withRemarks(VERSION, [originOf(COMMIT)]);
+/** The version and commit for reports and logs, such as `0.1.0 (commit 0123456789ab)`. */
+export const BUILD: string = withNotes(VERSION, [describeCommit(COMMIT)]);
 
-/** Version and commit as one word, such as `0.1.0+0123456789ab`, by which seeds are told apart. */
+/**
+ * The version and commit as one token, such as `0.1.0+0123456789ab`. It identifies the build that a
+ * seed belongs to.
+ */
 export const SEED_VERSION: string = [VERSION, COMMIT.startsWith("@") ? "source" : COMMIT]
   .filter((part) => part !== "").join("+").replaceAll(" ", "-");
 
-/** What `mpcomm --version` prints: the version, the commit and the runtime. */
+/** Returns the output of `mpcomm --version`. */
 export function versionLine(commit = COMMIT, deno = Deno.version.deno): string {
-  return withRemarks(`mpcomm ${VERSION}`, [originOf(commit), `Deno ${deno}`]);
+  return withNotes(`mpcomm ${VERSION}`, [describeCommit(commit), `Deno ${deno}`]);
 }
 
-function originOf(commit: string): string {
+function describeCommit(commit: string): string {
   return commit.startsWith("@") ? "from source" : commit && `commit ${commit}`;
 }
 
-/** Appends the nonempty remarks, in parentheses. */
-function withRemarks(text: string, remarks: readonly string[]): string {
-  const made = remarks.filter((remark) => remark !== "").join(", ");
-  return made === "" ? text : `${text} (${made})`;
+/** Appends the non-empty notes in parentheses. */
+function withNotes(text: string, notes: readonly string[]): string {
+  const joined = notes.filter((note) => note !== "").join(", ");
+  return joined === "" ? text : `${text} (${joined})`;
 }

@@ -20,8 +20,10 @@ import type { GroupMember } from "./members_file.ts";
 import { nameList } from "./quote.ts";
 import type { Terminal } from "./terminal/terminal.ts";
 
-/** Warns that other machines can't reach this member, whose socket is at `host`: for example
- * because its name resolves to 127.0.1.1 in `/etc/hosts`. */
+/**
+ * Warns if this member's socket is bound to a loopback address that the other members can't reach,
+ * for example because `/etc/hosts` resolves its name to 127.0.1.1.
+ */
 export function warnIfHidden(
   host: string,
   self: GroupMember,
@@ -32,83 +34,93 @@ export function warnIfHidden(
     address.host !== self.address.host && !isLoopback(address.host);
   if (!isLoopback(host) || !members.some(isElsewhere)) return;
   const own = self.address.host;
-  const what = own === host
+  const problem = own === host
     ? `no other machine can reach ${host}`
     : `${own} is ${host} here, which no other machine can reach`;
-  terminal.warn(`${what}: in the file, give ${self.name} an address that everyone can reach`);
+  terminal.warn(`${problem}: in the file, give ${self.name} an address that everyone can reach`);
 }
 
-/** How long others get to start before the user is told that they may be elsewhere. */
-const ALONE_MS: Millis = 10_000;
+/** How long to wait for other members before hinting at wrong addresses. */
+const HINT_AFTER_MS: Millis = 10_000;
 
-/** If nobody else has appeared after a while, says once that all addresses in the file are of
- * this machine: the file may have been copied to others.
+/**
+ * Prints a hint, once, if no other member has appeared and the file lists only loopback addresses.
+ * The file may have been copied to other machines unchanged.
  *
- * @param isAlone Null if that can't be told yet. */
+ * @param isAlone Returns null while the answer isn't known.
+ */
 export function hintIfAlone(
   members: readonly GroupMember[],
   isAlone: () => boolean | null,
   terminal: Terminal,
-  afterMs = ALONE_MS,
+  afterMs = HINT_AFTER_MS,
 ): Disposable {
-  const isHere = members.length > 1 && members.every(({ address }) => isLoopback(address.host));
-  const timer = isHere
+  const areAllLocal = members.length > 1 &&
+    members.every(({ address }) => isLoopback(address.host));
+  const timer = areAllLocal
     ? setInterval(() => {
       const isStillAlone = isAlone();
       if (isStillAlone === null) return;
-      // Those who come and leave later prove that the addresses are right.
+      // Check only once: a member that has appeared proves the addresses correct, even if it leaves
+      // later.
       clearInterval(timer);
       if (!isStillAlone) return;
       terminal.notice(
-        "Nobody else has appeared yet. The file has only addresses of this machine: if the others " +
-          "run elsewhere, write the address of each machine",
+        "No other member has appeared yet. The file has only addresses of this machine: if the " +
+          "others run elsewhere, write the address of each machine",
       );
     }, afterMs)
     : undefined;
   return { [Symbol.dispose]: () => clearInterval(timer) };
 }
 
-/** Warns that other machines can't reach this process at `host`, although its manager isn't on this
- * machine's loopback address. */
+/** Warns if this process listens on a loopback address although its manager's address isn't one. */
 export function warnIfUnreachable(host: string, manager: Address, terminal: Terminal): void {
   if (!isLoopback(host) || isLoopback(manager.host)) return;
   terminal.warn(
-    `no other machine can reach ${host}: leave out --listen, or give it an address that the ` +
-      "others can reach",
+    `no other machine can reach ${host}: omit --listen, or give it an address that the others ` +
+      "can reach",
   );
 }
 
-/** Warns about members that registered a loopback address although others are on other machines:
- * they should have used another address of the manager. */
+/**
+ * Warns about members that registered a loopback address although others are on other machines.
+ * They should have connected to the manager's external address.
+ */
 export async function warnIfApart(
   members: readonly { readonly name: string; readonly udp: Address }[],
   manager: Address,
   terminal: Terminal,
 ): Promise<void> {
-  const hidden = members.filter(({ udp }) => isLoopback(udp.host));
-  if (hidden.length === 0) return;
-  // This machine may know itself by a name that leads to loopback only here.
+  const onLoopback = members.filter(({ udp }) => isLoopback(udp.host));
+  if (onLoopback.length === 0) return;
+  // The machine's own name may resolve to loopback locally.
   const at = await resolveHost(manager.host).catch(() => manager.host);
   const isElsewhere = (host: string) => isIP(host) !== 0 && !isOwnHost(host);
   if (![at, ...members.map(({ udp }) => udp.host)].some(isElsewhere)) return;
   const host = isLoopback(at) ? outwardHosts()[0] ?? "ADDRESS" : at;
-  const { udp } = hidden[0]!;
+  const { udp } = onLoopback[0]!;
   terminal.warn(
-    `other machines can't reach ${udp.host}, where ${nameList(hidden.map(({ name }) => name))} ` +
+    `other machines can't reach ${udp.host}, where ${
+      nameList(onLoopback.map(({ name }) => name))
+    } ` +
       `registered: use --manager ${formatAddress({ host, port: manager.port })} there`,
   );
 }
 
-/** Warns that anybody who can reach this address can take part, unless the group is closed. */
+/** Warns if an open group listens on an address that other machines can reach. */
 export function warnIfExposed(host: string, door: Door, terminal: Terminal): void {
   if (door.seal !== null || isLoopback(host)) return;
   terminal.warn(
-    `anybody who can reach ${host} can take part and read along: close the group with --secret-file`,
+    `anyone who can reach ${host} can take part and read the messages: close the group with ` +
+      "--secret-file",
   );
 }
 
-/** Says who can reach a server at this address, and how others can. Goes to stderr, since
- * scripts may read the lines on stdout; programs that use `--json` don't need it. */
+/**
+ * Prints who can reach a server at this address, and how to open it to others. The notice goes to
+ * stderr, because scripts may parse stdout, and is omitted with `--json`.
+ */
 export function tellReach(listening: Address, terminal: Terminal, advertise?: Address): void {
   if (terminal.json) return;
   const { host, port } = listening;
@@ -122,13 +134,13 @@ export function tellReach(listening: Address, terminal: Terminal, advertise?: Ad
   } else if (isLoopback(host)) {
     terminal.notice(`Only this machine can reach it; for others, start it with --listen ${listen}`);
   } else if (isUnspecified(host)) {
-    const addresses = addressesOf({ host, port });
+    const addresses = externalAddresses({ host, port });
     if (addresses.length === 0) return;
     terminal.notice(`Others on its network reach it at ${addresses.join(" or ")}`);
   }
 }
 
-/** The field that a server's `listening` event has with `--advertise`. */
+/** Returns the field that `--advertise` adds to a server's `listening` event. */
 export function advertisedField(
   listening: Address,
   advertise: Address | undefined,
@@ -137,8 +149,10 @@ export function advertisedField(
   return { advertised: formatAddress(advertisedAddress(listening, advertise)) };
 }
 
-/** Says how to open a page of this process in a browser on another machine, if the viewer is
- * likely to be there: because the page is open to others, or this process was started through ssh. */
+/**
+ * Prints how to open this process's page from another machine, if the user is likely to be on one:
+ * the page listens on all addresses, or the process was started through ssh.
+ */
 export function tellViewers(
   { host, port }: Address,
   path: string,
@@ -146,7 +160,7 @@ export function tellViewers(
   ssh = Deno.env.get("SSH_CONNECTION"),
 ): void {
   if (isUnspecified(host)) {
-    const urls = addressesOf({ host, port }).map((address) => `http://${address}${path}`);
+    const urls = externalAddresses({ host, port }).map((address) => `http://${address}${path}`);
     if (urls.length > 0) terminal.notice(`On other machines of its network: ${urls.join(" or ")}`);
     return;
   }
@@ -158,41 +172,40 @@ export function tellViewers(
   );
 }
 
-/** Where others reach a server that listens on all addresses. */
-function addressesOf({ host, port }: Address): readonly string[] {
+/** Returns the external addresses of a server that listens on all addresses. */
+function externalAddresses({ host, port }: Address): readonly string[] {
   const hosts = [...outwardHosts(4), ...(host.includes(":") ? outwardHosts(6) : [])];
   return hosts.map((host) => formatAddress({ host, port }));
 }
 
-/** Describes dropped datagrams: a sentence without a full stop. */
+/** Returns a sentence, without a full stop, about dropped datagrams. */
 export function nonsense(datagrams: number): string {
   return datagrams === 1
     ? "1 malformed datagram was dropped"
     : `${datagrams} malformed datagrams were dropped`;
 }
 
-/** What people call those that are turned away, by reason. */
+/** A description of each reason for rejecting traffic. */
 export const TURNED_AWAY: Readonly<Record<Refusal, string>> = {
   open: "without the secret",
-  sealed: "with a secret, which this group hasn't",
+  sealed: "with a secret, although this group has none",
   foreign: "with another secret",
-  changed: "changed on the way",
+  changed: "modified in transit",
   repeated: "repeated",
-  unmet: "of processes that may have ended",
-  returned: "sent back",
-  flood: "too many at once from strangers",
+  unmet: "from processes that may have exited",
+  returned: "reflected",
+  flood: "too many at once from unknown senders",
   silent: "connected and silent",
 };
 
-/** Describes what wasn't let in; null if there was nothing. */
+/** Summarizes rejected traffic, or returns null if there was none. */
 export function describeRefusals(refusals: Refusals = {}): string | null {
-  const parts = Object.entries(refusals).map(([why, count]) =>
-    `${count} ${TURNED_AWAY[why as Refusal]}`
+  const parts = Object.entries(refusals).map(([reason, count]) =>
+    `${count} ${TURNED_AWAY[reason as Refusal]}`
   );
-  return parts.length === 0 ? null : `turned away: ${parts.join(", ")}`;
+  return parts.length === 0 ? null : `rejected: ${parts.join(", ")}`;
 }
 
-/** Warns about connections on which data arrived that made no sense, if there were any. */
 export function warnOfMalformed(connections: number, terminal: Terminal): void {
   if (connections === 0) return;
   const count = connections === 1 ? "1 connection" : `${connections} connections`;

@@ -1,12 +1,8 @@
-/**
- * What can't work on Windows, and is refused there. The README lists the same.
- *
- * @module
- */
+/** Features that are unavailable on Windows. The README has the same list. */
 
 import { UsageError } from "./exit_codes.ts";
 
-/** Each form of a command, and what it needs that Windows lacks. */
+/** Maps each form of a command to the facility that Windows doesn't have. */
 export const UNSUPPORTED_ON_WINDOWS = {
   "lab --inventory": "ssh connection sharing",
   "deploy": "ssh connection sharing",

@@ -1,19 +1,16 @@
-/**
- * Where and when a promise was broken in a run, so that a picture can show what a sentence says.
- *
- * @module
- */
+/** The location of a violation within a run, so that a report can highlight it. */
 
 import type { Millis, ProcessId } from "../protocol/process.ts";
 
-/** A place in a run. */
 export interface BreachPlace {
-  /** The number of the message or the key of the rumor concerned; null if none. */
+  /** The number of the message or the key of the rumor involved, if any. */
   readonly message: string | null;
-  /** Processes that received, did or missed something; empty if none. */
+  /** The processes involved; may be empty. */
   readonly processes: readonly ProcessId[];
-  /** When it happened, by the observer's clock; null means when these processes got the message or,
-   * if they never did, when it was sent. */
+  /**
+   * When it happened, on the observer's clock. Null means the time when these processes received
+   * the message or, if they never did, when it was sent.
+   */
   readonly at: Millis | null;
 }
 

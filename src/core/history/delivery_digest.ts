@@ -1,9 +1,10 @@
 /**
  * Summarizes a process's deliveries in constant memory, for runs that keep no journal.
  *
- * A sender's messages are counted from 1. While they arrive in sequence, a count describes them
- * completely. A bit for each of a sender's latest {@linkcode WINDOW} numbers tells late messages
- * from repeated ones; those further behind could be either and are counted as unplaced.
+ * Sequence numbers start at 1. As long as a sender's messages are delivered in order, a count
+ * describes them completely. After a gap, a bitmap of the latest {@linkcode WINDOW} numbers
+ * distinguishes late messages from duplicates. Older ones could be either, and are counted as
+ * `unplaced`.
  *
  * ```ts
  * import { DeliveryDigest } from "./delivery_digest.ts";
@@ -27,13 +28,15 @@ import type { Recorder } from "./journal.ts";
 
 export type { DigestSighting, DigestSummary, SenderSummary };
 
-/** Remembers this many latest numbers of each sender one by one, 8 KiB each. */
+/**
+ * How many recent sequence numbers of each sender are tracked individually. The bitmap takes 8 KiB
+ * per sender.
+ */
 export const WINDOW = 65_536;
 
-/** Counts the events of one process. */
 export class DeliveryDigest implements Recorder {
   readonly process: ProcessId;
-  readonly #senders: readonly SenderCount[];
+  readonly #senders: readonly SenderTracker[];
   readonly #sequence = new SequenceHash();
   readonly #set = new SetHash();
   #multicast = 0;
@@ -44,21 +47,18 @@ export class DeliveryDigest implements Recorder {
   #firstRepeat: DigestSighting | null = null;
   #firstEarly: DigestSighting | null = null;
 
-  /** Of `process`, in a group of `size`. */
   constructor(process: ProcessId, size: number) {
     this.process = process;
-    this.#senders = Array.from({ length: size }, () => new SenderCount());
+    this.#senders = Array.from({ length: size }, () => new SenderTracker());
   }
 
-  /** Counts a multicast. */
   multicast(seq: number): void {
     this.#multicast = seq;
   }
 
-  /** Does nothing: multicasts and deliveries are enough. */
+  /** A digest needs only multicasts and deliveries. */
   receive(): void {}
 
-  /** Counts a delivery. */
   deliver(sender: ProcessId, seq: number, _time: number, at: Millis): void {
     const position = this.#delivered++;
     this.#firstAt ??= at;
@@ -76,7 +76,6 @@ export class DeliveryDigest implements Recorder {
     this.#set.add(sender, seq);
   }
 
-  /** What has been counted so far. */
   summary(): DigestSummary {
     return {
       multicast: this.#multicast,
@@ -97,14 +96,17 @@ type Kind = "next" | "skip" | "late" | "repeat" | "unplaced";
 
 const MASK = WINDOW - 1;
 
-class SenderCount {
+class SenderTracker {
   #delivered = 0;
   #highest = 0;
   #skips = 0;
   #repeated = 0;
   #unplaced = 0;
-  /** Bit `seq % WINDOW`: whether `seq` was delivered; valid for `seq` above `#highest - WINDOW`.
-   * Null until the first message is skipped: before, all up to the highest are delivered. */
+  /**
+   * Bit `seq % WINDOW` is set if `seq` was delivered; valid for `seq` above `#highest - WINDOW`.
+   * Null until the first gap, because until then every message up to the highest has been
+   * delivered.
+   */
   #seen: Uint32Array | null = null;
 
   deliver(seq: number): Kind {
@@ -119,7 +121,7 @@ class SenderCount {
       this.#skipTo(seq);
       return "skip";
     }
-    return this.#deliverBehind(seq);
+    return this.#deliverOld(seq);
   }
 
   summary(): SenderSummary {
@@ -132,9 +134,9 @@ class SenderCount {
     };
   }
 
-  #deliverBehind(seq: number): Kind {
+  #deliverOld(seq: number): Kind {
     const seen = this.#seen;
-    if (seen === null || this.#isWhole) return this.#repeat();
+    if (seen === null || this.#hasNoGaps) return this.#repeat();
     if (seq <= this.#highest - WINDOW) {
       this.#unplaced++;
       return "unplaced";
@@ -149,13 +151,13 @@ class SenderCount {
     return "repeat";
   }
 
-  /** Whether everything up to the highest was delivered before the current delivery. */
-  get #isWhole(): boolean {
+  /** Whether every message up to the highest was delivered before the current delivery. */
+  get #hasNoGaps(): boolean {
     return this.#delivered - 1 - this.#repeated - this.#unplaced === this.#highest;
   }
 
   #skipTo(seq: number): void {
-    // All up to the highest are delivered, or the window would exist.
+    // If the window doesn't exist yet, every message up to the highest was delivered.
     const seen = this.#seen ??= new Uint32Array(WINDOW / 32).fill(0xffff_ffff);
     if (seq - this.#highest > WINDOW) seen.fill(0);
     else for (let skipped = this.#highest + 1; skipped < seq; skipped++) clear(seen, skipped);

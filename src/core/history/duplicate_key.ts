@@ -6,17 +6,17 @@
 
 import type { JsonObject } from "./json_values.ts";
 
-/** A string, with the colon that makes it a key, or a brace. */
+/** Matches a brace, or a string together with the colon that makes it a key. */
 const TOKEN = /("(?:[^"\\]|\\.)*")(\s*:)?|[{}]/gs;
 
 /**
- * The first top-level key that comes twice; null if there is none.
+ * Returns the first repeated top-level key, or null.
  *
- * @param line One valid JSON object. Text around it must have no braces or quotation marks.
+ * @param line One valid JSON object. Any text around it must have no braces or quotation marks.
  * @param fields The parsed object.
  */
 export function findDuplicateKey(line: string, fields: JsonObject): string | null {
-  // Each key has a colon, so most lines need no scan.
+  // Fast path: if there are as many colons as distinct keys, no key is repeated.
   let colons = 0;
   for (let at = line.indexOf("{"); (at = line.indexOf(":", at + 1)) >= 0;) {
     if (line[at - 1] === '"' || line[at - 1]! <= " ") colons++;

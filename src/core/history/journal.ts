@@ -1,8 +1,8 @@
 /**
- * What happened at one process, in the order in which it happened there.
+ * The events of one process, in local order.
  *
- * Events are stored in columns of numbers: a run of 300,000 deliveries makes about a million events
- * at each process, and an object for each would take ten times the memory.
+ * Events are stored in typed columns: a run of 300,000 deliveries produces about a million events
+ * per process, and one object each would take ten times the memory.
  *
  * ```ts
  * import { Journal } from "./journal.ts";
@@ -22,28 +22,27 @@ import type { Departure, ViewRecord } from "../protocol/view_record.ts";
 
 export type { Departure, ViewRecord };
 
-/** The three things that a process does with a message. */
 export type EventKind = "multicast" | "receive" | "deliver";
 
-/** The event kinds, by number. */
+/** Indexed by the codes below. */
 export const EVENT_KINDS: readonly EventKind[] = ["multicast", "receive", "deliver"];
 
-/** The number of a multicast in the event columns. */
+/** The code of a multicast in the `kind` column. */
 export const MULTICAST = 0;
-/** The number of a receipt from the wire. */
+/** The code of a message's arrival from the network. */
 export const RECEIVE = 1;
-/** The number of a delivery to the application. */
+/** The code of a delivery to the application. */
 export const DELIVER = 2;
 
-/** A journal in transit: one array per column, all of the same length. */
+/** A journal's data: one array per column, all of the same length. */
 export interface JournalColumns {
   /** 0 multicast, 1 receive, 2 deliver. */
   kind: Uint8Array;
-  /** Who multicast the message; for a multicast, the process itself. */
+  /** The message's sender. For a multicast, this is the process itself. */
   sender: Uint32Array;
-  /** Counts the sender's messages from 1. */
+  /** The sender's sequence number, from 1. */
   seq: Uint32Array;
-  /** The logical clock at the event; NaN if there is none. */
+  /** The logical clock at the event; NaN if the order has no clock. */
   time: Float64Array;
   /** Milliseconds since the epoch; NaN if unknown. */
   at: Float64Array;
@@ -51,10 +50,10 @@ export interface JournalColumns {
   size: Int32Array;
 }
 
-/** Allocates room for at most this many events at once. Unwritten memory costs nothing. */
-const MAX_ROOM = 2 ** 23;
+/** The most events to preallocate. Untouched pages cost no memory. */
+const MAX_PREALLOCATED = 2 ** 23;
 
-/** The events of one process, appended as they happen and never changed. */
+/** The append-only event log of one process. */
 export class Journal implements Recorder {
   readonly process: ProcessId;
   #length = 0;
@@ -67,10 +66,10 @@ export class Journal implements Recorder {
     this.#length = columns?.kind.length ?? 0;
   }
 
-  /** An empty journal with room for `events` events. Growing beyond that takes a copy. */
+  /** Returns an empty journal preallocated for `events` events. Growing beyond that copies it. */
   static withRoom(process: ProcessId, events: number): Journal {
     const journal = new Journal(process);
-    journal.#columns = allocate(Math.min(Math.max(events, 256), MAX_ROOM));
+    journal.#columns = allocate(Math.min(Math.max(events, 256), MAX_PREALLOCATED));
     return journal;
   }
 
@@ -79,27 +78,24 @@ export class Journal implements Recorder {
     return this.#length;
   }
 
-  /** The views that this process was in, in order; none if the members never changed. */
+  /** The views that this process installed, in order. Empty if the membership never changed. */
   get views(): readonly ViewRecord[] {
     return this.#views;
   }
 
-  /** Notes that a view begins here. */
+  /** Records the installation of a view. */
   view(record: ViewRecord): void {
     this.#views.push(record);
   }
 
-  /** Notes that this process multicast its message `seq`. */
   multicast(seq: number, time: number, at: Millis, sizeBytes: number): void {
     this.append(MULTICAST, this.process, seq, time, at, sizeBytes);
   }
 
-  /** Notes that a message came from the wire. */
   receive(sender: ProcessId, seq: number, time: number, at: Millis): void {
     this.append(RECEIVE, sender, seq, time, at, -1);
   }
 
-  /** Notes that a message was handed to the application. */
   deliver(sender: ProcessId, seq: number, time: number, at: Millis): void {
     this.append(DELIVER, sender, seq, time, at, -1);
   }
@@ -137,7 +133,7 @@ export class Journal implements Recorder {
     return this.#columns.seq[i]!;
   }
 
-  /** The logical clock at event i; NaN if there is none. */
+  /** The logical clock at event i; NaN if the order has no clock. */
   timeAt(i: number): number {
     return this.#columns.time[i]!;
   }
@@ -152,7 +148,9 @@ export class Journal implements Recorder {
     return this.#columns.size[i]!;
   }
 
-  /** The columns, cut to the journal's length, uncopied: append nothing while using them. */
+  /**
+   * Returns views of the columns, trimmed to the journal's length. Don't append while using them.
+   */
   columns(): JournalColumns {
     const { kind, sender, seq, time, at, size } = this.#columns;
     const end = this.#length;
@@ -186,13 +184,14 @@ function grow(columns: JournalColumns): JournalColumns {
   return larger;
 }
 
-/** Records the events of one process, in order: a journal keeps all of them, a digest what fits
- * into little memory. `time` is the logical clock, NaN if there is none; `at` is in milliseconds
- * since the epoch. */
+/**
+ * Records the events of one process in order. A journal keeps them all, and a digest keeps a
+ * fixed-size summary. `time` is the logical clock, or NaN; `at` is in milliseconds since the epoch.
+ */
 export interface Recorder {
   /** This process multicast its message `seq`. */
   multicast(seq: number, time: number, at: Millis, sizeBytes: number): void;
-  /** A message came from the wire. */
+  /** A message arrived from the network. */
   receive(sender: ProcessId, seq: number, time: number, at: Millis): void;
   /** A message was handed to the application. */
   deliver(sender: ProcessId, seq: number, time: number, at: Millis): void;

@@ -9,8 +9,8 @@
  *
  * Unknown values are omitted: `time` without a clock, `at`, `size`.
  *
- * A log of hundreds of megabytes is never one string, and a file without line breaks can't fill the
- * memory.
+ * Logs are streamed and line length is limited, so that neither a huge log nor a file without line
+ * breaks can exhaust the memory.
  *
  * @module
  */
@@ -20,24 +20,26 @@ import type { Journal } from "./journal.ts";
 import { LosslessDecoder } from "./lossless_decoder.ts";
 import { formatView } from "./view_lines.ts";
 
-/** Process numbers are below this: a damaged digit must not make a group of four billion. */
+/** The limit on process numbers, so that a corrupt digit can't create a group of four billion. */
 export const MAX_PROCESSES = 65_536;
-/** Keeps this many unreadable lines of a file; others are only counted. */
+/** The most unreadable lines that are reported per file. The rest are only counted. */
 export const MAX_PROBLEMS = 100;
 
 const CHUNK_LENGTH = 65_536;
 
-/** Something in a file that could not be read. */
+/** An unreadable part of a file. */
 export interface Problem {
   readonly file: string;
-  /** Counted from 1; 0 if it concerns the whole file. */
+  /** One-based; 0 if the problem concerns the whole file. */
   readonly line: number;
   /** In sentence case, without a full stop. */
   readonly reason: string;
 }
 
-/** Writes a journal, in chunks of many lines; only events from position `first` up to but excluding
- * `last`, and these views, which began after the first of them and no later than the last. */
+/**
+ * Formats the events from `first` up to but excluding `last`, in chunks of many lines. `views` are
+ * interleaved; each must have been installed after the first event and no later than the last.
+ */
 export function* formatJournal(
   journal: Journal,
   first = 0,
@@ -66,7 +68,7 @@ function formatEvent(journal: Journal, i: number): string {
     `${time}${at}${size}}\n`;
 }
 
-/** JSON has no NaN and no infinity: such values are unknown, and omitted. */
+/** JSON has no NaN or infinity, so unknown values are omitted. */
 function formatOptional(name: string, value: number): string {
   return Number.isFinite(value) ? `,"${name}":${value}` : "";
 }
@@ -74,16 +76,16 @@ function formatOptional(name: string, value: number): string {
 /** Longer lines, in UTF-16 code units, are skipped: no event is nearly as long. */
 export const MAX_LINE_LENGTH = 65_536;
 
-/** Some lines, without their line breaks; null stands for a line that is too long. */
+/** Lines without their line breaks. Null replaces a line that is too long. */
 export interface LineBatch {
   readonly lines: readonly (string | null)[];
-  /** False only for a last line without a line break, which comes in a batch of its own. */
+  /** False only for a final line without a line break, which gets its own batch. */
   readonly isTerminated: boolean;
 }
 
 /**
- * Yields the lines of each chunk. They end in LF, CRLF or CR. A last line without a line break counts
- * too, unless it is empty. A byte order mark at the start is dropped.
+ * Yields the lines of each chunk, split at LF, CRLF or CR. A non-empty final line needs no line
+ * break. A leading byte order mark is dropped.
  */
 export async function* readLines(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<LineBatch> {
   const decoder = new LosslessDecoder();

@@ -1,5 +1,5 @@
 /**
- * Recognizes a JSON object that is cut off, as a writer leaves it when it is killed.
+ * Recognizes a truncated JSON object, as left by a writer that was killed.
  *
  * ```ts
  * import { readObjectPrefix } from "./json_prefix.ts";
@@ -8,8 +8,8 @@
  * console.assert(readObjectPrefix('{"a":1,}') === null);
  * ```
  *
- * `JSON.parse` can't tell: only the wording of its message says whether the text ended too early.
- * The grammar is that of RFC 8259.
+ * `JSON.parse` is no help, because only the wording of its error shows whether the text ended
+ * early. The grammar is that of RFC 8259.
  *
  * @module
  */
@@ -25,20 +25,19 @@ const TOKEN = new RegExp(
   String.raw`[{}[\]:,]|"${CHARACTERS}"|${INTEGER}(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null`,
   "y",
 );
-/** The beginning of a string, a number or a literal, at the end of the text. */
+/** A truncated string, number or literal at the end of the text. */
 const CUT_TOKEN = new RegExp(
   String.raw`(?:"${CHARACTERS}(?:\\(?:u[\da-fA-F]{0,3})?)?|-|${INTEGER}(?:\.|(?:\.\d+)?[eE][+-]?)` +
     "|t|tr|tru|f|fa|fal|fals|n|nu|nul)$",
   "y",
 );
 
-/** What may come next. */
 type Expected = "key" | "colon" | "value" | "comma";
 
 /**
- * Reads the members that are complete, which are those with a comma after them.
+ * Parses the complete members, which are those followed by a comma.
  *
- * @returns null unless the text is a proper prefix of a JSON object.
+ * @returns Null unless the text is a proper prefix of a JSON object.
  */
 export function readObjectPrefix(text: string): JsonObject | null {
   if (!text.startsWith("{")) return null;
@@ -59,8 +58,10 @@ export function readObjectPrefix(text: string): JsonObject | null {
   return parseObject(`${text.slice(0, completeEnd)}}`);
 }
 
-/** Returns what may follow a token, or null if the token isn't allowed here. Updates `closers`, the
- * brackets that have yet to be closed. */
+/**
+ * Returns what may follow a token, or null if the token isn't allowed here. Updates `closers`, the
+ * stack of pending closing brackets.
+ */
 function advance(
   expected: Expected,
   token: string,

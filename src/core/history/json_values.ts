@@ -1,19 +1,10 @@
-/**
- * Checks JSON values from files of any origin.
- *
- * @module
- */
+/** Type guards for JSON values from untrusted files. */
 
 import type { Millis } from "../protocol/process.ts";
 
-/** The fields of an object. */
 export type JsonObject = Readonly<Record<string, unknown>>;
 
-/**
- * Reads an object.
- *
- * @throws {SyntaxError} The text is not JSON, or not an object.
- */
+/** @throws {SyntaxError} if the text is not JSON, or not an object. */
 export function parseObject(text: string): JsonObject {
   let value: unknown;
   try {
@@ -29,12 +20,12 @@ export function isObject(value: unknown): value is JsonObject {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** Whether this is a whole number from `least` to `most`. */
-export function isWhole(value: unknown, least: number, most: number): value is number {
-  return Number.isInteger(value) && (value as number) >= least && (value as number) <= most;
+/** Whether the value is an integer from `min` to `max`. */
+export function isWhole(value: unknown, min: number, max: number): value is number {
+  return Number.isInteger(value) && (value as number) >= min && (value as number) <= max;
 }
 
-/** Whether this is a time or duration: finite, from 0. */
+/** Whether the value is a finite, non-negative time or duration. */
 export function isTime(value: unknown): value is Millis {
   return typeof value === "number" && value >= 0 && value < Infinity;
 }

@@ -1,5 +1,5 @@
 /**
- * Lines of a log as fields: JSON objects, or rows of a table whose first line names its columns.
+ * Parses a log's lines into fields. The lines are JSON objects, or rows of a table with a header.
  *
  * ```csv
  * process,sender,seq
@@ -15,25 +15,26 @@ import { readObjectPrefix } from "./json_prefix.ts";
 import { type JsonObject, parseObject } from "./json_values.ts";
 
 const SEPARATORS = [",", ";", "\t"];
-/** The columns that a log must have. */
-const NEEDED = ["sender", "seq"];
-/** The columns whose values are read. */
-const READ = ["event", "process", "sender", "seq", "time", "at", "size"];
+const REQUIRED_COLUMNS = ["sender", "seq"];
+/** The columns whose values are used. */
+const USED_COLUMNS = ["event", "process", "sender", "seq", "time", "at", "size"];
 const CELL = /^[\p{L}\p{N} ._:+-]*$/u;
-/** A column may have no name, like the index that pandas writes. */
+/** A column may be unnamed, like the index that pandas writes. */
 const COLUMN = /^(\p{L}[\p{L}\p{N} _.-]*)?$/u;
-/** What loggers write before a message, such as its time. (The rest of a torn event would have a
- * brace or a quotation mark.) */
+/**
+ * A logger's prefix, such as a timestamp. The remains of a torn event would contain a brace or a
+ * quotation mark instead.
+ */
 const LOGGER_PREFIX = /^[^{}"]+(?=\{)/;
-/** Where one object ends and another begins. */
-const SEVERAL = /\}[\s,]*\{/;
+/** The boundary between two objects. */
+const OBJECT_BOUNDARY = /\}[\s,]*\{/;
 const COMMENTED_OUT = /^\s*(?:#|\/\/)\s*\{/;
 
 /**
- * Reads the JSON object on a line, which may follow a logger's prefix and may end in a comma.
+ * Parses the JSON object on a line, which may follow a logger's prefix and may end in a comma.
  *
- * @param noun What the message calls a record.
- * @throws {SyntaxError} The line isn't one object; the message names the cause.
+ * @param noun What error messages call a record.
+ * @throws {SyntaxError} naming the cause, if the line isn't exactly one object.
  */
 export function parseRecord(line: string, noun: "event" | "operation"): JsonObject {
   if (!line.startsWith("{") && COMMENTED_OUT.test(line)) {
@@ -43,7 +44,7 @@ export function parseRecord(line: string, noun: "event" | "operation"): JsonObje
   try {
     return parseObject(text.endsWith(",") ? text.slice(0, -1) : text);
   } catch (error) {
-    if (SEVERAL.test(text)) {
+    if (OBJECT_BOUNDARY.test(text)) {
       throw new SyntaxError(`Several ${noun}s on one line: put each on its own line`);
     }
     if (text === "{") {
@@ -54,7 +55,10 @@ export function parseRecord(line: string, noun: "event" | "operation"): JsonObje
   }
 }
 
-/** The complete fields of a record that is cut off; null if the line isn't the beginning of one. */
+/**
+ * Returns the complete fields of a truncated record, or null if the line isn't the start of a
+ * record.
+ */
 export function parseCutRecord(line: string): JsonObject | null {
   return readObjectPrefix(withoutLoggerPrefix(line));
 }
@@ -68,73 +72,80 @@ interface Table {
   readonly columns: readonly string[];
 }
 
-/** Reads the lines of one file, one after the other. */
+/** Parses the lines of one file in order, detecting its format from the first line. */
 export class LineFields {
   #table: Table | null = null;
-  /** What is wrong with the first line, if it looks like a table's. */
-  #refusal: string | null = null;
+  /** The error in the first line, if that looks like a table's header. */
+  #headerError: string | null = null;
   #isFirst = true;
 
-  /** The fields of a line; null if it names the columns, or is an empty row.
+  /**
+   * Returns a line's fields, or null for a header or an empty row.
    *
-   * @throws {SyntaxError} It has no fields. */
+   * @throws {SyntaxError} if the line can't be parsed.
+   */
   read(line: string): JsonObject | null {
     if (this.#isFirst) {
-      if (/^sep=.$/.test(line)) return null; // Tells Excel the separator.
+      if (/^sep=.$/.test(line)) return null; // Excel's separator directive.
       this.#isFirst = false;
-      if (this.#readColumns(line)) return null;
+      if (this.#readHeader(line)) return null;
     }
     if (this.#table !== null) return readRow(line, this.#table);
-    if (this.#refusal !== null && !withoutLoggerPrefix(line).startsWith("{")) {
-      throw new SyntaxError(this.#refusal);
+    if (this.#headerError !== null && !withoutLoggerPrefix(line).startsWith("{")) {
+      throw new SyntaxError(this.#headerError);
     }
     return parseRecord(line, "event");
   }
 
-  /** Whether a line names columns. */
-  #readColumns(line: string): boolean {
+  /** Tries to parse a line as the header, and returns whether it is one. */
+  #readHeader(line: string): boolean {
     const separator = SEPARATORS.find((each) => line.includes(each));
     if (separator === undefined || line.startsWith("{")) return false;
-    const cells = cellsOf(line, separator);
+    const cells = splitCells(line, separator);
     const columns = cells.map((cell) => cell.toLowerCase());
-    const missing = NEEDED.filter((column) => !columns.includes(column));
-    const twice = READ.find((column) => columns.indexOf(column) !== columns.lastIndexOf(column));
-    if (twice !== undefined) this.#refusal = `The table has two columns called ${twice}`;
+    const missing = REQUIRED_COLUMNS.filter((column) => !columns.includes(column));
+    const twice = USED_COLUMNS.find((column) =>
+      columns.indexOf(column) !== columns.lastIndexOf(column)
+    );
+    if (twice !== undefined) this.#headerError = `The table has two columns called ${twice}`;
     else if (missing.length === 0) this.#table = { separator, columns };
-    else if (/[,;] /.test(line)) return false; // A sentence.
+    else if (/[,;] /.test(line)) return false; // The line is prose.
     else if (cells.every((cell) => COLUMN.test(cell))) {
       const names = cells.filter((cell) => cell !== "").join(", ");
-      this.#refusal = `The table has the columns ${names}, but not ${missing.join(" and ")}`;
+      this.#headerError = `The table has the columns ${names}, but not ${missing.join(" and ")}`;
     } else if (cells.every((cell) => CELL.test(cell))) {
-      this.#refusal = "The first line doesn't name the columns, such as process,sender,seq";
+      this.#headerError = "The first line doesn't name the columns, such as process,sender,seq";
     }
     return this.#table !== null;
   }
 }
 
 function readRow(line: string, { separator, columns }: Table): JsonObject | null {
-  const cells = cellsOf(line, separator);
+  const cells = splitCells(line, separator);
   if (cells.every((cell) => cell === "")) return null;
   if (cells.length < columns.length) {
     throw new SyntaxError(`The row has only ${cells.length} of ${columns.length} columns`);
   }
-  // Only a text in the last column may have separators of its own.
+  // Only free text in the last column may contain separators.
   const isLonger = cells.findLastIndex((cell) => cell !== "") >= columns.length;
-  if (isLonger && READ.includes(columns.at(-1)!)) {
+  if (isLonger && USED_COLUMNS.includes(columns.at(-1)!)) {
     throw new SyntaxError(`The row has more values than the ${columns.length} columns`);
   }
   return Object.fromEntries(
-    columns.flatMap((column, i) => isUnknown(column, cells[i]!) ? [] : [[column, cells[i]]]),
+    columns.flatMap((column, i) => isIgnored(column, cells[i]!) ? [] : [[column, cells[i]]]),
   );
 }
 
-/** Whether to ignore a cell. An empty `event` matters: the row may be anything. */
-function isUnknown(column: string, cell: string): boolean {
+/**
+ * Whether to ignore a cell. An empty `event` is kept, because such a row can't be assumed to be a
+ * delivery.
+ */
+function isIgnored(column: string, cell: string): boolean {
   return column === "" || (cell === "" && column !== "event");
 }
 
-/** The cells of a row, without quotation marks. */
-function cellsOf(line: string, separator: string): string[] {
+/** Splits a row into cells and removes their quotes. */
+function splitCells(line: string, separator: string): string[] {
   if (!line.includes('"')) return line.split(separator).map((cell) => cell.trim());
   const cells: string[] = [];
   let cell = "";

@@ -1,16 +1,14 @@
 /**
- * Fingerprints of messages and of lists of them, 64 bits in two lanes.
+ * 64-bit fingerprints of sequences and sets of messages, computed in two lanes.
  *
  * Each lane is a 32-bit integer and all arithmetic is modulo 2^32, so the same messages give the
- * same fingerprint on every machine and in every language. docs/PROTOCOL.md defines the
- * computation: two processes compare theirs.
- *
- * @module
+ * same fingerprint on every machine and in every language. Processes compare their fingerprints, so
+ * docs/PROTOCOL.md specifies the computation.
  */
 
 import type { ProcessId } from "../protocol/process.ts";
 
-/** Multiplied by the sender and added to the sequence number, in the first and the second lane. */
+/** The sender's multiplier in each lane. The product is added to the sequence number. */
 const SENDER = [0x9e3779b1, 0x85ebca77] as const;
 
 /** An order-dependent fingerprint of a list of messages. */
@@ -18,7 +16,6 @@ export class SequenceHash {
   #a = 0;
   #b = 0;
 
-  /** Appends message `seq` of `sender`. */
   add(sender: ProcessId, seq: number): void {
     this.#a = append(this.#a, firstLane(sender, seq));
     this.#b = append(this.#b, secondLane(sender, seq));
@@ -35,7 +32,6 @@ export class SetHash {
   #a = 0;
   #b = 0;
 
-  /** Adds message `seq` of `sender`. */
   add(sender: ProcessId, seq: number): void {
     this.#a = (this.#a + firstLane(sender, seq)) | 0;
     this.#b = (this.#b + secondLane(sender, seq)) | 0;
@@ -55,8 +51,10 @@ function secondLane(sender: ProcessId, seq: number): number {
   return scramble(~((seq + Math.imul(sender, SENDER[1])) | 0));
 }
 
-/** A bijection of 32-bit integers in which each bit depends on all bits: alternating shifts and
- * products. The factors are odd, or it would not be one-to-one. */
+/**
+ * A bijective 32-bit mixer of alternating xorshifts and multiplications. The factors must be odd
+ * for it to be invertible.
+ */
 function scramble(value: number): number {
   let x = value;
   x = Math.imul(x ^ (x >>> 16), 0x7feb352d);
@@ -64,7 +62,7 @@ function scramble(value: number): number {
   return x ^ (x >>> 16);
 }
 
-/** One-to-one in the hash: different hashes stay different while the same words are appended. */
+/** Injective in `hash`: different hashes stay different when the same word is appended. */
 function append(hash: number, word: number): number {
   const x = hash ^ word;
   return (Math.imul((x << 13) | (x >>> 19), 0x9e3779b1) + 0x6d2b79f5) | 0;

@@ -1,39 +1,37 @@
 /**
- * Small numbers for messages, so that data about each fits a typed array.
+ * Assigns dense indices to messages, so that per-message data fits into typed arrays.
  *
- * A sender's messages are usually counted without gaps, so message `seq` of a sender is number
- * `base + seq`. A damaged log may name message 4,294,967,295: numbers far beyond the count of
- * events seen go to a map, and memory stays proportional to the events.
- *
- * @module
+ * A sender's sequence numbers usually have no gaps, so message `seq` gets the index `base + seq`. A
+ * corrupt log may mention message 4,294,967,295. Sequence numbers far beyond the event count
+ * therefore go into a map, which keeps memory proportional to the number of events.
  */
 
 import type { ProcessId } from "../protocol/process.ts";
 
-/** A sender's table holds at most this factor times its events ... */
+/** A sender's table has at most this many slots per event. */
 const TABLE_PER_EVENT = 2;
-/** ... plus this many, so that short logs with losses need no map. */
+/** Additional slots, so that short logs with losses need no map. */
 const TABLE_EXTRA = 16;
-/** Senders below this are found in an array, others in a map. */
+/** Senders below this are looked up in an array, the others in a map. */
 const NEAR_SENDERS = 1024;
 
 interface SenderTable {
   readonly sender: ProcessId;
   events: number;
   highestSeq: number;
-  /** The number of this sender's message 0, even if it counts from 1. */
+  /** The index of this sender's message 0, even if it counts from 1. */
   base: number;
-  /** Messages up to this sequence number are in the table, `base + seq`. */
+  /** Messages up to this sequence number have the index `base + seq`. */
   tableSeq: number;
-  /** The numbers of the messages beyond the table. */
+  /** The indices of the messages beyond the table. */
   beyond: Map<number, number> | null;
 }
 
 /**
- * Gives every message of a run a number from 0.
+ * Gives every message of a run an index, from 0.
  *
- * Use: `survey` every event, `layOut` once, `add` every event again; then `find`, `senders` and
- * `seqs`.
+ * Call `register` for every event, `layOut` once, and `add` for every event again. After that,
+ * `find` and `names` can be used.
  */
 export class MessageNumbers {
   readonly #near: (SenderTable | undefined)[] = [];
@@ -41,7 +39,10 @@ export class MessageNumbers {
   readonly #tables: SenderTable[] = [];
   #size = 0;
 
-  /** Upper bound of all numbers. Some belong to messages that no event mentions. */
+  /**
+   * The exclusive upper bound of the indices. Some indices belong to messages that no event
+   * mentions.
+   */
   get size(): number {
     return this.#size;
   }
@@ -53,7 +54,7 @@ export class MessageNumbers {
     if (seq > table.highestSeq) table.highestSeq = seq;
   }
 
-  /** Between the passes: gives each sender its range of numbers. */
+  /** Between the passes: assigns each sender its range of indices. */
   layOut(): void {
     for (const table of this.#tables) {
       table.tableSeq = Math.min(table.highestSeq, TABLE_PER_EVENT * table.events + TABLE_EXTRA);
@@ -62,7 +63,7 @@ export class MessageNumbers {
     }
   }
 
-  /** Second pass: the number of a surveyed message. */
+  /** Second pass: returns the index of a registered message. */
   add(sender: ProcessId, seq: number): number {
     const table = this.#table(sender)!;
     if (seq <= table.tableSeq) return table.base + seq;
@@ -72,7 +73,7 @@ export class MessageNumbers {
     return number;
   }
 
-  /** The number of a message; -1 if none. */
+  /** Returns a message's index, or -1 if it has none. */
   find(sender: ProcessId, seq: number): number {
     const table = this.#table(sender);
     if (table === undefined) return -1;
@@ -80,7 +81,7 @@ export class MessageNumbers {
     return table.beyond?.get(seq) ?? -1;
   }
 
-  /** The sender and sequence number of each message, by its number. */
+  /** Returns the sender and sequence number of each message, by index. */
   names(): { senders: Uint32Array; seqs: Uint32Array } {
     const senders = new Uint32Array(this.#size);
     const seqs = new Uint32Array(this.#size);

@@ -1,15 +1,13 @@
 /**
- * What the network did to a run's messages, and what happened to its processes, as seen by an
- * omniscient observer. Only a simulated world knows this.
+ * What the network did to a run's messages, and which faults hit its processes. Only the simulator
+ * can record this.
  *
  * All times are on the clock of the run's journals.
- *
- * @module
  */
 
 import type { Millis, ProcessId } from "../protocol/process.ts";
 
-/** Possible fates of a message copy sent to one process. */
+/** The possible outcomes for a copy of a message sent to one process. */
 export const FLIGHT_FATES = [
   "arrived",
   "lost",
@@ -23,34 +21,40 @@ export const FLIGHT_FATES = [
  * receiver crashed before reading it. `underway`: the run ended before it arrived. */
 export type FlightFate = (typeof FLIGHT_FATES)[number];
 
-/** A copy of a message in transit between two processes. A message in several fragments is one
- * flight, which arrives with the last of them. */
+/**
+ * A copy of a message in transit between two processes. A fragmented message is one flight, which
+ * arrives with its last fragment.
+ */
 export interface Flight {
   readonly from: ProcessId;
   readonly to: ProcessId;
-  /** The message: usually of `from`, but others may send it on. */
+  /** The original sender. It differs from `from` if the message was forwarded. */
   readonly sender: ProcessId;
   readonly seq: number;
-  /** When its first part left. */
+  /** When the first fragment was sent. */
   readonly sentAt: Millis;
-  /** When the receiver read the last of it: a copy for a paused or busy receiver arrives when that
-   * continues. For an `unheard` one, when it came or the receiver crashed, whichever was later.
-   * Null for all others, which didn't arrive. */
+  /**
+   * When the receiver read the last fragment, so a paused or busy receiver delays the arrival. For
+   * an `unheard` copy, the later of its arrival and the receiver's crash. Null for other copies
+   * that didn't arrive.
+   */
   readonly arrivedAt: Millis | null;
   readonly fate: FlightFate;
-  /** A repeat from the same process to the same one. */
+  /** Whether `from` has sent this message to `to` before. */
   readonly isRetransmission: boolean;
-  /** A copy made by the network. */
+  /** Whether the network created this copy. */
   readonly isDuplicate: boolean;
 }
 
-/** What may go wrong for a while.
+/**
+ * The kinds of faults.
  *
- * - `late`: a process starts later; `crash`: none runs; `leave`: the same, after a goodbye.
+ * - `late`: a process starts late; `crash`: it is down; `leave`: it is down after a graceful leave.
  * - `pause`: a process is suspended.
- * - `cut`: some links deliver nothing; `clog`: what is sent over them waits.
+ * - `cut`: some links drop everything; `clog`: some links hold everything back.
  * - `store`: a store can't commit.
- * - `clock`: a clock was set while its process was down; this takes no time. */
+ * - `clock`: a clock was changed while its process was down; this has no duration.
+ */
 export type FaultKind =
   | "late"
   | "crash"
@@ -63,12 +67,12 @@ export type FaultKind =
   | "restore"
   | "deletion";
 
-/** Something that went wrong. */
+/** A fault and its duration. */
 export interface FaultSpan {
   readonly kind: FaultKind;
   /** The affected process; null for links, and for a process without a number. */
   readonly process: ProcessId | null;
-  /** The links that were cut or clogged, directed. */
+  /** The directed links that were cut or clogged. */
   readonly links: readonly { readonly from: ProcessId; readonly to: ProcessId }[];
   /** In virtual time. */
   readonly at: Millis;
@@ -76,24 +80,22 @@ export interface FaultSpan {
   readonly end: Millis | null;
 }
 
-/** The kinds of faults that a trace has. */
 export const TRACED_FAULTS = ["pause", "crash", "slow", "clog", "partition"] as const;
 
-/** A temporary fault. `slow`: each datagram kept the process busy. */
+/** A temporary fault. With `slow`, each datagram kept the process busy. */
 export interface TracedFault extends Omit<FaultSpan, "kind"> {
   readonly kind: (typeof TRACED_FAULTS)[number];
 }
 
-/** At most this many flights are kept of a run, more than anybody looks at. */
+/** The most flights that are kept per run. */
 export const MAX_FLIGHTS = 100_000;
 
-/** The trace. */
 export interface NetworkTrace {
   /** In sending order. */
   readonly flights: readonly Flight[];
-  /** How many more flights there were than are kept. */
+  /** The number of flights beyond those kept. */
   readonly left: number;
-  /** In order of their start. */
+  /** Sorted by start time. */
   readonly faults: readonly TracedFault[];
   /** When the network healed; null if it never did. */
   readonly healedAt: Millis | null;

@@ -1,13 +1,13 @@
 /**
- * Reads the log of one process or of many, from mpcomm or from anywhere: JSON lines as in
- * `json_lines.ts`, or a table.
+ * Parses the log of one or more processes, written by mpcomm or by any other program: JSON lines as
+ * in `json_lines.ts`, or a table.
  *
- * An event belongs to the process that it names, else to that of the first event that names one,
- * else to the one that the file is named after. An event without a kind is a delivery. Blank lines
- * are skipped. Unreadable lines are reported and skipped; from then on the log may have holes.
+ * An event belongs to the process that it names. The fallbacks are the first process named in the
+ * file, and then the process that the file is named after. An event without a kind is a delivery.
+ * Blank lines are skipped. Unreadable lines are reported and skipped, after which the log may have
+ * holes.
  *
- * A file may hold several runs, one after the other, with a mark at the beginning and the end of
- * each:
+ * A file may hold several consecutive runs, each between a start and an end marker:
  *
  * ```json
  * {"event":"start","run":"6f1c","order":"lamport","process":0,"peers":3,"name":"a"}
@@ -25,16 +25,22 @@ import { LineFields, parseCutRecord } from "./line_fields.ts";
 import { NUMBER_MAX, type ProcessKeys, tooManyProcesses } from "./process_keys.ts";
 import { readView } from "./view_lines.ts";
 
-/** Limit of sequence numbers and sizes in bytes in a journal's columns. */
+/** The largest sequence number and size that a journal's columns can hold. */
 const MAX_SEQ = 2 ** 32 - 1;
 const MAX_SIZE_BYTES = 2 ** 31 - 1;
-/** How many unknown kinds of events are counted, and how many more that may be about messages. */
+/**
+ * How many unknown event kinds are counted. As many again are allowed for kinds that may concern
+ * messages.
+ */
 const MAX_KINDS = 50;
 const ABOUT_MESSAGES = /deliver|cast|^sen[dt]/i;
 
-/** What a log says about a run at its start. */
+/** The marker at the start of a run in a log. */
 export interface RunMark {
-  /** The same in the logs of all its processes; null if the comparison server was an older one. */
+  /**
+   * The run's ID, common to the logs of all its processes. Null if an older comparison server ran
+   * it.
+   */
   readonly run: string | null;
   readonly order: string;
   readonly process: ProcessId;
@@ -47,28 +53,32 @@ export interface RunMark {
 export interface LogPart {
   /** Null if the log doesn't mark its runs. */
   readonly mark: RunMark | null;
-  /** Whether the process finished the run; null if the log doesn't say how it ended. */
+  /** Whether the process finished the run; null if the log has no end marker. */
   readonly isComplete: boolean | null;
-  /** Of each process with events, in order of appearance. Processes are numbered by the keys. */
+  /**
+   * One journal for each process with events, in order of appearance. Processes are numbered by
+   * {@linkcode ProcessKeys}.
+   */
   readonly journals: readonly Journal[];
-  /** Whether some lines could not be read. An event that is cut off at the end of a marked run doesn't
-   * count, since the log then lacks its end anyway. */
+  /**
+   * Whether some lines were unreadable. A truncated event at the end of a marked run doesn't count,
+   * since the missing end marker already shows it.
+   */
   readonly hasHoles: boolean;
 }
 
-/** A parsed log. */
 export interface ParsedLog {
-  /** None if there are no events. */
+  /** Empty if the log has no events. */
   readonly parts: readonly LogPart[];
-  /** The first lines that could not be read. */
+  /** The first unreadable lines. */
   readonly problems: readonly Problem[];
-  /** How many lines could not be read. */
+  /** The number of unreadable lines. */
   readonly unreadable: number;
-  /** Whether no event names the process, so that the journal is that of the file's owner. */
+  /** Whether no event names its process, so that the journal belongs to the file's owner. */
   readonly isAnonymous: boolean;
-  /** Whether only some events say whose they are. */
+  /** Whether only some events name their process. */
   readonly isMixed: boolean;
-  /** Kinds of events that aren't read, and how many there are of each. */
+  /** The number of events of each ignored kind. */
   readonly others: ReadonlyMap<string, number>;
 }
 
@@ -76,9 +86,9 @@ interface Part {
   mark: RunMark | null;
   isComplete: boolean | null;
   journals: Map<ProcessId, Journal>;
-  /** Whether an event is cut off. */
+  /** Whether an event is truncated. */
   isTorn: boolean;
-  /** Whether a line follows that event, or a line can't be read for another reason. */
+  /** Whether a line follows the truncated event, or a line is unreadable for another reason. */
   hasHoles: boolean;
 }
 
@@ -87,12 +97,12 @@ function newPart(mark: RunMark | null): Part {
 }
 
 /**
- * Reads a log from the bytes of a file in UTF-8.
+ * Parses a log from UTF-8 bytes.
  *
- * @param file The file's name in problems.
- * @param keys Numbers the processes; the same for all logs of a folder.
- * @param owner What the file is named after: the process whose events name none.
- * @throws {Error} It mentions too many processes.
+ * @param file The file's name, for reporting problems.
+ * @param keys Numbers the processes; shared by all logs of a folder.
+ * @param owner The process that the file is named after. It gets the events that name no process.
+ * @throws {Error} if the log mentions too many processes.
  */
 export async function parseLog(
   bytes: AsyncIterable<Uint8Array>,
@@ -120,19 +130,19 @@ export async function parseLog(
 
 class LogParser {
   readonly others = new Map<string, number>();
-  /** Whether no event has named a process yet, although there are some. */
+  /** Whether there are events, and none has named a process yet. */
   isAnonymous = false;
-  /** Whether there are events with a process, ... */
+  /** Whether any event names its process. */
   #hasNamed = false;
-  /** ... and any without one, whose sender doesn't tell it either. */
+  /** Whether any event's process is neither named nor implied by its sender. */
   #hasUnnamed = false;
-  /** Whether a view was read. Before that, an event called "view" may mean something else. */
+  /** Whether a view was read. Until then, an event called "view" may mean something else. */
   #hasViews = false;
   readonly #keys: ProcessKeys;
   readonly #owner: string;
   readonly #fields = new LineFields();
   readonly #parts: Part[] = [newPart(null)];
-  /** The process of events that name none; null until it is known. */
+  /** The process for events that don't name one; null until it is known. */
   #process: ProcessId | null = null;
 
   constructor(keys: ProcessKeys, owner: string) {
@@ -154,12 +164,12 @@ class LogParser {
       }));
   }
 
-  /** Reads one line, null if it was too long. Returns why it can't be read, or null. */
+  /** Parses one line, which is null if it was too long. Returns why it is unreadable, or null. */
   read(line: string | null): string | null {
     const reason = line === null
       ? "Line too long: put each event on its own line"
       : this.#read(line);
-    // After a mark, this is already the part that the mark begins.
+    // After a start marker, this is already the new part.
     const part = this.#parts.at(-1)!;
     if (part.isTorn) part.hasHoles = true;
     else if (reason !== null) {
@@ -178,9 +188,9 @@ class LogParser {
     }
     if (fields === null) return null;
     const { event = isDelivery(fields) ? "deliver" : undefined } = fields;
-    if (event === undefined) return refuseUnnamed(fields);
+    if (event === undefined) return describeMissingKind(fields);
     if (event === "") return '"event" is empty';
-    if (typeof event !== "string") return `"event" is ${show(event)}, not a string`;
+    if (typeof event !== "string") return `"event" is ${formatValue(event)}, not a string`;
     const kind = KIND_NUMBERS.get(event);
     if (kind !== undefined) return this.#append(kind, fields);
     const isRead = event === "view" ? this.#readView(fields) : this.#readMark(event, fields);
@@ -194,31 +204,35 @@ class LogParser {
 
   #countOther(kind: string): void {
     const count = this.others.get(kind) ?? 0;
-    const room = ABOUT_MESSAGES.test(kind) ? 2 * MAX_KINDS : MAX_KINDS;
-    if (count > 0 || this.others.size < room) this.others.set(kind, count + 1);
+    const limit = ABOUT_MESSAGES.test(kind) ? 2 * MAX_KINDS : MAX_KINDS;
+    if (count > 0 || this.others.size < limit) this.others.set(kind, count + 1);
   }
 
   #append(kind: number, fields: JsonObject): string | null {
-    if (fields.sender === undefined && kind !== MULTICAST) return lacks("sender", fields);
-    if (fields.seq === undefined) return lacks("seq", fields);
+    if (fields.sender === undefined && kind !== MULTICAST) {
+      return describeMissingField("sender", fields);
+    }
+    if (fields.seq === undefined) return describeMissingField("seq", fields);
     if (fields.process !== undefined) this.#hasNamed = true;
-    // Only its sender multicasts a message.
-    const process = this.#processOf(fields.process ?? (kind === MULTICAST ? fields.sender : null));
-    if (process < 0) return refuseProcess("process", fields.process ?? fields.sender);
+    // A multicast's process is its sender.
+    const process = this.#resolveProcess(
+      fields.process ?? (kind === MULTICAST ? fields.sender : null),
+    );
+    if (process < 0) return describeBadProcess("process", fields.process ?? fields.sender);
     const sender = fields.sender === undefined ? process : this.#keys.add(fields.sender);
-    if (sender < 0) return refuseProcess("sender", fields.sender);
+    if (sender < 0) return describeBadProcess("sender", fields.sender);
     if (kind === MULTICAST && sender !== process) {
-      return `"process" is ${show(fields.process)}, but only the sender multicasts a message: ${
-        show(fields.sender)
-      }`;
+      return `"process" is ${
+        formatValue(fields.process)
+      }, but only the sender multicasts a message: ${formatValue(fields.sender)}`;
     }
     const seq = toNumber(fields.seq);
     if (!isWhole(seq, 0, MAX_SEQ)) {
-      return `"seq" is ${show(fields.seq)}, not a whole number from 0 to ${MAX_SEQ}`;
+      return `"seq" is ${formatValue(fields.seq)}, not a whole number from 0 to ${MAX_SEQ}`;
     }
     const time = toNumber(fields.time);
     const size = toNumber(fields.size);
-    this.#journalOf(process).append(
+    this.#getJournal(process).append(
       kind,
       sender,
       seq,
@@ -229,26 +243,26 @@ class LogParser {
     return null;
   }
 
-  /** Reads who is in the group from here on. Returns whether the event says that. */
+  /** Parses a view event. Returns whether the event is a valid view. */
   #readView(fields: JsonObject): boolean {
     const process = this.#keys.add(fields.process);
     if (process < 0) return false;
     const after = this.#parts.at(-1)!.journals.get(process)?.length ?? 0;
     const view = readView(fields, after, this.#keys);
     if (view === null) return false;
-    this.#journalOf(this.#processOf(fields.process)).view(view);
+    this.#getJournal(this.#resolveProcess(fields.process)).view(view);
     this.#hasViews = true;
     return true;
   }
 
-  #journalOf(process: ProcessId): Journal {
+  #getJournal(process: ProcessId): Journal {
     const { journals } = this.#parts.at(-1)!;
     let journal = journals.get(process);
     if (journal === undefined) journals.set(process, journal = new Journal(process));
     return journal;
   }
 
-  #processOf(named: unknown): number {
+  #resolveProcess(named: unknown): number {
     if (named === undefined || named === null) {
       this.#hasUnnamed = true;
       if (this.#process === null) {
@@ -264,7 +278,7 @@ class LogParser {
     return number;
   }
 
-  /** Gives the events so far, none of which named a process, to the first one that is named. */
+  /** Reassigns the earlier events, which named no process, to the first process that is named. */
   #adopt(process: ProcessId): void {
     const { journals } = this.#parts.at(-1)!;
     const columns = journals.get(this.#process!)?.columns();
@@ -279,7 +293,7 @@ class LogParser {
     this.isAnonymous = false;
   }
 
-  /** Reads a mark at the start or the end of a run. Returns whether the event was one. */
+  /** Parses a run's start or end marker. Returns whether the event is one. */
   #readMark(event: string, fields: JsonObject): boolean {
     if (event === "start") {
       const mark = toMark(fields);
@@ -287,7 +301,7 @@ class LogParser {
       this.#process = this.#keys.add(mark.process);
       const { mark: earlier, journals, hasHoles } = this.#parts.at(-1)!;
       const part = newPart(mark);
-      // Unreadable lines before the first run have no other run to count against.
+      // Unreadable lines before the first run count against that run.
       part.hasHoles = hasHoles && earlier === null && journals.size === 0;
       this.#parts.push(part);
       return true;
@@ -301,8 +315,11 @@ class LogParser {
 
 const KIND_NUMBERS = new Map<unknown, number>(EVENT_KINDS.map((kind, number) => [kind, number]));
 
-/** Fields of a delivery without a kind. Any other field may mean that it is something else. */
-const OF_DELIVERY = new Set([
+/**
+ * The fields allowed in a delivery without an `event`. Any other field suggests a different kind of
+ * event.
+ */
+const DELIVERY_FIELDS = new Set([
   "process",
   "sender",
   "seq",
@@ -319,14 +336,16 @@ const OF_DELIVERY = new Set([
 ]);
 
 function isDelivery(fields: JsonObject): boolean {
-  return "sender" in fields && Object.keys(fields).every((name) => OF_DELIVERY.has(name));
+  return "sender" in fields && Object.keys(fields).every((name) => DELIVERY_FIELDS.has(name));
 }
 
-/** Why an event without a kind isn't read. */
-function refuseUnnamed(fields: JsonObject): string {
-  const others = Object.keys(fields).filter((name) => !OF_DELIVERY.has(name));
-  if (!("sender" in fields && "seq" in fields) || others.length > 3) return lacks("event", fields);
-  const names = others.map(show).join(", ");
+/** Explains why an event without a kind is rejected. */
+function describeMissingKind(fields: JsonObject): string {
+  const others = Object.keys(fields).filter((name) => !DELIVERY_FIELDS.has(name));
+  if (!("sender" in fields && "seq" in fields) || others.length > 3) {
+    return describeMissingField("event", fields);
+  }
+  const names = others.map(formatValue).join(", ");
   return `"event" is missing, and ${names} may mean that this isn't a delivery`;
 }
 
@@ -343,12 +362,12 @@ function toMark({ run, order, process, peers, name }: JsonObject): RunMark | nul
   };
 }
 
-/** In tables, numbers are text. */
+/** In tables, numbers are strings. */
 function toNumber(value: unknown): unknown {
   return typeof value === "string" && /^\s*-?\d+(\.\d+)?\s*$/.test(value) ? Number(value) : value;
 }
 
-/** A time in milliseconds, or as ISO 8601 has it; NaN if it is in any other form. */
+/** Converts milliseconds or an ISO 8601 timestamp. Returns NaN for any other form. */
 function toTime(value: unknown): Millis {
   if (isTime(value)) return value;
   const isDate = typeof value === "string" && /^\d{4}-\d\d-\d\dT\d\d:\d\d/.test(value);
@@ -356,20 +375,22 @@ function toTime(value: unknown): Millis {
   return isTime(at) ? at : NaN;
 }
 
-function lacks(name: string, fields: JsonObject): string {
-  const names = Object.keys(fields).slice(0, 8).map((field) => show(field));
+function describeMissingField(name: string, fields: JsonObject): string {
+  const names = Object.keys(fields).slice(0, 8).map((field) => formatValue(field));
   if (names.length === 0) return `"${name}" is missing`;
   return `"${name}" is missing; there are only ${names.join(", ")}`;
 }
 
-function refuseProcess(name: string, value: unknown): string {
-  return `"${name}" is ${show(value)}, neither a name nor a whole number from 0 to ${NUMBER_MAX}`;
+function describeBadProcess(name: string, value: unknown): string {
+  return `"${name}" is ${
+    formatValue(value)
+  }, neither a name nor a whole number from 0 to ${NUMBER_MAX}`;
 }
 
 const SHOWN_LENGTH = 40;
 
-/** Formats a value from a file for a terminal: short, without control characters. */
-function show(value: unknown): string {
+/** Formats a value from a file for an error message: truncated, and without control characters. */
+function formatValue(value: unknown): string {
   const text = (typeof value === "number" ? String(value) : JSON.stringify(value)).replaceAll(
     /[^\x20-\x7e]/g,
     "?",

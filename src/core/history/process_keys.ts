@@ -1,17 +1,15 @@
 /**
- * What logs call processes: numbers or names. While logs are read, each gets a small number of its
- * own, so that journals stay columns of numbers.
- *
- * @module
+ * Interns process identifiers. Logs use numbers or names; each gets a small index, so that journals
+ * stay columns of numbers.
  */
 
 import { MAX_LOGGED_PROCESSES } from "../protocol/process.ts";
 import { isWhole } from "./json_values.ts";
 
-/** A number or a name, as a log has it. */
+/** A process's number or name, as written in a log. */
 export type ProcessKey = number | string;
 
-/** The logs mention more than {@linkcode MAX_LOGGED_PROCESSES} processes. */
+/** Returns the error for logs that mention more than {@linkcode MAX_LOGGED_PROCESSES} processes. */
 export function tooManyProcesses(): Error {
   return new Error(
     `more than ${
@@ -21,7 +19,7 @@ export function tooManyProcesses(): Error {
   );
 }
 
-/** Limit of numbers that stand for processes, such as ports and process IDs of a system. */
+/** The largest numeric identifier, enough for ports and operating system process IDs. */
 export const NUMBER_MAX = 2 ** 32 - 1;
 const NAME_LENGTH_MAX = 128;
 // Control characters, and separators that count as line breaks.
@@ -29,15 +27,15 @@ const UNPRINTABLE = /[\p{Cc}\u2028\u2029]/u;
 /** Spreadsheets and pandas write 3.0 for 3 where a column has gaps. */
 const DIGITS = /^(0|[1-9]\d{0,9})(\.0)?$/;
 
-/** The processes that a folder's logs mention, numbered by first mention. */
+/** The processes that a folder's logs mention, indexed in order of first mention. */
 export class ProcessKeys {
   readonly #numbers = new Map<ProcessKey, number>();
   readonly #keys: ProcessKey[] = [];
 
   /**
-   * The number of a process; -1 if the value is neither a number nor a name.
+   * Returns a process's index, or -1 if the value is neither a number nor a name.
    *
-   * @throws {Error} There are certainly too many.
+   * @throws {Error} if there are too many processes.
    */
   add(value: unknown): number {
     const known = this.#numbers.get(value as ProcessKey);
@@ -46,7 +44,7 @@ export class ProcessKeys {
     if (key === null) return -1;
     let number = this.#numbers.get(key);
     if (number === undefined) {
-      // A process may have a second key, the name of its file.
+      // A process may have a second key: the name of its file.
       if (this.#keys.length === 2 * MAX_LOGGED_PROCESSES) throw tooManyProcesses();
       number = this.#keys.push(key) - 1;
       this.#numbers.set(key, number);
@@ -54,18 +52,20 @@ export class ProcessKeys {
     return number;
   }
 
-  /** What the logs call the process with this number. */
+  /** Returns the key of the process with this index. */
   keyOf(number: number): ProcessKey {
     return this.#keys[number]!;
   }
 }
 
-/** What a value stands for; null if it is neither a number nor a name. Programs that write text
- * throughout write numbers as text: "3" is 3. */
+/**
+ * Normalizes a value to a key, or returns null if it is neither a number nor a name. Some programs
+ * write numbers as strings, so "3" is 3.
+ */
 export function toKey(value: unknown): ProcessKey | null {
   if (isWhole(value, 0, NUMBER_MAX)) return value;
   if (typeof value !== "string") return null;
-  // The same letter may be written in several ways.
+  // Unicode can encode the same letter in several ways.
   const name = value.trim().normalize("NFKC");
   if (DIGITS.test(name)) return toKey(Number(name));
   return name !== "" && name.length <= NAME_LENGTH_MAX && !UNPRINTABLE.test(name) ? name : null;

@@ -6,15 +6,13 @@
 
 import { examples, heading, items, paragraph } from "../../../core/cli/topics/topic.ts";
 
-/** The title of the page. */
-export const title = "Faults: how to make things go wrong";
+export const title = "Faults: how to inject them";
 
-/** The content of the page. */
 export const blocks = [
   paragraph(
-    "There are two ways. Emulated links interfere with what real processes send over real " +
-      "sockets. Simulations run the same protocol code in virtual time: anything can go wrong " +
-      "there, thousands of times over, and the same seed makes it go wrong in the same way.",
+    "There are two ways. Emulated links drop, delay and duplicate what real processes send over " +
+      "real sockets. Simulations run the same protocol code in virtual time: they can inject many " +
+      "more faults, in thousands of runs, and the same seed always produces the same faults.",
   ),
   heading("With --link: lab, peer, chat, gossip and test"),
   paragraph(
@@ -27,8 +25,8 @@ export const blocks = [
       "loss",
       "The datagram never arrives. 1% to 5% is a bad network, 20% a test of retransmission.",
     ],
-    ["duplicate", "It arrives twice, each copy after a delay of its own."],
-    ["delay", "How long it takes one way, in addition to the real network."],
+    ["duplicate", "It arrives twice, and each copy is delayed independently."],
+    ["delay", "The one-way delay, added to that of the real network."],
     [
       "jitter",
       "The delay varies between delay - jitter and delay + jitter, so datagrams overtake each " +
@@ -43,12 +41,12 @@ export const blocks = [
   heading("On real processes: lab, compare and test"),
   items(
     ["--crash 2@3s", "Process 2 is killed 3 seconds after the group has formed."],
-    ["--restart 2@6s", "It is started again, and joins as a new process."],
-    ["--stop 2@3s-5s", "It stands still."],
-    ["--cut 0,1/2@2s-8s", "0 and 1 can't reach process 2, nor it them."],
+    ["--restart 2@6s", "It is restarted, and joins as a new process."],
+    ["--stop 2@3s-5s", "It is paused for two seconds."],
+    ["--cut 0,1/2@2s-8s", "Processes 0 and 1 are partitioned from process 2."],
     ["by hand", "kill -9, kill -STOP and kill -CONT do the same to any process."],
   ),
-  heading("In a simulated world, with mpcomm simulate"),
+  heading("In the simulator, with mpcomm simulate"),
   items(
     [
       "links",
@@ -64,7 +62,7 @@ export const blocks = [
     ],
     ["pauses", "all: --pauses, --pause-max"],
     [
-      "the worst moment",
+      "targeted faults",
       "order: --aim. tokenring: --ambushes and --sieges, at voters and supporters. " +
       "persistent: --relapses, soon after a restart",
     ],
@@ -83,7 +81,7 @@ export const blocks = [
       "disks",
       "persistent: --store-failures, --store-failure-max, --disk-failures, --disk-failure-max",
     ],
-    ["names used twice", "persistent: --twins. gossip: --namesakes"],
+    ["duplicate names", "persistent: --twins. gossip: --namesakes"],
     [
       "clocks",
       "persistent: --clock-step-max, --coordinator-sleeps. tokenring and gossip: --drift, --late-max. " +
@@ -94,11 +92,11 @@ export const blocks = [
     "They are off by default, unless --swarm chooses them; gossip has them only with --swarm. " +
       "The --help of each simulation explains its options.",
   ),
-  heading("What happens in a run, and how it is judged"),
+  heading("What happens in a run, and how it is checked"),
   paragraph(
-    "During --fault-period, faults happen. Messages may be late, but never " +
-      "wrong. Then all faults end, and whatever is due must be done within --liveness, and " +
-      "no later than that run's delays, losses and faults explain.",
+    "During --fault-period, faults are injected and safety must hold: messages may be late, but " +
+      "never incorrect. Then the faults stop, and all pending work must finish within --liveness, " +
+      "and within the bound that follows from that run's delays, losses and faults.",
   ),
   items(
     [
@@ -106,8 +104,8 @@ export const blocks = [
       "Each seed chooses the group, load and faults that you don't set. This is the default " +
       "if you set none, except for gossip.",
     ],
-    ["--bug NAME", "Plants a mistake, to show that it is found; see --bug list."],
-    ["--report FILE", "Shows the first failed run, or the last one, in pictures."],
+    ["--bug NAME", "Plants a bug, to show that the checks catch it; see --bug list."],
+    ["--report FILE", "Draws the first failed run, or else the last run."],
   ),
   paragraph(
     "Each violation comes with the command that replays its run. With --shrink, simulate also " +
@@ -117,8 +115,9 @@ export const blocks = [
   heading("Try it"),
   examples({
     "lab --order none,fifo,lamport --loss 20% --messages 20": "loss on real sockets",
-    "lab --peers 5 --crash 2@1s --restart 2@2s": "a crash, and a return",
+    "lab --peers 5 --crash 2@1s --restart 2@2s": "a crash and a restart",
     "simulate order --loss 20% --partitions 3 --pauses 2 --seed 7": "a terrible network",
-    "simulate order --bug no-tie-break --shrink": "a mistake, and the smallest run that exposes it",
+    "simulate order --bug no-tie-break --shrink":
+      "a planted bug, and the smallest run that exposes it",
   }),
 ];

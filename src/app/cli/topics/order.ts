@@ -8,19 +8,17 @@ import { promised } from "../../../multicast/checkers/judge.ts";
 import { ORDERS } from "../../../core/protocol/process.ts";
 import { examples, heading, items, papers, paragraph } from "../../../core/cli/topics/topic.ts";
 
-/** The title of the page. */
-export const title = "Orders: what each promises, what it costs, and what it doesn't promise";
+export const title = "Orders: what each guarantees, what it costs, and what it doesn't guarantee";
 
-/** The content of the page. */
 export const blocks = [
   paragraph(
-    "A process that multicasts a message doesn't know what the others are multicasting at " +
-      "that moment. So each process may deliver in an order of its own, unless a protocol makes " +
-      `it wait. --order chooses the protocol: ${ORDERS.join(", ")}.`,
+    "A process that multicasts a message doesn't know what the others are multicasting at that " +
+      "moment. So each process may deliver in a different order, unless a protocol makes it wait. " +
+      `--order chooses the protocol: ${ORDERS.join(", ")}.`,
   ),
-  heading("What is promised, and checked in every run"),
+  heading("Guarantees, checked in every run"),
   items(...ORDERS.map((order) => [order, promised(order).join(", ")] as const)),
-  heading("What the promises mean"),
+  heading("What the guarantees mean"),
   items(
     [
       "integrity",
@@ -29,7 +27,7 @@ export const blocks = [
     ["validity", "A process delivers its own messages."],
     [
       "agreement",
-      "What one process delivers, all deliver. That is why lost messages are sent again.",
+      "If one process delivers a message, all do. Lost messages are retransmitted.",
     ],
     ["fifo", "Each sender's messages are delivered in the order sent."],
     [
@@ -40,19 +38,20 @@ export const blocks = [
     ["total", "Any two messages are delivered in the same order everywhere."],
     [
       "views",
-      "If processes crash, come or are cut off, the others agree on who is in the group, and on " +
-      "what was delivered before.",
+      "If processes crash, join or are cut off, the others agree on the membership, and on the " +
+      "messages delivered before the change.",
     ],
   ),
   paragraph(
-    "If a promise is broken, you see which messages show it. They are named after their senders: " +
-      "0:7 is message 7 of process 0.",
+    "If a guarantee is violated, mpcomm shows the messages involved. They are named after their " +
+      "senders: 0:7 is message 7 of process 0.",
   ),
   heading("What a delivery waits for"),
   items(
     [
       "none",
-      "Nothing. A datagram is delivered when it arrives, and a lost one stays lost: it is UDP.",
+      "Nothing. As with plain UDP, a datagram is delivered when it arrives, and a lost one stays " +
+      "lost.",
     ],
     ["fifo", "Earlier messages from the same sender."],
     [
@@ -62,52 +61,53 @@ export const blocks = [
     ],
     [
       "lamport",
-      "Word from every member that it has the message and is past its timestamp: up to two " +
-      "delays of the slowest link. Every process acknowledges to all others, which takes more " +
-      "datagrams.",
+      "An acknowledgement with a later timestamp from every member: up to two delays of the " +
+      "slowest link. Every process acknowledges to all others, which takes more datagrams.",
     ],
     [
       "sequencer",
-      "The message, and the decision of process 0 about its place. Every message waits for " +
-      "process 0, so it matters where that process is.",
+      "The message, and the position that process 0 assigns to it. Every message waits for " +
+      "process 0, so the location of that process matters.",
     ],
   ),
-  heading("What is not promised"),
+  heading("What is not guaranteed"),
   items(
-    ["none", "Anything about loss or order: it is UDP."],
+    ["none", "Delivery or order: it is plain UDP."],
     [
       "fifo",
-      "To order messages from different senders: an answer may come before its question.",
+      "Order between senders: an answer may arrive before its question.",
     ],
-    ["causal", "To order messages that don't depend on each other."],
+    ["causal", "Order between concurrent messages."],
     [
       "sequencer",
-      "To deliver without process 0: if it is gone, all wait until another one decides.",
+      "Progress without process 0: if it fails, the others wait until a new sequencer takes over.",
     ],
     [
       "lamport",
-      "To deliver past a silent member: all wait until it is back, or go on without it.",
+      "Progress while a member is silent: the others wait until it returns or is excluded.",
     ],
     [
       "all",
-      "To go on without most of the members. Those who are too few deliver nothing incorrect, but " +
-      "they wait, and say for whom.",
+      "Progress without a majority. A minority delivers nothing incorrect, but it waits, and " +
+      "reports which members it is waiting for.",
     ],
   ),
   heading("Crashes"),
   paragraph(
-    "A group goes on while more than half of its members can reach each other. If a process is " +
-      "killed, the others notice at once; if it is silent, they wait for --patience. Whoever comes " +
-      "back gets what it has missed. With lamport and sequencer, the others also deliver whatever a " +
-      "process delivered before it crashed; with fifo and causal, all but its own last messages. " +
-      "With none, members never change.",
+    "A group keeps working while more than half of its members can reach each other. If a " +
+      "process is killed, the others notice immediately; if it is silent, they wait for " +
+      "--patience. A process that rejoins gets the messages that it missed. With lamport and " +
+      "sequencer, the others also deliver everything that a process delivered before it crashed; " +
+      "with fifo and causal, all but its own last messages. With none, the membership never " +
+      "changes.",
   ),
   heading("Try it"),
   examples({
-    "lab --order none,lamport": "disorder, and its cure",
+    "lab --order none,lamport": "no order compared with total order",
     "lab --order lamport,sequencer --loss 5%": "what two total orders cost on a bad network",
-    "lab --crash 2@1s --restart 2@2s": "a process is killed, and comes back",
-    "simulate order --order none --swarm --runs 100 --check total": "how often luck isn't enough",
+    "lab --crash 2@1s --restart 2@2s": "a process is killed and restarted",
+    "simulate order --order none --swarm --runs 100 --check total":
+      "how often total order is violated without a protocol",
   }),
   ...papers(
     ["Lamport 1978", "Time, Clocks, and the Ordering of Events in a Distributed System: lamport"],

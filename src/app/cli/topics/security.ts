@@ -20,21 +20,19 @@ import {
 } from "../../host/help_limits.ts";
 import { examples, heading, items, paragraph } from "../../../core/cli/topics/topic.ts";
 
-/** The title of the page. */
 export const title =
-  "Security: how to close a group, which ports are open, and what isn't protected";
+  "Security: how to secure a group, which ports are open, and what isn't protected";
 
-/** The content of the page. */
 export const blocks = [
   paragraph(
-    "A group is open or closed. In an open one, anyone who can reach a port can take part, and anyone " +
-      "on the path can read the messages. So its servers listen only on this machine (127.0.0.1) " +
-      "unless you say otherwise, and warn whenever others can reach them. In a closed group, " +
-      "everybody has the same secret, and everything that is sent is encrypted and authenticated with it.",
+    "A group is open or closed. In an open group, anyone who can reach a port can take part, and " +
+      "anyone on the path can read the messages. So its servers listen only on this machine " +
+      "(127.0.0.1) by default, and warn whenever others can reach them. In a closed group, all " +
+      "processes share a secret, and all traffic is encrypted and authenticated with it.",
   ),
   heading("To close a group"),
   items(
-    ["1", "Make a secret: mpcomm secret > group.key. Only you can read that file."],
+    ["1", "Create a secret: mpcomm secret > group.key. Only you can read that file."],
     [
       "2",
       "Copy it to each machine of the group, for example with scp. Or type the same passphrase on " +
@@ -47,28 +45,28 @@ export const blocks = [
     ],
   ),
   paragraph(
-    "Whoever has no secret, or another one, is turned away, and both sides are told. To change it, " +
-      "start the whole group anew. lab --inventory and deploy make a secret by themselves.",
+    "A process without the right secret is rejected, and both sides report it. To change the " +
+      "secret, restart the whole group. lab --inventory and deploy create a secret automatically.",
   ),
-  heading("What a secret doesn't protect from"),
+  heading("What a secret doesn't protect against"),
   items(
     [
       "members",
-      "They can do everything, in anybody's name: forge votes and tokens, read all messages.",
+      "They can impersonate each other, forge votes and tokens, and read all messages.",
     ],
     [
       "observers",
-      "They see who sends how much to whom. If they get hold of the secret later, they can read the " +
-      "datagrams that they have recorded, but not the connections.",
+      "They see who sends how much to whom. If they obtain the secret later, they can decrypt " +
+      "recorded datagrams, but not recorded connections.",
     ],
     [
       "the network",
-      "Whoever controls it can lose, misdirect and drown messages, hold them back for any time, and " +
-      "make a majority exclude a healthy member. It can't make a minority go on.",
+      "An attacker who controls it can drop, misdirect, flood and delay messages, and make a " +
+      "majority exclude a healthy member, but can't make a minority proceed.",
     ],
     [
       "snapshots",
-      "A virtual machine that is copied while it runs uses keys twice: start mpcomm again in both.",
+      "Cloning a running virtual machine reuses keys: restart mpcomm in both copies.",
     ],
   ),
   heading("What listens, and where"),
@@ -85,8 +83,9 @@ export const blocks = [
     ],
     [
       "compare",
-      "Nothing. With --live it serves a page over HTTP, which isn't encrypted, on any free port of " +
-      "127.0.0.1 unless --live-listen says otherwise. In a closed group, only its link opens it.",
+      "Nothing. With --live it serves a page over unencrypted HTTP, on any free port of " +
+      "127.0.0.1 unless --live-listen says otherwise. In a closed group, the page opens only " +
+      "with the link that it prints.",
     ],
     ["--metrics", "HTTP at that address, open to all in closed groups too."],
     ["lab", "All of the above, on 127.0.0.1 only, unless --live-listen says otherwise."],
@@ -112,16 +111,16 @@ export const blocks = [
     ],
     [
       "tokenring, gossip",
-      "UDP and TCP: their address in the machines file. Commands for a ring's node come from its own " +
-      "machine only.",
+      "UDP and TCP: their address in the machines file. A ring's node accepts commands only from " +
+      "its own machine.",
     ],
   ),
   heading("What is checked in any group"),
   paragraph(
-    "Every message is checked completely before any of it is used; malformed ones are dropped and " +
-      "counted. Control characters from others don't reach the terminal. A report runs only its own " +
-      "script and opens no connections, whatever names the logs contain. Nothing from the network is " +
-      "ever run as a command.",
+    "Every message is fully validated before it is used; malformed ones are dropped and counted. " +
+      "Control characters from others don't reach the terminal. A report runs only its own script " +
+      "and opens no connections, whatever names the logs contain. Nothing from the network is ever " +
+      "run as a command.",
   ),
   heading("Limits"),
   items(
@@ -158,6 +157,6 @@ export const blocks = [
     ],
   ),
   examples({
-    "manager --secret-file group.key": "for the members on all machines that have the file",
+    "manager --secret-file group.key": "accepts members from every machine that has the file",
   }),
 ];

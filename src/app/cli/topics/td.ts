@@ -8,10 +8,8 @@ import { MAX_PARTICIPANTS, MAX_TEXT_BYTES, SILENCE_MS } from "../../host/help_li
 import { formatDuration } from "../../../core/host/parse_quantity.ts";
 import { examples, heading, items, paragraph } from "../../../core/cli/topics/topic.ts";
 
-/** The title of the page. */
 export const title = "td, the persistence threshold: what a participant gets after being offline";
 
-/** The content of the page. */
 export const blocks = [
   paragraph(
     "A coordinator puts all messages in one sequence, and keeps them for members who are " +
@@ -20,7 +18,7 @@ export const blocks = [
   ),
   heading("The rule"),
   paragraph(
-    "When a member comes back, what it gets depends on how long it was offline:",
+    "What a returning member receives depends on how long it was offline:",
   ),
   items(
     [
@@ -29,21 +27,21 @@ export const blocks = [
     ],
     [
       "offline > td",
-      "Only the missed messages that were sent at most td before its request arrived. The " +
-      "member never gets older ones: its log has a gap, and join says which numbers are missing.",
+      "Only the missed messages that were sent at most td before its request arrived. The member " +
+      "never gets older ones: its log has a gap, and join reports which numbers are missing.",
     ],
   ),
   paragraph(
-    "Exactly td still counts as within td, in both rules. All times are whole milliseconds of " +
-      "the coordinator's clock, which never goes backwards and includes the machine's sleep. " +
-      "Missed messages come first, in their order, then new ones.",
+    "In both rules, exactly td still counts as within td. All times are whole milliseconds on " +
+      "the coordinator's clock, which never goes backwards and keeps counting while the machine " +
+      "sleeps. Missed messages are delivered first, in order, then new ones.",
   ),
   heading("When a member counts as offline"),
   items(
     ["disconnect", "From the moment the coordinator processes it."],
     [
       "a crash",
-      "From its last sign of life. An online participant sends one every second; after " +
+      "From its last heartbeat. An online participant sends one every second; after " +
       `${formatDuration(SILENCE_MS)} of silence, another process may take its place.`,
     ],
     [
@@ -67,14 +65,15 @@ export const blocks = [
       "same millisecond.",
     ],
   ),
-  heading("What is promised, and what isn't"),
+  heading("What is guaranteed, and what isn't"),
   paragraph(
     "msend is answered once the message is on the coordinator's disk (not with --store " +
       ":memory:), and a participant acknowledges a message once it is in its log on disk. So " +
-      "killing any of them at any time loses no acknowledged message, and duplicates none in a " +
-      "log. A file has one coordinator and no copy: while that is down, nothing is sent or " +
-      "delivered. With a store on NATS JetStream, another coordinator takes over; acknowledged " +
-      "messages are then at most of its servers, and on their disks if the coordinator says so.",
+      "killing either at any time neither loses an acknowledged message nor duplicates one in a " +
+      "log. A file store has one coordinator and no replica: while that coordinator is down, " +
+      "nothing is sent or delivered. With a store on NATS JetStream, another coordinator takes " +
+      "over; acknowledged messages are then on a majority of the NATS servers, and on their disks " +
+      "if the coordinator says so.",
   ),
   paragraph(
     `Limits: ${MAX_PARTICIPANTS} members, ${MAX_TEXT_BYTES} bytes per message. Messages that ` +

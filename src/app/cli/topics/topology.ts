@@ -8,10 +8,9 @@ import { formatLinkSpec } from "../../../core/host/links/link_spec.ts";
 import { examples, heading, items, lines, paragraph } from "../../../core/cli/topics/topic.ts";
 import { AWS_2020, LAN } from "../../../core/host/links/topologies.ts";
 
-/** The title of the page. */
 export const title = "Topologies: where processes are, and the links between them";
 
-/** A topology file. */
+/** An example of a topology file. */
 export const FILE = [
   "# from  to      link",
   "home    home    delay=0.2ms",
@@ -21,7 +20,6 @@ export const FILE = [
   "office  cloud   delay=8ms",
 ];
 
-/** The content of the page. */
 export const blocks = [
   paragraph(
     "On one machine a datagram takes almost no time, and few messages get out of order. " +
@@ -33,10 +31,10 @@ export const blocks = [
   items(
     [
       AWS_2020.name,
-      `${AWS_2020.regions.length} regions of Amazon's cloud: ${AWS_2020.regions.join(", ")}. ` +
-      `The round trips are means measured on 2020-06-05: from ${roundTrips()}. A one-way delay ` +
-      "is half of that, with a jitter of 1%; there is no loss. This is the default of lab, " +
-      "except with --inventory.",
+      `${AWS_2020.regions.length} AWS regions: ${AWS_2020.regions.join(", ")}. The round-trip ` +
+      `times are means measured on 2020-06-05: from ${roundTrips()}. A one-way delay is half of ` +
+      "that, with a jitter of 1%; there is no loss. This is the default of lab, except with " +
+      "--inventory.",
     ],
     [
       LAN.name,
@@ -45,9 +43,9 @@ export const blocks = [
   ),
   heading("Which process is in which region"),
   paragraph(
-    "Regions are assigned in turn: process i is in region i mod R of R. A peer can choose its " +
-      "own with --region, and lab --inventory takes them from its file. All peers of a run " +
-      "should have the same --topology. Without one, regions are only labels in reports.",
+    "Regions are assigned round-robin: with R regions, process i is in region i mod R. A peer " +
+      "can choose its own with --region, and lab --inventory takes them from its file. All peers " +
+      "of a run should have the same --topology. Without one, regions are only labels in reports.",
   ),
   heading("Topology files"),
   paragraph(
@@ -55,29 +53,29 @@ export const blocks = [
   ),
   lines(...FILE),
   paragraph(
-    "A line also applies to the opposite direction, unless that has a line of its own. Every " +
-      "pair of regions needs a line; within a region, the link is perfect unless a line says " +
-      "otherwise. Links are written as for --link, without spaces; # begins a comment. Regions " +
-      "are in the order in which they first appear. If there is a mistake, mpcomm names the " +
-      "line and ends with exit code 2.",
+    "A line also applies to the opposite direction, unless that direction has its own line. " +
+      "Every pair of regions needs a line; within a region, the link is perfect by default. Links " +
+      "are written as for --link, without spaces; # starts a comment. Regions are numbered in " +
+      "order of first appearance. If the file has an error, mpcomm names the line and exits with " +
+      "code 2.",
   ),
   heading("With --link and --loss"),
   paragraph(
-    "Values in --link or --loss replace those of the topology, on all links: --link " +
-      "jitter=0ms removes the jitter, --loss 1% adds loss. With the same seed, the n-th " +
-      "datagram between two processes always meets the same fate. See mpcomm help faults.",
+    "Values in --link or --loss replace those of the topology, on all links: --link jitter=0ms " +
+      "removes the jitter, --loss 1% adds loss. With the same seed, the n-th datagram between two " +
+      "processes is always delayed or dropped in the same way. See mpcomm help faults.",
   ),
   heading("Try it"),
   examples({
     "lab --topology aws-2020 --peers 9": "around the world",
-    "lab --topology lan --messages 1000": "little distance, little disorder",
+    "lab --topology lan --messages 1000": "short delays, little reordering",
     "lab --topology topology.txt --loss 1%": "your own network",
     "peer --manager 127.0.0.1:5678 --topology aws-2020 --region sa-east-1": "one peer in São Paulo",
     "simulate order --topology aws-2020 --peers 9": "the same in virtual time",
   }),
 ];
 
-/** The shortest and the longest round trip between two regions. */
+/** Describes the shortest and the longest round-trip time between two regions. */
 function roundTrips(): string {
   const { regions } = AWS_2020;
   const trips = regions.flatMap((a, index) =>

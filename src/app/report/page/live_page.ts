@@ -1,8 +1,6 @@
 /**
- * The live view of a running experiment. It listens to the server that it came from, and becomes
- * the report when the experiment ends.
- *
- * @module
+ * The live view of a running experiment. It follows the events of the server that served the page,
+ * and turns into the report when the experiment ends.
  */
 
 import type { LiveMessage } from "../../../report/live_message.ts";
@@ -10,21 +8,20 @@ import { pageRoot } from "../../../report/page/page_data.ts";
 import { showReport } from "./show_report.ts";
 import { LiveView } from "../../../report/page/live/live_view.ts";
 
-/** Where the server sends its events: below the page, which may have a secret path. */
+/** The path of the event stream. It is relative, because the page may have a secret path. */
 const EVENTS_PATH = "events";
 
-/** Shows what happens as it happens. */
 export function showLivePage(): void {
   const source = new EventSource(EVENTS_PATH);
   let view = new LiveView();
   pageRoot().replaceChildren(view.element);
   source.onopen = () => view.showConnectionProblem(null);
-  source.onerror = () => view.showConnectionProblem(connectionTrouble(source));
+  source.onerror = () => view.showConnectionProblem(describeConnectionError(source));
   source.onmessage = ({ data }: MessageEvent<string>) => {
     const message: LiveMessage = JSON.parse(data);
     switch (message.type) {
       case "begin":
-        // Whatever is on the page belongs to an earlier experiment, perhaps of an earlier server.
+        // The current view belongs to an earlier experiment, possibly from an earlier server.
         view.close();
         view = new LiveView();
         pageRoot().replaceChildren(view.element);
@@ -42,9 +39,8 @@ export function showLivePage(): void {
   };
 }
 
-/** What to say about a broken connection. The browser reconnects by itself, unless the server has
- * refused. */
-function connectionTrouble({ readyState }: EventSource): string {
+/** The browser reconnects automatically, unless the server has refused the connection. */
+function describeConnectionError({ readyState }: EventSource): string {
   return readyState === EventSource.CLOSED
     ? "The server refused the connection, maybe because too many people are watching. Reload the page later."
     : "Connection lost. Reconnecting ...";

@@ -9,7 +9,7 @@ import { showLivePage } from "./live_page.ts";
 import { isLive, reportText } from "../../../report/page/page_data.ts";
 import { showReport } from "./show_report.ts";
 
-/** Shows the embedded report or, on a live page, what happens until there is one. */
+/** Shows the embedded report, or the live view until a report is ready. */
 async function main(): Promise<void> {
   if (isLive()) return showLivePage();
   const text = reportText();

@@ -1,19 +1,14 @@
-/**
- * A line that is typed and not shown, such as a passphrase.
- *
- * @module
- */
+/** Reads a line without echo, for passphrases. */
 
-/** What a terminal sends for Ctrl-C, Ctrl-D, backspace (two ways) and Ctrl-U. */
+/** The control characters for Ctrl-C, Ctrl-D, backspace (two variants) and Ctrl-U. */
 const INTERRUPT = "\x03";
 const END = "\x04";
 const ERASE = ["\x7f", "\b"];
 const KILL = "\x15";
 
-/** A terminal that can stop showing what is typed. */
 export type HidingInput = Pick<typeof Deno.stdin, "read" | "setRaw">;
 
-/** Reads a line without showing it. Null if Ctrl-C or the end of the input comes first. */
+/** Reads a line without echo. Returns null on Ctrl-C or at the end of the input. */
 export async function readHiddenLine(input: HidingInput = Deno.stdin): Promise<string | null> {
   const decoder = new TextDecoder();
   const buffer = new Uint8Array(256);

@@ -1,11 +1,9 @@
 /**
- * A line being typed on a terminal, below all other output.
+ * An editable input line that stays below all other terminal output.
  *
- * `node:readline` edits and keeps the history. It gets keys only through its method `write`, for
- * the sake of pasted text, and no output; its line is painted here, because it must make room for
- * other output, and leave the screen when entered.
- *
- * @module
+ * `node:readline` provides editing and history. It receives keys only through `write`, so that
+ * pasted text can be batched, and it has no output stream. This module draws the line, because the
+ * line must make room for other output and disappear when it is entered.
  */
 
 import { createInterface, emitKeypressEvents, type Interface, type Key } from "node:readline";
@@ -15,25 +13,23 @@ import { displayWidth, type InputLayout, layOutInput } from "./text_layout.ts";
 
 const HISTORY_LINES = 200;
 
-/** Milliseconds in which the program stops, if it will. */
-const STOP_MS = 50;
+/** How long SIGTSTP may take to suspend the program. */
+const SUSPEND_DELAY_MS = 50;
 
-/** Editor callbacks. */
 export interface LineEditorEvents {
   /** A line was entered; it is no longer on the screen. */
   readonly onLine: (line: string) => void;
-  /** Ctrl-C. */
+  /** Ctrl-C was pressed. */
   readonly onInterrupt: () => void;
   /** Ctrl-D on an empty line, or the end of the input, including read errors. */
   readonly onEnd: () => void;
 }
 
-/** Where keys come from; a terminal's has a raw mode. */
+/** A stream of keys. Only a terminal has a raw mode. */
 export type KeySource = NodeJS.ReadableStream & { setRawMode?(isRaw: boolean): unknown };
 
-/** How an editor looks, and where its keys come from. */
 export interface LineEditorOptions extends LineEditorEvents {
-  /** The keys: `process.stdin`, or a stream in a test. */
+  /** `process.stdin`, or a stream in a test. */
   readonly input: KeySource;
   /** Printable text before the line. */
   readonly prompt: string;
@@ -41,7 +37,7 @@ export interface LineEditorOptions extends LineEditorEvents {
   readonly paint: (prompt: string) => string;
 }
 
-/** The editor's text on the screen. */
+/** The layout that was last drawn. */
 interface Painted extends InputLayout {
   readonly columns: number;
 }
@@ -54,13 +50,15 @@ export class LineEditor implements Footer {
   readonly #onKeypress = (sequence: string | undefined, key: Key) => this.#press(sequence, key);
   readonly #onResize = () => this.#refreshSoon();
   readonly #onInputEnd = () => this.#readline.close();
-  /** Printable characters not yet given to readline. Text that arrives together, such as pasted
-   * text, is written together, because readline processes the whole line at each write. */
+  /**
+   * Printable characters not yet passed to readline. Pasted text is batched, because readline
+   * processes the whole line on each write.
+   */
   #text = "";
   #painted: Painted | null = null;
   #isRefreshing = false;
   #isClosed = false;
-  /** Whether readline has ended. */
+  /** Whether readline has closed. */
   #hasEnded = false;
 
   /** Puts the terminal into raw mode and shows the prompt. */
@@ -92,7 +90,6 @@ export class LineEditor implements Footer {
     terminal.setFooter(this);
   }
 
-  /** See {@linkcode Footer.erase}. */
   erase(): string {
     if (this.#painted === null) return "";
     const up = rowsAboveCursor(this.#painted, this.#terminal.width);
@@ -100,7 +97,6 @@ export class LineEditor implements Footer {
     return `\r${up === 0 ? "" : `\x1b[${up}A`}\x1b[J`;
   }
 
-  /** See {@linkcode Footer.draw}. */
   draw(): string {
     const { prompt, paint } = this.#options;
     const { line, cursor } = this.#readline;
@@ -115,7 +111,7 @@ export class LineEditor implements Footer {
       (cursorColumn === 0 ? "" : `\x1b[${cursorColumn}C`);
   }
 
-  /** Removes the line from the screen and puts the terminal back into its usual mode. */
+  /** Removes the line from the screen and leaves raw mode. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -138,7 +134,7 @@ export class LineEditor implements Footer {
       return;
     }
     if (isPrintable(sequence, key)) {
-      // All characters of one read come in one turn.
+      // All characters of one read arrive in the same turn of the event loop.
       if (this.#text === "") queueMicrotask(() => this.#flush());
       this.#text += sequence;
     } else {
@@ -153,20 +149,22 @@ export class LineEditor implements Footer {
     if (text !== "") this.#write(text);
   }
 
-  /** Has readline process a text or a key. */
+  /** Passes text or a key to readline. */
   #write(text: string | undefined, key?: Key): void {
     if (this.#isClosed || this.#hasEnded) return;
     this.#readline.write(text as string, key);
     this.#refreshSoon();
   }
 
-  /** Done in turn with the output, because it blocks the whole program until the terminal has taken
-   * what is being written to it. If the program exits before that, Deno restores the mode. */
+  /**
+   * Call this in order with the output, because it blocks the whole program until the terminal has
+   * consumed pending writes. If the program exits first, Deno restores the mode.
+   */
   #setRawMode(isRaw: boolean): void {
     try {
       this.#options.input.setRawMode?.(isRaw);
     } catch {
-      // The terminal is gone, and with it its modes.
+      // The terminal has been closed, so its mode no longer matters.
     }
   }
 
@@ -177,7 +175,7 @@ export class LineEditor implements Footer {
     this.#options.onLine(line);
   }
 
-  /** Paints simultaneous input, such as pasted text, once. */
+  /** Coalesces redraws, so that pasted text is drawn once. */
   #refreshSoon(): void {
     if (this.#isRefreshing) return;
     this.#isRefreshing = true;
@@ -187,8 +185,10 @@ export class LineEditor implements Footer {
     });
   }
 
-  /** Ctrl-Z: leaves the terminal to the shell. Work scheduled after the stop runs after `fg`, or at
-   * once if no shell could resume the program, and so nothing stops it. */
+  /**
+   * Handles Ctrl-Z by returning the terminal to the shell. The timer fires after `fg`, or right
+   * away if the signal is ignored because no shell could resume the program.
+   */
   #suspend(): void {
     if (Deno.build.os === "windows") return;
     this.#terminal.setFooter(null);
@@ -199,7 +199,7 @@ export class LineEditor implements Footer {
         if (this.#isClosed) return;
         this.#terminal.inTurn(() => this.#setRawMode(true));
         this.#terminal.setFooter(this);
-      }, STOP_MS);
+      }, SUSPEND_DELAY_MS);
     });
   }
 }
@@ -210,7 +210,7 @@ function isPrintable(sequence: string | undefined, { ctrl, meta }: Key): sequenc
   return code >= 0x20 && code !== 0x7f;
 }
 
-/** The cursor's row. A terminal that became narrower has broken the rows in two. */
+/** Returns the cursor's row, allowing for rows that rewrapped when the terminal became narrower. */
 function rowsAboveCursor(painted: Painted, columns: number): number {
   const { rows, cursorRow, cursorColumn } = painted;
   if (columns >= painted.columns) return cursorRow;
@@ -220,7 +220,7 @@ function rowsAboveCursor(painted: Painted, columns: number): number {
 }
 
 function onResize(change: "add" | "remove", listener: () => void): void {
-  if (Deno.build.os === "windows") return; // There is no such signal; the next key repaints.
+  if (Deno.build.os === "windows") return; // Windows has no SIGWINCH; the next key redraws.
   if (change === "add") Deno.addSignalListener("SIGWINCH", listener);
   else Deno.removeSignalListener("SIGWINCH", listener);
 }

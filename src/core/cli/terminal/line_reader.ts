@@ -1,20 +1,16 @@
-/**
- * Lines from a terminal, a pipe or a file, one at a time, with a way to stop waiting.
- *
- * @module
- */
+/** Reads lines from a terminal, a pipe or a file. A pending read can be aborted. */
 
 import { Transcoder } from "../../host/text_source.ts";
 
-/** Where bytes come from, such as `Deno.stdin`. */
+/** A source of bytes, such as `Deno.stdin`. */
 export interface ByteSource {
-  /** Reads some bytes into the buffer; null at the end. */
+  /** Resolves to the number of bytes read, or null at the end. */
   read(buffer: Uint8Array): Promise<number | null>;
 }
 
 const BUFFER_BYTES = 4096;
 
-/** Decodes bytes that arrive in pieces; without any, at the end. */
+/** A streaming decoder like `TextDecoder`. A call without bytes flushes it. */
 export interface StreamDecoder {
   decode(bytes?: Uint8Array, options?: { readonly stream: boolean }): string;
 }
@@ -24,48 +20,47 @@ export const BYTE_DECODER: StreamDecoder = {
   decode: (bytes = new Uint8Array(0)) => Reflect.apply(String.fromCharCode, null, bytes),
 };
 
-/** The default maximum of a line in UTF-16 code units; the rest is dropped. It fits a text of 1 MiB
- * after a command, and a few characters more, so that longer texts can be recognized. */
+/**
+ * The default maximum line length in UTF-16 code units; the excess is dropped. It fits a command
+ * with a text of 1 MiB plus a few characters, so that an oversized text can be detected.
+ */
 export const LINE_LENGTH_MAX = 2 ** 20 + 16;
 
-/**
- * Reads lines. Input beyond a line is kept for the next one, as is an abandoned read: no input is
- * lost between calls.
- */
+/** A buffered line reader. An aborted read is resumed by the next call, so no input is lost. */
 export class LineReader {
   readonly #source: ByteSource;
   readonly #decoder: StreamDecoder;
-  /** Only a byte order mark means UTF-16 here, since a line may consist of any bytes. */
+  /** Detect UTF-16 only by its byte order mark, since a line may contain any bytes. */
   readonly #transcoder = new Transcoder("mark");
   readonly #buffer = new Uint8Array(BUFFER_BYTES);
-  /** What was read and not yet returned. */
+  /** Text that was read but not yet returned. */
   #rest = "";
   readonly #lengthMax: number;
   /** The line that {@linkcode LineReader.next} is collecting, at most `#lengthMax` long. */
   #line = "";
   #ended = false;
-  /** Whether the lines of this input may end in CR alone: so far, it has had no LF. */
+  /** Whether the input may use a bare CR as its line ending, because no LF has been seen yet. */
   #mayEndInCr: boolean;
   #pending: Promise<number | null> | undefined;
 
-  /** Reads from the source, which nothing else should read. */
+  /** The reader must be the source's only consumer. */
   constructor(
     source: ByteSource,
     lengthMax = LINE_LENGTH_MAX,
     decoder: StreamDecoder = new TextDecoder(),
   ) {
-    this.#mayEndInCr = decoder !== BYTE_DECODER; // Bytes are passed on as they are.
+    this.#mayEndInCr = decoder !== BYTE_DECODER; // Raw bytes are passed on unchanged.
     this.#source = source;
     this.#decoder = decoder;
     this.#lengthMax = lengthMax;
   }
 
   /**
-   * The next line without its line break, `\n` or `\r\n`; a last line without one counts. In a
-   * text without any `\n`, it is `\r`. Calls must not overlap.
+   * Returns the next line without its `\n` or `\r\n`, which the last line may omit. Input without
+   * any `\n` is split at `\r`. Calls must not overlap.
    *
-   * @returns Null at the end, or when the signal stops the wait; the next call then continues the
-   *   unfinished line.
+   * @returns Null at the end, or if the signal is aborted; the next call then continues the
+   * unfinished line.
    */
   async next(signal?: AbortSignal): Promise<string | null> {
     for (;;) {
@@ -84,7 +79,7 @@ export class LineReader {
     }
   }
 
-  /** Waits for more input or its end; false if the signal came first. */
+  /** Waits for more input or its end. Returns false if the signal is aborted first. */
   async #fill(signal: AbortSignal | undefined): Promise<boolean> {
     if (signal?.aborted) return false;
     this.#pending ??= this.#source.read(this.#buffer);
@@ -114,7 +109,7 @@ export class LineReader {
   }
 }
 
-/** The promise's value, or undefined if the signal comes first. */
+/** Resolves to the promise's value, or to undefined if the signal is aborted first. */
 export async function unlessAborted<T>(
   promise: Promise<T>,
   signal: AbortSignal | undefined,

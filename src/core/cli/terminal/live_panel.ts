@@ -1,26 +1,21 @@
-/**
- * Lines at the bottom of a terminal that are replaced in place, such as a table that is kept up to date.
- *
- * @module
- */
+/** A panel at the bottom of a terminal that is redrawn in place, such as a live table. */
 
 import { type Footer, Terminal } from "./terminal.ts";
 
-/** Rows of a terminal that doesn't tell how many it has. */
+/** Used if the terminal doesn't report its height. */
 const HEIGHT_DEFAULT = 24;
 
-/** Between these, a line that is too long is cut off, and so takes one row. */
+/** Disable and enable line wrapping, so that each line takes exactly one row. */
 const NO_WRAP = "\x1b[?7l";
 const WRAP = "\x1b[?7h";
 
-/** Shows one text after the other at the same place. */
 export class LivePanel implements Footer {
   readonly #terminal: Terminal;
   #text = "";
-  /** How many rows are on the screen, above the cursor. */
+  /** The number of rows drawn above the cursor. */
   #rows = 0;
 
-  /** Whether stdout is for people, on a terminal that can move its cursor. */
+  /** Whether stdout is human-readable and goes to a terminal that can move its cursor. */
   static fits(terminal: Terminal): boolean {
     return terminal.shown && !terminal.json && Deno.env.get("TERM") !== "dumb";
   }
@@ -30,13 +25,13 @@ export class LivePanel implements Footer {
     terminal.setFooter(this);
   }
 
-  /** Replaces the text. What doesn't fit on the screen is left out. */
+  /** Replaces the text, truncating it to the height of the screen. */
   show(text: string): void {
     this.#text = text.trimEnd();
     this.#terminal.refreshFooter();
   }
 
-  /** Ends, and leaves the whole of the last text as ordinary output. */
+  /** Closes the panel and prints its last text in full as ordinary output. */
   leave(): void {
     this.#terminal.setFooter(null);
     if (this.#text !== "") this.#terminal.result(this.#text);
@@ -51,17 +46,17 @@ export class LivePanel implements Footer {
   draw(): string {
     if (this.#text === "") return "";
     const lines = this.#text.split("\n");
-    // What has scrolled out of the screen couldn't be erased.
-    const room = Math.max(2, height() - 1);
-    if (lines.length > room) {
-      lines.splice(room - 1, Infinity, `and ${lines.length - room + 1} more lines`);
+    // Rows that scroll off the screen couldn't be erased.
+    const maxRows = Math.max(2, height() - 1);
+    if (lines.length > maxRows) {
+      lines.splice(maxRows - 1, Infinity, `and ${lines.length - maxRows + 1} more lines`);
     }
     this.#rows = lines.length;
     return `${NO_WRAP}${lines.join("\n")}${WRAP}\n`;
   }
 }
 
-/** What a function would print for people on a terminal like this one. */
+/** Returns the text that `print` would write to a terminal with the given colors and width. */
 export function printedBy(print: (page: Terminal) => void, { colors, width }: Terminal): string {
   const decoder = new TextDecoder();
   let text = "";

@@ -1,7 +1,5 @@
 /**
- * A color for each name, the same for everybody and in every session, if there are enough.
- *
- * @module
+ * Assigns a color to each name. Unless names collide, it is the same in every process and session.
  */
 
 import { styleText } from "node:util";
@@ -22,32 +20,34 @@ const COLORS = [
   "cyanBright",
 ] as const;
 
-/** A group's colors: if two names share one, the later name gets the next free color. */
+/** If two names hash to one color, the later name gets the next free one. */
 export class NameColors {
   readonly #byName = new Map<string, number>();
 
-  /** Assigns colors to these names, in this sequence. */
+  /** Assigns colors to new names, in the given order. */
   meet(names: readonly string[]): void {
     for (const name of names) {
       if (this.#byName.has(name)) continue;
       const taken = new Set(this.#byName.values());
-      const wanted = hash(name) % COLORS.length;
-      const free = COLORS.map((_, i) => (wanted + i) % COLORS.length).find((i) => !taken.has(i));
-      this.#byName.set(name, free ?? wanted);
+      const preferred = hash(name) % COLORS.length;
+      const free = COLORS.map((_, i) => (preferred + i) % COLORS.length).find((i) => !taken.has(i));
+      this.#byName.set(name, free ?? preferred);
     }
   }
 
-  /** The text in bold and in the color of the name. */
+  /** Returns the text in bold and in the name's color. */
   paint(text: string, name: string): string {
     const color = COLORS[this.#byName.get(name) ?? hash(name) % COLORS.length]!;
     return styleText(["bold", color], text, { validateStream: false });
   }
 }
 
-/** FNV-1a over code points, finished so that names that differ in their last letter only spread
- * over all colors. */
+/**
+ * FNV-1a over code points, with a final mix so that names differing only in their last letter
+ * spread over all colors.
+ */
 function hash(name: string): number {
-  let sum = fnv1a(Array.from(name, (character) => character.codePointAt(0)!));
-  sum = Math.imul(sum ^ (sum >>> 15), 0x2c1b3c6d);
-  return (sum ^ (sum >>> 13)) >>> 0;
+  let mixed = fnv1a(Array.from(name, (character) => character.codePointAt(0)!));
+  mixed = Math.imul(mixed ^ (mixed >>> 15), 0x2c1b3c6d);
+  return (mixed ^ (mixed >>> 13)) >>> 0;
 }

@@ -1,46 +1,50 @@
-/**
- * Output on its way to a reader that may be slow: the output waits, never the program.
- *
- * @module
- */
+/** An output queue, so that a slow reader never blocks the program. */
 
 import { waitAtMost } from "../../host/pause.ts";
 import type { Millis } from "../../protocol/process.ts";
 import type { ByteSink } from "./write_fully.ts";
 
-/** Short texts are joined up to this size. Linux writes this much to a pipe in one piece, so lines
- * stay whole even where several processes share it. */
-const PIECE_BYTES = 4096;
+/**
+ * Short writes are batched up to PIPE_BUF. Linux writes that many bytes to a pipe atomically, so
+ * lines stay whole even if several processes share it.
+ */
+const CHUNK_BYTES = 4096;
 
-/** Waking the thread that writes costs more than writing most texts. So texts in quick succession
- * are gathered for up to this long, in milliseconds. */
-const GATHER_MS_MAX = 8;
-/** After this many writes, the queue tries whether a pause gathers more texts. It doesn't if the
- * program waits until each text is written before it prints the next. */
-const TRY_AFTER_WRITES = 100;
+/**
+ * Waking the writer thread costs more than most writes, so rapid writes are batched for up to this
+ * long.
+ */
+const MAX_BATCH_DELAY_MS = 8;
+/**
+ * After this many writes, the queue probes whether a delay would batch more. It won't if the
+ * program waits for each write before it prints again.
+ */
+const PROBE_AFTER_WRITES = 100;
 
-/** Texts for one sink, to be written at once. */
-interface Piece {
+/** Bytes for one sink that go out in a single write. */
+interface Chunk {
   readonly sink: ByteSink;
-  /** With room for more. */
+  /** May have spare capacity beyond `length`. */
   readonly bytes: Uint8Array;
   length: number;
 }
 
-/** Writes in the sequence of the calls, one piece after the other. */
+/** Writes chunks in order, one at a time. */
 export class OutputQueue {
   readonly #write: (sink: ByteSink, bytes: Uint8Array) => Promise<void>;
-  /** Pieces to write, and actions to call between them. */
-  #entries: (Piece | (() => void))[] = [];
+  /** Chunks to write, and actions to run between them. */
+  #entries: (Chunk | (() => void))[] = [];
   #isWriting = false;
-  /** Bytes ever put here, and how many of them have been dealt with. */
+  /** The total bytes queued so far, and how many of them have been written or dropped. */
   #put = 0;
   #done = 0;
   #progress = Promise.withResolvers<void>();
-  /** How long to gather texts before the next write. */
-  #gatherMs = 0;
-  /** Ends the gathering early, because there is enough or somebody waits for the reader. */
-  #hurry = () => {};
+  /** How long to delay the next write, for batching. */
+  #batchDelayMs = 0;
+  /**
+   * Ends the delay early, because a chunk is full or a caller is waiting for the queue to drain.
+   */
+  #endDelay = () => {};
   #writes = 0;
   #texts = 0;
 
@@ -49,7 +53,7 @@ export class OutputQueue {
     this.#write = write;
   }
 
-  /** Bytes that wait. */
+  /** The number of queued bytes. */
   get size(): number {
     return this.#put - this.#done;
   }
@@ -62,52 +66,53 @@ export class OutputQueue {
       last.bytes.set(bytes, last.length);
       last.length += bytes.length;
     } else {
-      // What is written at once needs no room for more.
-      const piece = new Uint8Array(
-        this.#isWriting ? Math.max(PIECE_BYTES, bytes.length) : bytes.length,
+      // A chunk that is written immediately needs no spare capacity.
+      const chunk = new Uint8Array(
+        this.#isWriting ? Math.max(CHUNK_BYTES, bytes.length) : bytes.length,
       );
-      piece.set(bytes);
-      this.#entries.push({ sink, bytes: piece, length: bytes.length });
+      chunk.set(bytes);
+      this.#entries.push({ sink, bytes: chunk, length: bytes.length });
     }
     this.#put += bytes.length;
     this.#texts++;
     if (!this.#isWriting) void this.#run();
-    else if (this.size >= PIECE_BYTES) this.#hurry();
+    else if (this.size >= CHUNK_BYTES) this.#endDelay();
   }
 
-  /** Calls an action between what was put here before and what comes later: at once, if nothing is
-   * being written. */
+  /** Runs an action after everything queued so far, or immediately if the queue is idle. */
   call(action: () => void): void {
     if (this.#isWriting) this.#entries.push(action);
     else action();
   }
 
-  /** Resolves to true once everything put here so far is written, and to false if the reader takes
-   * nothing for `patienceMs`. */
-  async written(patienceMs: Millis = Infinity): Promise<boolean> {
-    this.#hurry();
+  /**
+   * Resolves to true once everything queued so far is written, or to false if the reader stalls for
+   * `timeoutMs`.
+   */
+  async written(timeoutMs: Millis = Infinity): Promise<boolean> {
+    this.#endDelay();
     const end = this.#put;
     while (this.#done < end) {
       const before = this.#done;
       const progress = this.#progress.promise;
-      await (patienceMs === Infinity ? progress : waitAtMost(patienceMs, progress));
+      await (timeoutMs === Infinity ? progress : waitAtMost(timeoutMs, progress));
       if (this.#done === before) return false;
     }
     return true;
   }
 
-  /** Resolves once no more than this many bytes wait. */
+  /** Resolves once at most `bytes` are queued. */
   async shrunkTo(bytes: number): Promise<void> {
-    this.#hurry();
+    this.#endDelay();
     while (this.size > bytes) await this.#progress.promise;
   }
 
   async #run(): Promise<void> {
     this.#isWriting = true;
     while (this.#entries.length > 0) {
-      if (++this.#writes % TRY_AFTER_WRITES === 0) this.#gatherMs ||= 1;
-      if (this.#gatherMs > 0) await this.#gather();
-      // Removing entries one by one from a long array would move all others each time.
+      if (++this.#writes % PROBE_AFTER_WRITES === 0) this.#batchDelayMs ||= 1;
+      if (this.#batchDelayMs > 0) await this.#waitForBatch();
+      // Swap the array, because shifting entries off a long one takes quadratic time.
       const entries = this.#entries;
       this.#entries = [];
       for (const entry of entries) {
@@ -125,13 +130,13 @@ export class OutputQueue {
     this.#isWriting = false;
   }
 
-  async #gather(): Promise<void> {
+  async #waitForBatch(): Promise<void> {
     const before = this.#texts;
     const { promise, resolve } = Promise.withResolvers<void>();
-    this.#hurry = resolve;
-    await waitAtMost(this.#gatherMs, promise);
+    this.#endDelay = resolve;
+    await waitAtMost(this.#batchDelayMs, promise);
     const more = this.#texts - before;
-    if (more === 0) this.#gatherMs = 0;
-    else if (more > 1) this.#gatherMs = Math.min(GATHER_MS_MAX, 2 * this.#gatherMs);
+    if (more === 0) this.#batchDelayMs = 0;
+    else if (more > 1) this.#batchDelayMs = Math.min(MAX_BATCH_DELAY_MS, 2 * this.#batchDelayMs);
   }
 }

@@ -1,8 +1,6 @@
 /**
- * Reads a running node's commands: from a line at the bottom of the terminal, below the output, or
- * from a script on stdin.
- *
- * @module
+ * Reads a running node's commands, from an input line at the bottom of the terminal or from a
+ * script on stdin.
  */
 
 import { isInBackground, LAB_VARIABLE } from "./standard_input.ts";
@@ -13,32 +11,33 @@ import { catchSignals, type Signals } from "../signals.ts";
 import type { Terminal } from "./terminal.ts";
 import { UsageError } from "../exit_codes.ts";
 
-/** What to do with the lines that a prompt reads. */
 export interface PromptOptions {
-  /** Prints for the node; its name precedes the typed line. */
+  /** The node's output. Its name is used as the prompt. */
   readonly output: SessionOutput;
   /** Executes a line. The next line of a script waits until it is done. */
   readonly feed: (line: string) => void | Promise<void>;
-  /** Replaces `feed` for lines that a person types, and shows them in its own way. */
+  /** Replaces `feed` for lines that the user types. It is responsible for echoing them. */
   readonly type?: (line: string) => void;
-  /** Called when the person, or the lab that started this process, is gone. Defaults to the command
-   * `quit`. */
+  /** Called when the user or the parent lab closes the input. Defaults to the command `quit`. */
   readonly onQuit?: () => void;
-  /** Called at the end of a script, which doesn't mean that the node should quit. */
+  /** Called at the end of a script, which doesn't make the node quit. */
   readonly onScriptEnd?: () => void;
-  /** Whether a node that was started in the background stops until it gets the terminal. Others
-   * keep running there, and read nothing. */
+  /**
+   * If true, a node started in the background is suspended until it gets the terminal. Otherwise it
+   * keeps running and reads nothing.
+   */
   readonly needsTerminal?: boolean;
 }
 
-/** Reads commands, and asks questions before that. Catches signals until it is disposed of, because
- * the terminal must be back in its usual mode when the second signal ends the program. */
+/**
+ * Asks startup questions, then reads commands. Catches signals until it is disposed, because the
+ * terminal must leave raw mode before a second signal exits the program.
+ */
 export class Prompt implements Disposable {
   readonly signals: Signals;
   readonly #terminal: Terminal;
   #editor: LineEditor | null = null;
 
-  /** Reads nothing yet. */
   constructor(terminal: Terminal) {
     this.#terminal = terminal;
     this.signals = catchSignals({ terminal, onSecond: () => this.close() });
@@ -47,9 +46,9 @@ export class Prompt implements Disposable {
   /**
    * Asks until an answer is accepted.
    *
-   * @param accept Converts an answer, or throws a UsageError or a RangeError that says what is
-   *   expected.
-   * @returns Null if the input ends or a signal comes before that.
+   * @param accept Converts an answer, or throws a UsageError or a RangeError that explains what is
+   * expected.
+   * @returns Null if the input ends or a signal arrives first.
    */
   async ask<T>(question: string, accept: (answer: string) => T): Promise<T | null> {
     for (;;) {
@@ -64,19 +63,18 @@ export class Prompt implements Disposable {
     }
   }
 
-  /** Begins to read. */
+  /** Starts reading commands. */
   async open(options: PromptOptions): Promise<void> {
     if (!options.needsTerminal && this.#terminal.typed && await isInBackground()) return;
     if (this.#terminal.interactive) this.#editor = await this.#openEditor(options);
     else void this.#readScript(options);
   }
 
-  /** Removes the line from the terminal. */
+  /** Removes the input line from the terminal. */
   close(): void {
     this.#editor?.close();
   }
 
-  /** Closes the prompt and stops catching signals. */
   [Symbol.dispose](): void {
     this.close();
     this.signals[Symbol.dispose]();
@@ -93,7 +91,7 @@ export class Prompt implements Disposable {
       paint: () => output.paint(prompt, output.self),
       onLine: (line) => {
         if (type !== undefined) return type(line);
-        // The line has left the editor, and its answer should appear below it.
+        // The editor has erased the line, so echo it above its answer.
         if (line.trim() !== "") terminal.say(terminal.dim(`${prompt}${printable(line)}`));
         void feed(line);
       },
@@ -102,7 +100,7 @@ export class Prompt implements Disposable {
     });
   }
 
-  /** The end of the input means quit only if a person types or a lab has started this process. */
+  /** The end of the input means quit only on a terminal or under a lab. */
   async #readScript(options: PromptOptions): Promise<void> {
     const { feed, onQuit = () => feed("quit"), onScriptEnd } = options;
     const { stop } = this.signals;

@@ -1,8 +1,6 @@
 /**
- * The commands that people and scripts can type into a running node, as a table. It drives the
- * parsing, the help, and the suggestions after a typing mistake.
- *
- * @module
+ * The table of commands that users and scripts can send to a running node. It drives parsing, help
+ * and suggestions for typos.
  */
 
 import { findSimilar } from "@optique/core/suggestion";
@@ -10,22 +8,23 @@ import { quote } from "../quote.ts";
 import type { SessionOutput } from "./session_output.ts";
 import { UsageError } from "../exit_codes.ts";
 
-/** A command of a session. */
 export interface SessionCommand<Session> {
-  /** The arguments, as the help shows them; absent if there are none. */
+  /** The arguments as the help shows them; absent if the command takes none. */
   readonly takes?: string;
-  /** What it does, for the help. */
+  /** The description in the help. */
   readonly does?: string;
-  /** Runs it with everything after the name, blanks included. Throws a UsageError to refuse. */
+  /**
+   * Runs the command with everything after its name, including spaces. Throws a UsageError to
+   * reject it.
+   */
   readonly run: (session: Session, rest: string) => void | Promise<void>;
 }
 
-/** All commands of a session, by their names. */
 export class SessionCommands<Session extends { readonly output: SessionOutput }> {
   readonly #rows: ReadonlyMap<string, SessionCommand<Session>>;
   readonly #ignoresCase: boolean;
 
-  /** A table of these, in the order of the help. */
+  /** The help lists the commands in the order of `rows`. */
   constructor(
     rows: Readonly<Record<string, SessionCommand<Session>>>,
     { ignoresCase = false } = {},
@@ -34,7 +33,7 @@ export class SessionCommands<Session extends { readonly output: SessionOutput }>
     this.#ignoresCase = ignoresCase;
   }
 
-  /** The commands as they are written, such as `add NAME`. */
+  /** The syntax of each command, such as `add NAME`. */
   get written(): readonly string[] {
     return Array.from(
       this.#rows,
@@ -42,24 +41,23 @@ export class SessionCommands<Session extends { readonly output: SessionOutput }>
     );
   }
 
-  /** The commands and what they do, a line each. */
+  /** One line of help for each command. */
   get help(): readonly string[] {
-    const { written } = this;
-    const columns = Math.max(...written.map((each) => each.length)) + 2;
-    return Array.from(this.#rows.values(), ({ does }, i) => written[i]!.padEnd(columns) + does);
+    const { written: usages } = this;
+    const columns = Math.max(...usages.map((each) => each.length)) + 2;
+    return Array.from(this.#rows.values(), ({ does }, i) => usages[i]!.padEnd(columns) + does);
   }
 
-  /** The command of that name, if there is one. */
   find(word: string): SessionCommand<Session> | undefined {
     return this.#rows.get(word);
   }
 
-  /** The command that was probably meant by a misspelt name, if there is one. */
+  /** Returns the closest command to a misspelt name, if any. */
   similar(word: string): string | undefined {
     return findSimilar(word, [...this.#rows.keys()], { maxDistance: 2 })[0];
   }
 
-  /** Runs the command in a line, or answers what is wrong with it. */
+  /** Runs the command in a line, or reports why it is invalid. */
   async obey(line: string, session: Session): Promise<void> {
     const [, word, rest = ""] = /^\s*(\S+)([^]*)$/.exec(line) ?? [];
     if (word === undefined) return;
@@ -68,7 +66,7 @@ export class SessionCommands<Session extends { readonly output: SessionOutput }>
     if (command === undefined) return session.output.refuse(word, this.unknown(word));
     try {
       if (command.takes === undefined && rest.trim() !== "") {
-        throw new UsageError(`${name} takes nothing after it`);
+        throw new UsageError(`${name} takes no arguments`);
       }
       await command.run(session, rest);
     } catch (error) {
@@ -77,7 +75,7 @@ export class SessionCommands<Session extends { readonly output: SessionOutput }>
     }
   }
 
-  /** Says that there is no such command. */
+  /** Returns the error message for an unknown command. */
   unknown(word: string): string {
     const similar = this.similar(word);
     const hint = similar === undefined || similar === word

@@ -1,24 +1,23 @@
 /**
- * Whether this process may read its standard input, and what the end of it means.
+ * Standard input as a lab's control channel, and the check for running in the background.
  *
- * The processes of a lab notice by it that the lab has ended, for whatever reason: the pipe from the
- * lab closes. Until then, the lab can pass on Enter and Ctrl-C through it, since signals don't reach
- * other machines.
- *
- * @module
+ * When a lab exits, for whatever reason, the pipe to each of its processes closes. Until then, the
+ * lab forwards Enter and Ctrl-C through that pipe, since signals don't reach other machines.
  */
 
 import { isInBackground as isOneInBackground, listProcesses } from "../../host/process_table.ts";
 import { ownVariable } from "../../host/environment.ts";
 
-/** The variable with which a lab starts its processes. */
+/** A lab sets this variable for its processes. */
 export const LAB_VARIABLE = "MPCOMM_LAB";
 
-/** Its value if the lab passes on Enter. */
+/** The value of {@linkcode LAB_VARIABLE} if the lab forwards Enter. */
 export const LAB_TYPED = "typed";
 
-/** The variable with which a lab sets the command name in the error messages of its processes: the
- * user typed only the lab's command. */
+/**
+ * Overrides the command name in error messages. A lab sets it for its processes, because the user
+ * typed only the lab's command.
+ */
 export const TITLE_VARIABLE = "MPCOMM_TITLE";
 
 /** The bytes that a terminal sends for Ctrl-C and Enter. */
@@ -27,9 +26,11 @@ const LINE_FEED = 10;
 
 const enter = Promise.withResolvers<void>();
 
-/** If a lab started this process, resolves at the end of standard input; otherwise never.
+/**
+ * Resolves at the end of standard input if a lab started this process, and otherwise never.
  *
- * @param onInterrupt Called when the lab passes on Ctrl-C. */
+ * @param onInterrupt Called when the lab forwards Ctrl-C.
+ */
 export async function stopAtEndOfInput(onInterrupt = () => {}): Promise<void> {
   if (ownVariable(LAB_VARIABLE) === undefined) await new Promise(() => {});
   const buffer = new Uint8Array(64);
@@ -42,22 +43,26 @@ export async function stopAtEndOfInput(onInterrupt = () => {}): Promise<void> {
       if (bytes.includes(LINE_FEED)) enter.resolve();
     }
   } catch {
-    // A pipe that can't be read has ended too.
+    // Treat a read error as the end of the input.
   }
 }
 
-/** Resolves when Enter is pressed at the lab that started this process; null if no lab passes that
- * on. {@linkcode stopAtEndOfInput} must be waiting. */
+/**
+ * Resolves when Enter is pressed at the parent lab. Returns null if no lab forwards Enter. Requires
+ * a pending call of {@linkcode stopAtEndOfInput}.
+ */
 export function labEnter(): Promise<void> | null {
   return Deno.env.get(LAB_VARIABLE) === LAB_TYPED ? enter.promise : null;
 }
 
-/** Whether another process group is using the terminal: this process was started with `&`, and
- * reading would suspend it. False if that is unknown. */
+/**
+ * Whether this process was started with `&`, so that reading the terminal would suspend it. False
+ * if unknown.
+ */
 export async function isInBackground(): Promise<boolean> {
   try {
     return isOneInBackground(await listProcesses(), Deno.pid);
   } catch {
-    return false; // There is neither /proc nor ps.
+    return false; // Neither /proc nor ps is available.
   }
 }

@@ -7,32 +7,32 @@
 import type { ByteSource } from "./line_reader.ts";
 import type { ByteSink } from "./write_fully.ts";
 
-/** Columns of a terminal that doesn't tell how many it has. */
+/** Used if the terminal doesn't report its width. */
 export const WIDTH_DEFAULT = 80;
 
-/** A standard stream, which may be a terminal. */
 export interface MaybeTerminal {
-  /** Whether a person sees or types it. */
   isTerminal(): boolean;
 }
 
-/** The streams of a process; the default ones are its own, or those of the lab that started it on
- * another machine. */
+/**
+ * A process's standard streams: its own by default, or those of the lab that started it from
+ * another machine.
+ */
 export interface Streams {
-  /** Where answers come from. */
   readonly stdin: ByteSource & MaybeTerminal;
-  /** Where results go. */
+  /** For results. */
   readonly stdout: ByteSink & MaybeTerminal;
-  /** Where errors, warnings and progress go. */
+  /** For errors, warnings and progress. */
   readonly stderr: ByteSink & MaybeTerminal;
   /** The terminal's width; absent if unknown. */
   readonly columns?: () => number;
-  /** Whether stdout and stderr are the same terminal, pipe or file, where their sequence shows;
-   * undefined if that is unknown. */
+  /**
+   * Whether stdout and stderr are the same terminal, pipe or file, so that their relative order is
+   * visible; undefined if unknown.
+   */
   readonly isMerged?: () => boolean | undefined;
 }
 
-/** The process's own streams. */
 export const OWN_STREAMS: Streams = {
   stdin: Deno.stdin,
   stdout: Deno.stdout,
@@ -41,7 +41,7 @@ export const OWN_STREAMS: Streams = {
     try {
       return Deno.consoleSize().columns;
     } catch {
-      return WIDTH_DEFAULT; // Only another stream is a terminal, which Deno doesn't measure.
+      return WIDTH_DEFAULT; // Deno can't measure the terminal through these streams.
     }
   },
   isMerged() {

@@ -1,17 +1,17 @@
 /**
- * A command's output and questions, by destination.
+ * A command's output and prompts. The table shows where each method writes.
  *
- * | | people | `--json` | `--quiet` |
+ * | | default | `--json` | `--quiet` |
  * |---|---|---|---|
  * | `event` | | stdout | |
- * | `result` | stdout | stderr | as without, but nothing with `--json` |
- * | `say` | stdout | stderr | nothing |
+ * | `result` | stdout | stderr | unchanged, but nothing with `--json` |
+ * | `print` | stdout | stderr | nothing |
  * | `notice` | stderr | stderr | nothing |
  * | `progress` | stderr, on a terminal only | the same | nothing |
  * | `request` | stderr, on a terminal only | the same | the same |
  * | `warn`, `error` | stderr | stderr | stderr |
  *
- * So `--quiet` leaves what the command was run for, and `--json` only JSON on stdout. With
+ * So `--quiet` keeps only results and errors, and `--json` keeps stdout for JSON alone. With
  * `--log-format json`, each text on stderr is a record for log collectors, and there is no progress.
  *
  * @module
@@ -26,28 +26,29 @@ import type { Millis } from "../../protocol/process.ts";
 import { type MaybeTerminal, OWN_STREAMS, type Streams, WIDTH_DEFAULT } from "./streams.ts";
 import type { ByteSink } from "./write_fully.ts";
 
-/** What stderr has: text, or a JSON object for each text, on a line of its own. */
+/** The formats of stderr: plain text, or one JSON object per message. */
 export const LOG_FORMATS = ["text", "json"] as const;
 
-/** One of {@linkcode LOG_FORMATS}. */
 export type LogFormat = (typeof LOG_FORMATS)[number];
 
 /** Terminal settings from the command line. */
 export interface TerminalOptions {
-  /** Precedes errors and warnings, such as `mpcomm lab`. */
+  /** The prefix of errors and warnings, such as `mpcomm lab`. */
   readonly command: string;
-  /** Events on stdout as JSON lines, text for people on stderr. */
+  /** Print events on stdout as JSON lines, and human-readable text on stderr. */
   readonly json?: boolean;
-  /** Whether the command itself writes to stdout: then text for people is on stderr, and there are no
-   * events. */
+  /**
+   * Whether the command writes its own data to stdout. Then text goes to stderr, and no events are
+   * printed.
+   */
   readonly isStdoutTaken?: boolean | undefined;
-  /** Only results and errors. */
+  /** Print only results and errors. */
   readonly quiet?: boolean;
-  /** Whether colors are wanted; they are used on terminals only. */
+  /** Whether to use colors. They are used on terminals only. */
   readonly color?: boolean;
   /** `text` by default. */
   readonly logFormat?: LogFormat;
-  /** The streams; the process's own by default. */
+  /** The process's own streams by default. */
   readonly streams?: Streams;
 }
 
@@ -57,36 +58,41 @@ type Level = "info" | "warn" | "error";
 
 const ERASE_LINE = "\r\x1b[K";
 
-/** At most this much output waits for a reader. Lines beyond that are left out, and counted. */
+/** The most output that is queued for a reader. Further lines are dropped and counted. */
 export const WAITING_BYTES_MAX = 16 * 2 ** 20;
 
-/** While more than this waits, commands that can wait do, and progress isn't shown. */
-const ROOMY_BYTES = 16_384;
+/**
+ * While more than this is queued, commands that support backpressure wait, and progress isn't
+ * shown.
+ */
+const HIGH_WATER_BYTES = 16_384;
 
-/** How long the last words of a program that is ended by force may take, in milliseconds. */
-const LAST_WORDS_MS = 100;
+/** How long a forced exit waits for a stalled reader. */
+const EXIT_DRAIN_MS = 100;
 
 /** Text kept below all other terminal output, such as a line being typed. */
 export interface Footer {
-  /** The codes that erase it and return the cursor to its start; empty if it isn't there. */
+  /**
+   * Returns the escape sequences that erase the footer and move the cursor to its start, or "" if
+   * it isn't drawn.
+   */
   erase(): string;
-  /** The codes that show it in its present state. */
+  /** Returns the text and escape sequences that draw the footer. */
   draw(): string;
 }
 
 /**
- * The command's output to people and programs. No method waits for a reader: what it doesn't take at
- * once waits in a queue. When that is full, further lines are left out, and their number is printed
- * in their place. {@linkcode Terminal.room} is for commands that can wait instead.
+ * A command's output, both human-readable and JSON. No method blocks on a slow reader: output is
+ * queued. When the queue is full, further lines are dropped and their number is printed instead.
+ * Commands that can apply backpressure call {@linkcode Terminal.waitForRoom}.
  *
  * When stdout loses its reader (`| head`, a closed terminal window), further output to it is
- * dropped, and {@linkcode Terminal.closed} tells the command to finish. The same happens when the
- * terminal behind stdin is gone.
+ * dropped, and {@linkcode Terminal.closed} signals the command to finish. The same happens when
+ * stdin's terminal is closed.
  */
 export class Terminal {
-  /** Whether stdout is for JSON lines. */
+  /** Whether stdout is reserved for JSON lines. */
   readonly json: boolean;
-  /** Whether only results and errors are wanted. */
   readonly quiet: boolean;
   readonly #isStdoutTaken: boolean;
   readonly #command: string;
@@ -94,14 +100,13 @@ export class Terminal {
   readonly #logFormat: LogFormat;
   readonly #streams: Streams;
   readonly #output: Output;
-  /** How many lines have been left out for lack of room, and not yet reported. */
+  /** The number of dropped lines not yet reported, per sink. */
   readonly #omitted = new Map<ByteSink, number>();
   #lines: LineReader | undefined;
   #footer: Footer | null = null;
-  /** The visible progress; nothing else is on its line. */
+  /** The progress text on the screen. It has a line to itself. */
   #progress = "";
 
-  /** Prints as the options say. */
   constructor(options: TerminalOptions) {
     this.#command = options.command;
     this.#isStdoutTaken = options.isStdoutTaken ?? false;
@@ -123,164 +128,170 @@ export class Terminal {
     return this.#output.exitCode(code);
   }
 
-  /** See {@linkcode Output.inTurn}. */
+  /** See {@linkcode Output.runInOrder}. */
   inTurn(action: () => void): void {
     this.#output.inTurn(action);
   }
 
-  /** See {@linkcode Output.written}. */
-  async written(patienceMs?: Millis): Promise<boolean> {
-    return await this.#output.written(patienceMs);
+  /** See {@linkcode Output.drain}. */
+  async written(timeoutMs?: Millis): Promise<boolean> {
+    return await this.#output.written(timeoutMs);
   }
 
-  /** Ends the program now. Its last words may take a moment, if somebody reads them. */
+  /** Exits after a brief attempt to flush the output. */
   async exit(code: number): Promise<never> {
-    await this.written(LAST_WORDS_MS).catch(() => {});
+    await this.written(EXIT_DRAIN_MS).catch(() => {});
     Deno.exit(code);
   }
 
-  /** Resolves once there is room for more results, or when the signal aborts, if sooner. */
+  /** Resolves once the output queue has room, or the signal is aborted. */
   async room(signal: AbortSignal): Promise<void> {
     const { stdout } = this.#streams;
-    if (this.#output.waiting(stdout) <= ROOMY_BYTES) return;
-    await unlessAborted(this.#output.shrunkTo(ROOMY_BYTES, stdout), signal);
+    if (this.#output.waiting(stdout) <= HIGH_WATER_BYTES) return;
+    await unlessAborted(this.#output.shrunkTo(HIGH_WATER_BYTES, stdout), signal);
   }
 
-  /** The source of typed input, for callers that read it themselves. */
+  /** Standard input, for callers that read it themselves. */
   get input(): ByteSource {
     return this.#streams.stdin;
   }
 
-  /** Whether a person types and reads here, on a terminal that can move its cursor. */
+  /**
+   * Whether stdin and stdout are a terminal that can move its cursor, and the output isn't JSON.
+   */
   get interactive(): boolean {
     const { stdin, stdout } = this.#streams;
     if (this.json || this.#streams === OWN_STREAMS && Deno.env.get("TERM") === "dumb") return false;
     return stdin.isTerminal() && stdout.isTerminal();
   }
 
-  /** Whether a person types here, regardless of the output. */
   get typed(): boolean {
     return this.#output.isTerminal(this.#streams.stdin);
   }
 
-  /** Whether a person sees stdout. */
   get shown(): boolean {
     return this.#output.isTerminal(this.#streams.stdout);
   }
 
-  /** Whether a person sees stderr, wherever the results go. */
   get attended(): boolean {
     return this.#output.isTerminal(this.#streams.stderr);
   }
 
-  /** Checks whether stdin's terminal is gone; that counts as {@linkcode HANG_UP}. */
+  /** Checks whether stdin's terminal was closed, which counts as {@linkcode HANG_UP}. */
   checkInput(): void {
     if (this.typed && !this.#streams.stdin.isTerminal()) this.#output.hangUp();
   }
 
-  /** Columns of the terminal that people read; 80 if there is none. */
+  /** The terminal's width in columns, or 80 if text doesn't go to a terminal. */
   get width(): number {
-    if (!this.#peopleStream.isTerminal()) return WIDTH_DEFAULT;
+    if (!this.#textStream.isTerminal()) return WIDTH_DEFAULT;
     return this.#streams.columns?.() || WIDTH_DEFAULT;
   }
 
-  /** Columns that a table may have: those of the terminal, and any number in a file. */
+  /** The maximum width of a table: that of the terminal, or unlimited for a file. */
   get tableWidth(): number {
-    return this.#peopleStream.isTerminal() ? this.width : Infinity;
+    return this.#textStream.isTerminal() ? this.width : Infinity;
   }
 
   /** Prints an object as one line of JSON, in `--json` mode only. */
   event(object: Readonly<Record<string, unknown>>): void {
     if (!this.json || this.#isStdoutTaken) return;
-    this.#print(this.#streams.stdout, `${JSON.stringify(object)}\n`);
+    this.#emit(this.#streams.stdout, `${JSON.stringify(object)}\n`);
   }
 
-  /** Prints text for people, and a line break; silent with `--quiet`. */
+  /** Prints a line of human-readable text, except with `--quiet`. */
   say(text: string): void {
-    if (!this.quiet) this.#tell(this.#peopleStream, text);
+    if (!this.quiet) this.#printLine(this.#textStream, text);
   }
 
-  /** Prints what the user must do for the command to continue, and a line break; only on a
-   * terminal, but even with `--quiet`. */
+  /**
+   * Prints a line that asks the user to act. It appears only on a terminal, but even with
+   * `--quiet`.
+   */
   request(text: string): void {
-    if (this.attended) this.#tell(this.#streams.stderr, text);
+    if (this.attended) this.#printLine(this.#streams.stderr, text);
   }
 
-  /** Prints text for people that is no part of the results, and a line break; silent with
-   * `--quiet`. */
+  /** Prints a line that isn't part of the results, except with `--quiet`. */
   notice(text: string): void {
-    if (!this.quiet) this.#tell(this.#streams.stderr, text);
+    if (!this.quiet) this.#printLine(this.#streams.stderr, text);
   }
 
-  /** Prints what the command was run for, such as a table, and a line break. With `--json` the
-   * events are the result and this is text for people. */
+  /**
+   * Prints the command's result, such as a table. With `--json`, the events are the result, and
+   * this text goes to stderr.
+   */
   result(text: string): void {
-    if (!(this.json && this.quiet)) this.#tell(this.#peopleStream, text);
+    if (!(this.json && this.quiet)) this.#printLine(this.#textStream, text);
   }
 
   /** Prints to stdout unchanged, for byte-exact output. */
   write(text: string | Uint8Array): void {
-    this.#print(this.#streams.stdout, text);
+    this.#emit(this.#streams.stdout, text);
   }
 
-  /** Prints another process's output unchanged, and waits while there is no room for more. */
+  /** Prints another process's output unchanged, with backpressure. */
   async relay(to: "stdout" | "stderr", bytes: Uint8Array): Promise<void> {
     const stream = this.#streams[to];
     this.#clearProgress();
     this.#output.write(stream, bytes);
-    await this.#output.shrunkTo(ROOMY_BYTES, stream);
+    await this.#output.shrunkTo(HIGH_WATER_BYTES, stream);
   }
 
-  /** Prints a warning on one line. */
   warn(text: string): void {
-    this.#complain("warn", text);
+    this.#printProblem("warn", text);
   }
 
-  /** Prints an error on one line. */
   error(text: string): void {
-    this.#complain("error", text);
+    this.#printProblem("error", text);
   }
 
-  /** Shows progress on a line that the next call or any other output replaces; an empty text
-   * removes it. Only on a terminal. */
+  /**
+   * Shows a progress line, on a terminal only. The next call or any other output replaces it, and
+   * "" removes it.
+   */
   progress(text: string): void {
     const { stderr } = this.#streams;
     if (this.quiet || !stderr.isTerminal() || this.#isLog(stderr)) return;
     if (text === this.#progress) return;
     this.#clearProgress();
-    if (text === "" || this.#output.waiting(stderr) > ROOMY_BYTES) return;
-    const room = this.width - 1;
+    if (text === "" || this.#output.waiting(stderr) > HIGH_WATER_BYTES) return;
+    const waitForRoom = this.width - 1;
     const line = [...oneLine(text)];
-    const cut = line.length <= room ? line.join("") : `${line.slice(0, room - 1).join("")}…`;
-    this.#print(stderr, cut);
+    const cut = line.length <= waitForRoom
+      ? line.join("")
+      : `${line.slice(0, waitForRoom - 1).join("")}…`;
+    this.#emit(stderr, cut);
     this.#progress = text;
   }
 
   /**
-   * Asks and waits for a line on stdin, which may be a pipe or a file; then the answer is shown
-   * after the question. With `--quiet` only people at a terminal see the question.
+   * Asks a question and waits for a line on stdin. An answer from a pipe or a file is echoed. With
+   * `--quiet`, the question is shown only if stdin is a terminal.
    *
-   * @returns Null at the end of stdin, or when the signal stops the wait.
+   * @returns Null at the end of stdin, or if the signal is aborted.
    */
   async ask(question: string, signal?: AbortSignal): Promise<string | null> {
     const { stdin } = this.#streams;
-    const typed = stdin.isTerminal();
-    const shown = typed || !this.quiet;
-    if (this.#isLog(this.#peopleStream)) {
-      if (shown) this.#tell(this.#peopleStream, question);
+    const isStdinTerminal = stdin.isTerminal();
+    const isStdoutTerminal = isStdinTerminal || !this.quiet;
+    if (this.#isLog(this.#textStream)) {
+      if (isStdoutTerminal) this.#printLine(this.#textStream, question);
       return await this.nextLine(signal);
     }
-    if (shown) this.#print(this.#peopleStream, `${question} `);
+    if (isStdoutTerminal) this.#emit(this.#textStream, `${question} `);
     const answer = await this.nextLine(signal);
-    // People typed the line break themselves; a script's answer and the end aren't visible.
-    if (shown && (!typed || answer === null)) this.#print(this.#peopleStream, `${answer ?? ""}\n`);
+    // The terminal echoes a typed line, but not a script's answer or the end of the input.
+    if (isStdoutTerminal && (!isStdinTerminal || answer === null)) {
+      this.#emit(this.#textStream, `${answer ?? ""}\n`);
+    }
     return answer;
   }
 
   /**
-   * Waits for a line on stdin without a question.
+   * Waits for a line on stdin.
    *
-   * @returns Null at the end of stdin, or when the signal stops the wait.
+   * @returns Null at the end of stdin, or if the signal is aborted.
    */
   async nextLine(signal?: AbortSignal): Promise<string | null> {
     this.#lines ??= new LineReader(this.#streams.stdin);
@@ -298,47 +309,46 @@ export class Terminal {
     }
   }
 
-  /** Keeps a footer below all further output; null for none. Erases the current one first. */
+  /** Replaces the footer, which stays below all further output. Null removes it. */
   setFooter(footer: Footer | null): void {
     const erased = this.#footer?.erase() ?? "";
     this.#footer = footer;
     this.#output.write(this.#streams.stdout, erased + (footer?.draw() ?? ""));
   }
 
-  /** Updates the footer. */
   refreshFooter(): void {
-    this.#print(this.#streams.stdout, "");
+    this.#emit(this.#streams.stdout, "");
   }
 
-  /** These style text for people, if there are colors. */
-  readonly bold = (text: string): string => this.#style(this.#peopleStream, "bold", text);
-  readonly dim = (text: string): string => this.#style(this.#peopleStream, "dim", text);
-  readonly red = (text: string): string => this.#style(this.#peopleStream, "red", text);
-  readonly green = (text: string): string => this.#style(this.#peopleStream, "green", text);
+  /** These return the text unchanged if colors are disabled. */
+  readonly bold = (text: string): string => this.#style(this.#textStream, "bold", text);
+  readonly dim = (text: string): string => this.#style(this.#textStream, "dim", text);
+  readonly red = (text: string): string => this.#style(this.#textStream, "red", text);
+  readonly green = (text: string): string => this.#style(this.#textStream, "green", text);
 
-  /** Whether text for people has colors. */
+  /** Whether human-readable text is colored. */
   get colors(): boolean {
-    return this.#isColored(this.#peopleStream);
+    return this.#isColored(this.#textStream);
   }
 
-  get #peopleStream(): ByteSink & MaybeTerminal {
+  get #textStream(): ByteSink & MaybeTerminal {
     return this.json ? this.#streams.stderr : this.#streams.stdout;
   }
 
-  #complain(level: "warn" | "error", text: string): void {
+  #printProblem(level: "warn" | "error", text: string): void {
     const { stderr } = this.#streams;
     const line = withoutLogins(oneLine(text));
-    if (this.#isLog(stderr)) return this.#tell(stderr, line, level);
+    if (this.#isLog(stderr)) return this.#printLine(stderr, line, level);
     const name = this.#style(stderr, level === "warn" ? "yellow" : "red", `${this.#command}:`);
-    this.#tell(stderr, `${name} ${level === "warn" ? "warning: " : ""}${line}`);
+    this.#printLine(stderr, `${name} ${level === "warn" ? "warning: " : ""}${line}`);
   }
 
-  /** Prints a text and a line break, or a record of it. */
-  #tell(stream: ByteSink & MaybeTerminal, text: string, level: Level = "info"): void {
-    this.#print(stream, `${this.#isLog(stream) ? this.#record(level, text) : text}\n`);
+  /** Prints a line, as a JSON record if the stream is a log. */
+  #printLine(stream: ByteSink & MaybeTerminal, text: string, level: Level = "info"): void {
+    this.#emit(stream, `${this.#isLog(stream) ? this.#record(level, text) : text}\n`);
   }
 
-  /** Whether this stream is for log collectors. */
+  /** Whether the stream carries JSON log records. */
   #isLog(stream: MaybeTerminal): boolean {
     return this.#logFormat === "json" && stream === this.#streams.stderr;
   }
@@ -359,22 +369,22 @@ export class Terminal {
   #clearProgress(): void {
     if (this.#progress === "") return;
     this.#progress = "";
-    this.#print(this.#streams.stderr, ERASE_LINE);
+    this.#emit(this.#streams.stderr, ERASE_LINE);
   }
 
-  #print(stream: ByteSink & MaybeTerminal, text: string | Uint8Array): void {
+  #emit(stream: ByteSink & MaybeTerminal, text: string | Uint8Array): void {
     this.#clearProgress();
-    if (!this.#admits(stream, text)) return;
+    if (!this.#tryAdmit(stream, text)) return;
     const footer = this.#footer !== null && stream.isTerminal() ? this.#footer : null;
     if (footer !== null) {
-      const shown = typeof text === "string" ? text : new TextDecoder().decode(text);
-      text = footer.erase() + shown + footer.draw();
+      const isStdoutTerminal = typeof text === "string" ? text : new TextDecoder().decode(text);
+      text = footer.erase() + isStdoutTerminal + footer.draw();
     }
     this.#output.write(stream, text);
   }
 
-  /** Whether there is room for this text. If not, its lines count as left out. */
-  #admits(stream: ByteSink & MaybeTerminal, text: string | Uint8Array): boolean {
+  /** Returns whether the queue has room for the text. If not, counts its lines as dropped. */
+  #tryAdmit(stream: ByteSink & MaybeTerminal, text: string | Uint8Array): boolean {
     const omitted = this.#omitted.get(stream);
     if (omitted === undefined && this.#output.waiting(stream) <= WAITING_BYTES_MAX) return true;
     this.#omitted.set(stream, (omitted ?? 0) + countLines(text));
@@ -382,16 +392,18 @@ export class Terminal {
     return false;
   }
 
-  /** Says how many lines were left out, as soon as half of what waits has been read. */
+  /** Reports the number of dropped lines once the queue is half empty. */
   async #resume(stream: ByteSink & MaybeTerminal): Promise<void> {
     await this.#output.shrunkTo(WAITING_BYTES_MAX / 2, stream);
     const lines = this.#omitted.get(stream)!;
     this.#omitted.delete(stream);
-    if (lines === 0) return this.#print(stream, "");
-    const story = `[${lines} ${lines === 1 ? "line" : "lines"} left out: nobody was reading]`;
+    if (lines === 0) return this.#emit(stream, "");
+    const note = `[${lines} ${
+      lines === 1 ? "line" : "lines"
+    } dropped: the output wasn't being read]`;
     const isData = this.json && stream === this.#streams.stdout;
-    if (isData) this.#print(stream, `${JSON.stringify({ event: "omitted", lines })}\n`);
-    else this.#tell(stream, story, "warn");
+    if (isData) this.#emit(stream, `${JSON.stringify({ event: "omitted", lines })}\n`);
+    else this.#printLine(stream, note, "warn");
   }
 }
 

@@ -1,48 +1,44 @@
 /**
- * How many terminal columns a text takes, and where it breaks into rows: between words, or at the
- * last column while being typed.
+ * Measures text in terminal columns, and wraps it: between words for output, or at the last column
+ * for input.
  *
- * Terminals differ in rare characters. Good enough for line breaks: East Asian characters and emoji
- * take two columns, combining characters none.
- *
- * @module
+ * Terminals disagree on rare characters. This approximation is good enough for wrapping: East Asian
+ * characters and emoji take two columns, and combining characters take zero.
  */
 
-const NONE = /^[\p{Mn}\p{Me}\u200b-\u200d\u2060\ufeff]$/u;
+const ZERO_WIDTH = /^[\p{Mn}\p{Me}\u200b-\u200d\u2060\ufeff]$/u;
 const WIDE =
   /^[\u1100-\u115f\u2e80-\u303e\u3041-\ua4cf\ua960-\ua97c\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff01-\uff60\uffe0-\uffe6\u{1f300}-\u{1faff}\u{20000}-\u{3fffd}\p{Emoji_Presentation}]$/u;
 const ASCII_END = "\x7f";
 
-/** On a terminal so narrow, breaking between words would leave one word a line. */
+/** On narrower terminals, wrapping would leave about one word per line. */
 const COLUMNS_MIN = 40;
 
-/** Shows at most this many rows of a long line, around the cursor. */
+/** The most rows of a long input line that are shown, around the cursor. */
 const ROWS_MAX = 6;
 
 // deno-lint-ignore no-control-regex
 const CONTROL = /[\u0000-\u001f\u007f]/g;
 
-/** Columns of a printable text. */
+/** Returns the width of printable text in columns. */
 export function displayWidth(text: string): number {
   let width = 0;
   for (const character of text) width += characterWidth(character);
   return width;
 }
 
-/** Columns of one printable character (a code point): 0, 1 or 2. */
+/** Returns the width of one printable code point: 0, 1 or 2. */
 function characterWidth(character: string): number {
   if (character < ASCII_END) return 1;
-  if (NONE.test(character)) return 0;
+  if (ZERO_WIDTH.test(character)) return 0;
   return WIDE.test(character) ? 2 : 1;
 }
 
 /**
- * Breaks a printable text between words to fit the columns.
+ * Wraps printable text between words. A word longer than a line stays whole, so that it can still
+ * be copied.
  *
- * A word longer than a line stays whole: the terminal breaks it, and it can still be copied.
- *
- * @param indent Columns before each line: the caller fills those of the first; the others are
- *   blanks here.
+ * @param indent The indentation of each line. The caller prints that of the first line.
  */
 export function wrapWords(text: string, indent: number, columns: number): string {
   if (columns < COLUMNS_MIN || indent + displayWidth(text) <= columns) return text;
@@ -59,21 +55,20 @@ export function wrapWords(text: string, indent: number, columns: number): string
   });
 }
 
-/** A prompt and what is typed after it, as rows of a terminal. */
+/** A prompt and its input, laid out in terminal rows. */
 export interface InputLayout {
-  /** What to print, top to bottom. */
   readonly rows: readonly string[];
-  /** The cursor's row, from 0. */
+  /** Zero-based. */
   readonly cursorRow: number;
-  /** The cursor's column, from 0. */
+  /** Zero-based. */
   readonly cursorColumn: number;
 }
 
 /**
- * Lays out a line. The last column stays free: a terminal may or may not move on to the next row
+ * Lays out an input line. The last column stays free, because terminals differ in whether they wrap
  * after it.
  *
- * @param cursor How many UTF-16 code units of the line are before the cursor.
+ * @param cursor The cursor's offset in UTF-16 code units.
  */
 export function layOutInput(
   prompt: string,
@@ -81,13 +76,13 @@ export function layOutInput(
   cursor: number,
   columns: number,
 ): InputLayout {
-  const room = Math.max(columns - 1, 2);
+  const maxWidth = Math.max(columns - 1, 2);
   const rows = [""];
   let column = 0;
   const put = (text: string) => {
     for (const character of text) {
       const width = characterWidth(character);
-      if (column + width > room) {
+      if (column + width > maxWidth) {
         rows.push("");
         column = 0;
       }

@@ -1,28 +1,23 @@
-/**
- * Writes everything before anything else happens.
- *
- * @module
- */
+/** Writes whole buffers, retrying short writes. */
 
 import { pause } from "../../host/pause.ts";
 
-/** Where bytes go, such as `Deno.stdout`. */
+/** A destination for bytes, such as `Deno.stdout`. */
 export interface ByteSink {
-  /** Writes some of the bytes and returns how many. */
+  /** Returns the number of bytes written, which may be fewer than given. */
   writeSync(bytes: Uint8Array): number;
-  /** The same without blocking; absent if unsupported. */
+  /** The asynchronous variant; absent if unsupported. */
   write?(bytes: Uint8Array): Promise<number>;
 }
 
 const RETRY_MS = 2;
 
 /**
- * Writes all bytes before it returns, so that nothing is lost if the program ends right after.
- * Waits for a full pipe, even one that another program made non-blocking; meanwhile nothing else
- * runs, exactly as with a blocking pipe.
+ * Writes all bytes before returning, so that nothing is lost if the program exits right after.
+ * Blocks on a full pipe, even one that another program has made non-blocking.
  *
- * @returns False if the other end has no reader any more.
- * @throws What the sink throws for any other reason, such as a full disk.
+ * @returns False if the reader has closed the pipe.
+ * @throws Any other error of the sink, such as a full disk.
  */
 export function writeFully(sink: ByteSink, bytes: Uint8Array): boolean {
   let written = 0;
@@ -38,12 +33,7 @@ export function writeFully(sink: ByteSink, bytes: Uint8Array): boolean {
   return true;
 }
 
-/**
- * Like {@linkcode writeFully}, but other work continues meanwhile.
- *
- * @returns False if the other end has no reader any more.
- * @throws What the sink throws for any other reason, such as a full disk.
- */
+/** Like {@linkcode writeFully}, but doesn't block the event loop. */
 export async function writePatiently(sink: ByteSink, bytes: Uint8Array): Promise<boolean> {
   if (sink.write === undefined) return writeFully(sink, bytes);
   let written = 0;

@@ -1,5 +1,5 @@
 /**
- * What is in a kind of file that people write: its fields, and what people call them.
+ * The schema of a user-written file: its fields and their aliases.
  *
  * ```ts
  * import { FileKind } from "./file_kind.ts";
@@ -19,64 +19,73 @@
 
 import { quote } from "../quote.ts";
 
-/** A kind of file. */
 export interface FileKindOptions<Field extends string> {
-  /** Its fields, each with its other names, the best first: if an entry has several of them, the
-   * first one counts. Case, blanks and punctuation don't matter. */
+  /**
+   * The fields, each with its aliases in order of precedence. Case, spaces and punctuation are
+   * ignored.
+   */
   readonly fields: Readonly<Record<Field, readonly string[]>>;
-  /** The fields of a line that doesn't name them, in this order; the last one takes the rest. */
+  /**
+   * The order of the fields in a file without a header. The last one takes the rest of the line.
+   */
   readonly columns: readonly NoInfer<Field>[];
-  /** Whether the rest of a line is taken as it is written, with its quotes and separators, as a command
-   * has to be. */
+  /**
+   * Whether the last column is kept verbatim, with quotes and separators, as a command line must
+   * be.
+   */
   readonly isRestVerbatim?: boolean;
-  /** The fields with free text, in which a `#` may be meant as data: `Team #3`. */
+  /** The free-text fields, in which `#` may be data: `Team #3`. */
   readonly texts?: readonly NoInfer<Field>[];
-  /** Whether a free text may begin a line with `#`. Elsewhere, names are often numbers, and
-   * `#3,10.0.0.3:5000` is an entry that is commented out. */
+  /**
+   * Whether free text may start a line with `#`. In other files names are often numbers, so
+   * `#3,10.0.0.3:5000` is a commented-out entry.
+   */
   readonly allowsLeadingHash?: boolean;
-  /** Whether an entry may have other fields, which are ignored: only where none is optional, since a
-   * misspelled one would be missed then. */
+  /**
+   * Whether unknown fields are ignored. Use it only if no field is optional, because a misspelled
+   * one would go unnoticed.
+   */
   readonly allowsOthers?: boolean;
-  /** What people call the whole list, in lower case. */
+  /** Accepted names for the whole list, in lower case. */
   readonly lists?: readonly string[];
-  /** How a line looks, for messages. */
+  /** The syntax of a line, for error messages. */
   readonly expected: string;
 }
 
-/** A field as it was found. */
+/** A field as parsed, before it is matched with the schema. */
 export interface FoundField {
   readonly name: string;
   readonly value: string;
-  /** Where, from 1. */
+  /** One-based. */
   readonly line: number;
 }
 
-/** An entry as it was found. */
+/** An entry as parsed, before it is matched with the schema. */
 export interface FoundEntry {
-  /** Where it begins, from 1. */
+  /** Its first line, one-based. */
   readonly line: number;
-  /** How it is written, for messages. */
+  /** Its source text, for error messages. */
   readonly text: string;
   readonly fields: readonly FoundField[];
 }
 
-/** An entry with the fields of its kind of file. */
+/** An entry whose fields have been matched with the schema. */
 export interface Entry<Field extends string> {
   readonly line: number;
   readonly text: string;
-  /** The value of a field, never empty; undefined if the entry doesn't have it. */
+  /** Returns a field's value, which is never empty, or undefined if the field is missing. */
   find(field: Field): string | undefined;
   /**
-   * The value of a field that is required.
+   * Returns the value of a required field.
    *
-   * @throws {SyntaxError} If the entry doesn't have it.
+   * @throws {SyntaxError} if the field is missing.
    */
   get(field: Field): string;
-  /** Where the field is. */
+  /** Returns the line number of a field. */
   lineOf(field: Field): number;
 }
 
-/** What may stand beside the fields of any file, for people only. */
+/** Columns for human remarks, which any file may have. */
 const REMARKS = new Set([
   "",
   "note",
@@ -90,7 +99,6 @@ const REMARKS = new Set([
   "no",
 ]);
 
-/** A kind of file. */
 export class FileKind<Field extends string> {
   readonly columns: readonly Field[];
   readonly expected: string;
@@ -98,58 +106,57 @@ export class FileKind<Field extends string> {
   readonly texts: readonly Field[];
   readonly allowsLeadingHash: boolean;
   readonly #names: string;
-  readonly #allowsOthers: boolean;
+  readonly #allowsUnknownFields: boolean;
   readonly #lists: ReadonlySet<string>;
-  /** By each word for it, as {@linkcode bare} returns it. */
+  /** Keyed by each normalized name and alias. */
   readonly #fields = new Map<string, { readonly field: Field; readonly place: number }>();
 
   constructor(options: FileKindOptions<Field>) {
-    const { fields, columns, lists, expected, allowsOthers = false } = options;
+    const { fields, columns, lists, expected, allowsOthers: allowsUnknownFields = false } = options;
     this.columns = columns;
     this.expected = expected;
     this.isRestVerbatim = options.isRestVerbatim ?? false;
     this.texts = options.texts ?? [];
     this.allowsLeadingHash = options.allowsLeadingHash ?? false;
     this.#names = Object.keys(fields).join(", ");
-    this.#allowsOthers = allowsOthers;
+    this.#allowsUnknownFields = allowsUnknownFields;
     this.#lists = new Set(lists);
     for (const field of Object.keys(fields) as Field[]) {
-      [field, ...fields[field]].forEach((word, place) => {
-        this.#fields.set(bare(word), { field, place });
+      [field, ...fields[field]].forEach((alias, rank) => {
+        this.#fields.set(normalizeName(alias), { field, place: rank });
       });
     }
   }
 
-  /** The field that goes by this word; undefined if none does. */
-  fieldCalled(word: string): Field | undefined {
-    return this.#fields.get(bare(word))?.field;
+  /** Returns the field with this name or alias, if any. */
+  fieldCalled(alias: string): Field | undefined {
+    return this.#fields.get(normalizeName(alias))?.field;
   }
 
-  /** Whether the field that goes by this word has free text. */
-  isText(word: string): boolean {
-    const field = this.fieldCalled(word);
+  /** Whether this name or alias refers to a free-text field. */
+  isText(alias: string): boolean {
+    const field = this.fieldCalled(alias);
     return field !== undefined && this.texts.includes(field);
   }
 
-  /** Whether the whole list goes by this word. */
-  isList(word: string): boolean {
-    return this.#lists.has(bare(word));
+  /** Whether this is a name for the whole list. */
+  isList(alias: string): boolean {
+    return this.#lists.has(normalizeName(alias));
   }
 
   /**
-   * Assigns what was found to the fields.
+   * Matches a parsed entry with the schema.
    *
-   * @throws {SyntaxError} If there is no such field, or one is given twice; the message has file and
-   *   line.
+   * @throws {SyntaxError} with file and line, if a field is unknown or repeated.
    */
   entry({ line, text, fields }: FoundEntry, fileName: string): Entry<Field> {
     const found = new Map<Field, FoundField & { readonly place: number }>();
     let other: FoundField | undefined;
     for (const each of fields) {
       if (each.value === "") continue;
-      const known = this.#fields.get(bare(each.name));
+      const known = this.#fields.get(normalizeName(each.name));
       if (known === undefined) {
-        if (!REMARKS.has(bare(each.name))) other ??= each;
+        if (!REMARKS.has(normalizeName(each.name))) other ??= each;
         continue;
       }
       const earlier = found.get(known.field)?.place ?? Infinity;
@@ -159,7 +166,7 @@ export class FileKind<Field extends string> {
       if (known.place < earlier) found.set(known.field, { ...each, place: known.place });
     }
     const unknown = other && `there is no ${quote(other.name)} here: use ${this.#names}`;
-    if (other !== undefined && !this.#allowsOthers) {
+    if (other !== undefined && !this.#allowsUnknownFields) {
       throw new SyntaxError(`${fileName}:${other.line}: ${unknown}`);
     }
     return {
@@ -176,7 +183,6 @@ export class FileKind<Field extends string> {
   }
 }
 
-/** A word as it is compared. */
-function bare(word: string): string {
-  return word.toLowerCase().replace(/[^\p{L}\p{N}]/gu, "");
+function normalizeName(alias: string): string {
+  return alias.toLowerCase().replace(/[^\p{L}\p{N}]/gu, "");
 }

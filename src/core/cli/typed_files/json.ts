@@ -1,8 +1,6 @@
 /**
- * Entries in JSON as people write it: with comments, trailing commas or single quotes, as an object
- * with their names or a list, alone or beside other things.
- *
- * @module
+ * Parses entries from lenient JSON (JSON5), with comments, trailing commas and single quotes. The
+ * entries may be an array or an object keyed by name, at the top level or inside a wrapper object.
  */
 
 import { type IdentifierNode, type ObjectNode, parse, type ValueNode } from "@humanwhocodes/momoa";
@@ -12,39 +10,40 @@ import type { FileKind, FoundEntry, FoundField } from "./file_kind.ts";
 import { trim } from "./rows.ts";
 import { fieldsOf, withKey } from "./table.ts";
 
-/** How deeply the fields of an entry may be nested. */
+/** The maximum nesting of an entry's fields. */
 const DEPTH_MAX = 4;
 
 /**
- * The entries of a list, in its sequence.
+ * Yields the entries of a list in order.
  *
- * @throws {SyntaxError} with file and line, if this isn't valid JSON, or no list of entries.
+ * @throws {SyntaxError} with file and line, if the text isn't valid JSON or isn't a list of
+ * entries.
  */
 export function* jsonEntries<Field extends string>(
   text: string,
   fileName: string,
-  kind: FileKind<Field>,
+  schema: FileKind<Field>,
 ): Generator<FoundEntry> {
-  const file = new JsonFile(text, fileName, kind.isRestVerbatim ? commandLine : undefined);
-  const list = file.listIn(file.root, kind);
+  const file = new JsonFile(text, fileName, schema.isRestVerbatim ? commandLine : undefined);
+  const list = file.listIn(file.root, schema);
   if (list.type === "Array") {
-    for (const { value } of list.elements) yield file.entry(value, kind);
+    for (const { value } of list.elements) yield file.entry(value, schema);
   } else if (list.type === "Object") {
     for (const member of list.members) {
       const { name, value } = member;
       const fields = value.type === "Object"
         ? file.fields(value)
-        : [{ name: kind.columns[1]!, value: file.scalar(value), line: value.loc.start.line }];
+        : [{ name: schema.columns[1]!, value: file.scalar(value), line: value.loc.start.line }];
       const entry = { line: name.loc.start.line, text: file.excerpt(member), fields };
-      yield withKey({ ...entry, key: textOf(name) ?? "" }, kind);
+      yield withKey({ ...entry, key: scalarText(name) ?? "" }, schema);
     }
   }
 }
 
 /**
- * The only entry of a text that is an object.
+ * Parses a single object as one entry.
  *
- * @throws {SyntaxError} with file and line, if it is anything else.
+ * @throws {SyntaxError} with file and line, if the text is anything else.
  */
 export function jsonEntry(text: string, fileName: string): FoundEntry {
   const file = new JsonFile(text, fileName);
@@ -52,14 +51,14 @@ export function jsonEntry(text: string, fileName: string): FoundEntry {
   return { line: 1, text: file.excerpt(file.root), fields: file.fields(file.root) };
 }
 
-/** A text with its place, for messages. */
+/** A parsed JSON document with its source, for error messages. */
 class JsonFile {
   readonly root: ValueNode;
   readonly #lines: readonly string[];
   readonly #fileName: string;
   readonly #join: (values: string[]) => string;
 
-  /** @param join Makes one text of a list of values. */
+  /** @param join Converts an array of values to one string. */
   constructor(text: string, fileName: string, join = (values: string[]) => values.join(",")) {
     this.#join = join;
     // Word processors make all quotes curly.
@@ -67,7 +66,7 @@ class JsonFile {
     this.#lines = straight.split("\n");
     this.#fileName = fileName;
     try {
-      // The parser would wait forever for what follows a backslash at the end.
+      // The parser would loop forever on a trailing backslash.
       const whole = straight.endsWith("\\") ? `${straight}\n` : straight;
       this.root = parse(whole, { mode: "json5" }).body;
     } catch (error) {
@@ -84,56 +83,56 @@ class JsonFile {
     }
   }
 
-  /** The list itself, which may be within an object. */
-  listIn<Field extends string>(root: ValueNode, kind: FileKind<Field>): ValueNode {
+  /** Finds the list of entries, which may be inside a wrapper object. */
+  listIn<Field extends string>(root: ValueNode, schema: FileKind<Field>): ValueNode {
     if (root.type === "Array") return root;
-    if (root.type !== "Object") throw this.error(root, `expected ${kind.expected}`);
-    // Beside the list there may be a title or a version, but nothing that looks like an entry.
+    if (root.type !== "Object") throw this.error(root, `expected ${schema.expected}`);
+    // The wrapper may also have a title or a version, but nothing that looks like an entry.
     const inner = root.members.filter(({ value }) =>
-      isContainer(value) || /^\S+:\d+\/?$/.test(textOf(value) ?? "")
+      isContainer(value) || /^\S+:\d+\/?$/.test(scalarText(value) ?? "")
     );
-    const list = inner.find(({ name }) => kind.isList(textOf(name) ?? ""));
+    const list = inner.find(({ name }) => schema.isList(scalarText(name) ?? ""));
     if (list === undefined || !isContainer(list.value)) return root;
     const other = inner.find((member) => member !== list);
     if (other === undefined) return list.value;
-    throw this.error(other, `expected nothing else beside ${quote(textOf(list.name) ?? "")}`);
+    throw this.error(other, `expected nothing else beside ${quote(scalarText(list.name) ?? "")}`);
   }
 
-  /** An element of a list: an object, a list of values, or a line of text. */
-  entry<Field extends string>(node: ValueNode, kind: FileKind<Field>): FoundEntry {
+  /** Parses an element of the list: an object, an array of values, or a line of text. */
+  entry<Field extends string>(node: ValueNode, schema: FileKind<Field>): FoundEntry {
     const { line } = node.loc.start;
     const text = this.excerpt(node);
     if (node.type === "Object") return { line, text, fields: this.fields(node) };
     const row = node.type !== "Array"
       ? this.scalar(node)
-      : kind.isRestVerbatim
+      : schema.isRestVerbatim
       ? node.elements.map(({ value }) => this.scalar(value)).join(" ")
       : this.scalar(node).replaceAll(",", " ");
-    return { line, text, fields: fieldsOf({ line, text: row }, kind) };
+    return { line, text, fields: fieldsOf({ line, text: row }, schema) };
   }
 
-  /** The fields of an object, and those of objects in it. */
+  /** Returns an object's fields, flattening nested objects. */
   fields(node: ObjectNode, depth = 1): readonly FoundField[] {
     if (depth > DEPTH_MAX) throw this.error(node, "expected a value");
     return node.members.flatMap(({ name, value }) =>
       value.type === "Object" ? this.fields(value, depth + 1) : [{
-        name: textOf(name) ?? "",
+        name: scalarText(name) ?? "",
         value: this.scalar(value),
         line: name.loc.start.line,
       }]
     );
   }
 
-  /** A value as text, or several as one. */
+  /** Converts a value, or an array of values, to a string. */
   scalar(node: ValueNode): string {
     const values = node.type === "Array" ? node.elements.map(({ value }) => value) : [node];
     const texts = values.map((value) => {
-      const text = textOf(value);
+      const text = scalarText(value);
       if (text === null) throw this.error(value, "expected a value");
-      // `"C:\logs"` would lose its backslash, and `"C:\new"` break the line.
+      // `"C:\logs"` would lose its backslash, and `"C:\new"` would contain a line break.
       if (/\\(?!["'/u])/.test(this.excerpt(value).replaceAll("\\\\", ""))) {
-        const place = `${this.#fileName}:${value.loc.start.line}`;
-        throw new SyntaxError(`${place}: in JSON, write each backslash twice`);
+        const location = `${this.#fileName}:${value.loc.start.line}`;
+        throw new SyntaxError(`${location}: in JSON, write each backslash twice`);
       }
       return text;
     });
@@ -147,8 +146,8 @@ class JsonFile {
   }
 
   error(node: Pick<ValueNode, "loc">, expected: string): SyntaxError {
-    const place = `${this.#fileName}:${node.loc.start.line}`;
-    return new SyntaxError(`${place}: ${expected}, found ${quote(this.excerpt(node))}`);
+    const location = `${this.#fileName}:${node.loc.start.line}`;
+    return new SyntaxError(`${location}: ${expected}, found ${quote(this.excerpt(node))}`);
   }
 }
 
@@ -156,8 +155,8 @@ function isContainer({ type }: ValueNode): boolean {
   return type === "Object" || type === "Array";
 }
 
-/** Null is no value; null is returned for what has no text of its own. */
-function textOf(node: ValueNode | IdentifierNode): string | null {
+/** Returns a scalar's text: "" for JSON's null, and null for an array or an object. */
+function scalarText(node: ValueNode | IdentifierNode): string | null {
   if (node.type === "Identifier") return node.name;
   if (node.type === "Null") return "";
   return "value" in node ? trim(String(node.value)) : null;

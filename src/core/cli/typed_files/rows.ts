@@ -1,6 +1,5 @@
 /**
- * Text as people type it or a spreadsheet saves it, taken apart: lines without comments, and the
- * cells in them.
+ * Splits hand-written text or a spreadsheet export into rows and cells.
  *
  * ```ts
  * import { cellsOf, rowsOf } from "./rows.ts";
@@ -10,38 +9,40 @@
  * console.assert(cellsOf(row!.text, ";").join("|") === "ada; #1|10.0.0.7:5000||");
  * ```
  *
- * `#` may begin a comment at the start of a line, after a blank and after a separator; `comments.ts`
- * decides whether it does in a table. Quotes may be straight or curly; what is in them may contain
- * blanks, separators and `#`.
+ * `#` may start a comment at the start of a line, after whitespace or after a separator;
+ * `comments.ts` decides whether it does in a table. Quotes may be straight or curly, and quoted
+ * text may contain whitespace, separators and `#`.
  *
  * @module
  */
 
-/** A line with content. */
+/** A non-empty line. */
 export interface Row {
-  /** Its number in the file, from 1. */
+  /** One-based. */
   readonly line: number;
-  /** The content without a comment, quotes included. */
+  /** The content, with quotes but without the comment. */
   readonly text: string;
-  /** The same with the blanks around it: tabs there are empty cells of a spreadsheet. */
+  /** `text` with its surrounding whitespace, where tabs are a spreadsheet's empty cells. */
   readonly untrimmed: string;
-  /** What follows that in the line; empty if it has no comment. */
+  /** The rest of the line, or "" if it has no comment. */
   readonly comment: string;
 }
 
-/** What may separate cells. A blank stands for any number of spaces and tabs. */
+/** Cell separators. " " stands for any run of spaces and tabs. */
 export const SEPARATORS = ["|", ";", ",", "\t", " "] as const;
 export type Separator = (typeof SEPARATORS)[number];
 
-/** Text in quotes, where a value begins and up to where it ends. In spreadsheets, a doubled quote is
- * one that belongs to the text. No other quote may stand in it: each would be tried as a beginning of
- * its own, and a long line would take minutes. */
+/**
+ * Matches a quoted value. As in spreadsheets, a doubled quote is an escaped one. No other quote may
+ * occur inside: each would be tried as a new start, and backtracking on a long line would take
+ * minutes.
+ */
 const QUOTED = "(?<![^\\s,;:=])" +
   `(?:["“”„](?:[^"“”„]|"")*["“”]|['‘’‚][^'‘’‚]*['‘’])` + "(?![^\\s,;:=])";
 
 const QUOTED_OR_HASH = new RegExp(`${QUOTED}|#`, "gu");
 const IS_QUOTED = new RegExp(`^${QUOTED}$`, "u");
-const BETWEEN: Readonly<Record<Separator, RegExp>> = {
+const SEPARATOR_PATTERNS: Readonly<Record<Separator, RegExp>> = {
   "|": new RegExp(`${QUOTED}|(\\|)`, "gu"),
   ";": new RegExp(`${QUOTED}|(;)`, "gu"),
   ",": new RegExp(`${QUOTED}|(,)`, "gu"),
@@ -49,23 +50,23 @@ const BETWEEN: Readonly<Record<Separator, RegExp>> = {
   " ": new RegExp(`${QUOTED}|(\\s+)`, "gu"),
 };
 
-/** All lines, whatever ends them. */
+/** Splits text at LF, CRLF or CR. */
 export function linesOf(text: string): readonly string[] {
   return text.replace(/^\uFEFF/, "").split(/\r\n|\n|\r/);
 }
 
-/** The lines with content. */
+/** Returns the non-empty lines. */
 export function rowsOf(text: string): readonly Row[] {
   return linesOf(text).map((raw, i) => rowOf(raw, i + 1)).filter(({ text }) => text !== "");
 }
 
-/** A line up to `end`, by default its first comment. */
+/** Creates a row from a line up to `end`, which defaults to its first comment. */
 export function rowOf(raw: string, line: number, end = hashesIn(raw, " ").next().value): Row {
   const untrimmed = raw.slice(0, end);
   return { line, text: trim(untrimmed), untrimmed, comment: raw.slice(untrimmed.length) };
 }
 
-/** The positions of each `#` that may begin a comment. */
+/** Yields the position of each `#` that may start a comment. */
 export function* hashesIn(raw: string, separator: Separator): Generator<number, undefined> {
   if (!raw.includes("#")) return;
   for (const { 0: found, index } of raw.matchAll(QUOTED_OR_HASH)) {
@@ -74,12 +75,12 @@ export function* hashesIn(raw: string, separator: Separator): Generator<number, 
   }
 }
 
-/** The values in a row. Empty ones count, except between blanks. */
+/** Splits a row into cells. Empty cells are kept, unless the separator is whitespace. */
 export function cellsOf(row: string, separator: Separator): readonly string[] {
   const text = separator === "|" ? row.replace(/^\||\|$/g, "") : row;
   const cells: string[] = [];
   let start = 0;
-  for (const { 1: found, index } of text.matchAll(BETWEEN[separator])) {
+  for (const { 1: found, index } of text.matchAll(SEPARATOR_PATTERNS[separator])) {
     if (found === undefined) continue; // Quoted.
     cells.push(text.slice(start, index));
     start = index + found.length;
@@ -88,10 +89,12 @@ export function cellsOf(row: string, separator: Separator): readonly string[] {
   return cells.map((cell) => unquoted(trim(cell)));
 }
 
-/** The first `count` cells of a row; the last of them has all the rest, as it is written. */
+/** Splits a row into `count` cells. The last one holds the rest of the line verbatim. */
 export function cellsUpTo(row: string, separator: Separator, count: number): readonly string[] {
   const text = separator === "|" ? row.replace(/^\||\|$/g, "") : row;
-  const between = text.matchAll(BETWEEN[separator]).filter((match) => match[1] !== undefined);
+  const between = text.matchAll(SEPARATOR_PATTERNS[separator]).filter((match) =>
+    match[1] !== undefined
+  );
   const last = between.drop(count - 2).next().value;
   if (last === undefined) return cellsOf(row, separator);
   const rest = text.slice(last.index + last[1]!.length);
@@ -101,34 +104,40 @@ export function cellsUpTo(row: string, separator: Separator, count: number): rea
   return [...cellsOf(text.slice(0, last.index), separator), value];
 }
 
-/** The values in a row, without empty ones. */
+/** Returns the non-empty cells of a row. */
 export function valuesOf(text: string, separator: Separator): readonly string[] {
   return cellsOf(text, separator).map(trim).filter((value) => value !== "");
 }
 
-/** The text without quotes, if it is in quotes as a whole. */
+/** Removes the quotes if the whole text is quoted. */
 export function unquoted(text: string): string {
   return IS_QUOTED.test(text) ? text.slice(1, -1).replaceAll('""', '"') : text;
 }
 
-/** Blanks of all kinds, and what comes along unseen when text is copied: the marks of byte order, of
- * a possible line break, and of the direction of text. */
-const UNSEEN = /[\s\u00ad\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069]/;
+/**
+ * Whitespace, and invisible characters that come along with copied text: byte order marks, soft
+ * breaks and bidirectional marks.
+ */
+const INVISIBLE = /[\s\u00ad\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069]/;
 
-/** Without what can't be seen at both ends. A regular expression for the end would look at each blank
- * of a long gap again and again. */
+/**
+ * Trims whitespace and invisible characters. A regular expression for the end would take quadratic
+ * time on a long run of spaces.
+ */
 export function trim(text: string): string {
   let start = 0;
   let end = text.length;
-  while (start < end && UNSEEN.test(text[start]!)) start++;
-  while (end > start && UNSEEN.test(text[end - 1]!)) end--;
+  while (start < end && INVISIBLE.test(text[start]!)) start++;
+  while (end > start && INVISIBLE.test(text[end - 1]!)) end--;
   return text.slice(start, end);
 }
 
 const FIRST = new RegExp(`^(${QUOTED}|[^\\s=,;]+)\\s*(=|:(?!:))?\\s*`, "u");
 
-/** The two sides of `ada: 10.0.0.7:5000`, `ada = 10.0.0.7:5000` or `ada:10.0.0.7:5000`; null if the row
- * is anything else. */
+/**
+ * Splits `ada: 10.0.0.7:5000`, `ada = 10.0.0.7:5000` or `ada:10.0.0.7:5000` into key and value.
+ * Returns null for any other row.
+ */
 export function pairOf(text: string): readonly [left: string, right: string] | null {
   const [whole, first, mark] = FIRST.exec(text) ?? [];
   if (whole === undefined || first === undefined) return null;

@@ -1,8 +1,6 @@
 /**
- * Entries in lines: below a title line that names the columns, in a known order of columns, or over
- * several lines.
- *
- * @module
+ * Parses line-based entries: a table with a header, a table in a fixed column order, or INI-style
+ * and YAML-style blocks.
  */
 
 import { quote } from "../quote.ts";
@@ -23,81 +21,81 @@ import {
   valuesOf,
 } from "./rows.ts";
 
-/** How many lines may stand above the title line. */
-const LINES_ABOVE = 5;
+/** The most lines that may precede the header. */
+const MAX_LINES_ABOVE_HEADER = 5;
 
-/** A line that names the columns. */
-interface Title {
+/** The line that names the columns. */
+interface Header {
   readonly names: readonly string[];
   readonly separator: Separator;
-  /** Its number in the file, from 1. */
+  /** One-based. */
   readonly line: number;
 }
 
-/** Who reads a list. */
+/** Callbacks of the table parser. */
 export interface ListReader {
-  /** Whether an entry is valid by itself. It decides what is data, where a line can be read in two
-   * ways. */
+  /** Whether an entry is valid on its own. This resolves lines that can be parsed in two ways. */
   readonly isValid: (entry: FoundEntry) => boolean;
   readonly warn: Warn;
 }
 
-/** The longest row, in UTF-16 units: no entry is nearly as long. */
+/** In UTF-16 code units. No real entry is nearly as long. */
 const ROW_LENGTH_MAX = 10_000;
 
 /**
- * The entries of a text, in its sequence.
+ * Yields the entries of a text in order.
  *
- * @throws {SyntaxError} with file and line, if a line is too long to be one, or an entry is above the
- *   title line.
+ * @throws {SyntaxError} with file and line, if a line is too long, or an entry precedes the header.
  */
 export function* tableEntries<Field extends string>(
   text: string,
   fileName: string,
-  kind: FileKind<Field>,
+  schema: FileKind<Field>,
   { isValid, warn }: ListReader,
 ): Generator<FoundEntry> {
   const lines = linesOf(text).map((raw, i) => withinLimit(raw, i + 1, fileName));
-  const title = findTitle(lines, kind);
-  const entryIn = (row: Row): FoundEntry => ({
+  const header = findHeader(lines, schema);
+  const toEntry = (row: Row): FoundEntry => ({
     ...row,
-    fields: title === null ? fieldsOf(row, kind) : fieldsBelow(title, row, kind),
+    fields: header === null ? fieldsOf(row, schema) : parseRowUnderHeader(header, row, schema),
   });
-  const isEntry = (row: Row) => isValid(entryIn(row));
-  const separators = title === null ? separatorsIn(lines, kind) : new Set([title.separator]);
+  const isEntry = (row: Row) => isValid(toEntry(row));
+  const separators = header === null
+    ? detectSeparators(lines, schema)
+    : new Set([header.separator]);
   const rows: Row[] = [];
   for (const [i, raw] of lines.entries()) {
-    if (i + 1 === title?.line || !HAS_CONTENT.test(raw)) continue;
-    const separator = title?.separator ?? guessSeparator(raw, kind);
+    if (i + 1 === header?.line || !HAS_CONTENT.test(raw)) continue;
+    const separator = header?.separator ?? guessSeparator(raw, schema);
     const layout: Layout = {
       separator,
-      names: title?.names ?? kind.columns,
-      hasTitle: title !== null,
+      names: header?.names ?? schema.columns,
+      hasTitle: header !== null,
       isSeparatorShared: separators.size === 0 || separators.has(separator),
       isEntry,
     };
-    const { row, isDoubtful } = uncomment(raw, i + 1, layout, kind);
-    if (isDoubtful) warn(describeDoubt(row, fileName));
+    const { row, isDoubtful: isAmbiguous } = uncomment(raw, i + 1, layout, schema);
+    if (isAmbiguous) warn(describeDoubt(row, fileName));
     if (!HAS_CONTENT.test(row.text)) continue;
-    if (title === null || row.line > title.line) rows.push(row);
+    if (header === null || row.line > header.line) rows.push(row);
     else if (isEntry(row)) {
-      // Words with blanks between them may be an entry or a heading.
-      const problem = `${fileName}:${row.line}: ${quote(row.text)} is above the title line`;
-      if (valuesOf(row.text, title.separator).length > 1) {
+      // Space-separated words may be either an entry or a heading.
+      const problem = `${fileName}:${row.line}: ${quote(row.text)} is above the header line`;
+      if (valuesOf(row.text, header.separator).length > 1) {
         throw new SyntaxError(`${problem}: move it below`);
       }
-      warn(`${problem}, and is taken for a heading`);
+      warn(`${problem}, and is treated as a heading`);
     }
   }
-  if (title !== null) return yield* rows.map(entryIn);
-  const hasHeading = rows[0] !== undefined && kind.isList(rows[0].text);
-  yield* blocksOf(hasHeading ? rows.slice(1) : rows, kind);
+  if (header !== null) return yield* rows.map(toEntry);
+  const hasHeading = rows[0] !== undefined && schema.isList(rows[0].text);
+  yield* parseBlocks(hasHeading ? rows.slice(1) : rows, schema);
 }
 
-/** Lines are drawn around some tables: `|---|---|`. */
+/** Doesn't match table borders such as `|---|---|`. */
 const HAS_CONTENT = /[\p{L}\p{N}]/u;
 
-/** Returns a line, without its comment if that makes it too long. */
+/** Returns the line, dropping its comment if the line is too long with it. */
 function withinLimit(raw: string, line: number, fileName: string): string {
   if (raw.length <= ROW_LENGTH_MAX) return raw;
   const { text, untrimmed } = rowOf(raw, line);
@@ -107,19 +105,24 @@ function withinLimit(raw: string, line: number, fileName: string): string {
   throw new SyntaxError(`${fileName}:${line}: ${problem}`);
 }
 
-/** The separator of a line without a title, or of its comment if it has nothing else. */
-function guessSeparator<Field extends string>(raw: string, kind: FileKind<Field>): Separator {
+/**
+ * Guesses the separator of a line in a file without a header. A comment line is judged by its
+ * comment.
+ */
+function guessSeparator<Field extends string>(raw: string, schema: FileKind<Field>): Separator {
   const { text } = rowOf(raw, 0);
-  return separatorOf(HAS_CONTENT.test(text) ? text : trim(raw), kind.columns.length);
+  return detectSeparator(HAS_CONTENT.test(text) ? text : trim(raw), schema.columns.length);
 }
 
-/** The separators of the lines that are certainly no comments, in a file without a title. */
-function separatorsIn<Field extends string>(
+/**
+ * Returns the separators of the lines that certainly aren't comments, in a file without a header.
+ */
+function detectSeparators<Field extends string>(
   lines: readonly string[],
-  kind: FileKind<Field>,
+  schema: FileKind<Field>,
 ): ReadonlySet<Separator> {
   const rows = lines.values().map((raw) => rowOf(raw, 0).text).filter(isRowText);
-  return new Set(rows.map((text) => separatorOf(text, kind.columns.length)));
+  return new Set(rows.map((text) => detectSeparator(text, schema.columns.length)));
 }
 
 /** Whether the part of a line before any `#` is a row. */
@@ -127,15 +130,17 @@ function isRowText(text: string): boolean {
   return HAS_CONTENT.test(text) && !text.startsWith("//");
 }
 
-/** What begins an entry over several lines. */
+/** Patterns that start a multi-line entry. */
 const HYPHEN = /^-\s+/;
 const HEAD = /^(?:\[([^[\]]+)\]|([^\s:]+)\s*:)$/;
 
-/** Entries on a line each, or with a field a line below `[ada]`, `ada:` or behind a hyphen, as INI files
- * and YAML have them. */
-function* blocksOf<Field extends string>(
+/**
+ * Yields one-line entries, and INI-style or YAML-style blocks with one field per line after
+ * `[ada]`, `ada:` or a hyphen.
+ */
+function* parseBlocks<Field extends string>(
   rows: Iterable<Row>,
-  kind: FileKind<Field>,
+  schema: FileKind<Field>,
 ): Generator<FoundEntry> {
   let open: Row & { readonly key: string; readonly fields: FoundField[] } | null = null;
   for (const row of rows) {
@@ -143,155 +148,161 @@ function* blocksOf<Field extends string>(
     const isNew = text !== row.text;
     const head = HEAD.exec(text);
     const key = head?.[1] ?? head?.[2];
-    const field = key === undefined ? fieldIn(text, row.line, kind, NAMED) : null;
+    const field = key === undefined ? fieldIn(text, row.line, schema, NAMED) : null;
     if (open !== null && field !== null && !isNew) {
       open.fields.push(field);
       continue;
     }
-    if (open !== null) yield withKey(open, kind);
+    if (open !== null) yield withKey(open, schema);
     open = null;
     if (key !== undefined) {
-      if (!kind.isList(key)) open = { ...row, key: unquoted(key), fields: [] };
+      if (!schema.isList(key)) open = { ...row, key: unquoted(key), fields: [] };
     } else if (field !== null && isNew) {
       open = { ...row, key: "", fields: [field] };
     } else {
-      yield { ...row, fields: fieldsOf({ ...row, text }, kind) };
+      yield { ...row, fields: fieldsOf({ ...row, text }, schema) };
     }
   }
-  if (open !== null) yield withKey(open, kind);
+  if (open !== null) yield withKey(open, schema);
 }
 
-/** An entry with its key as its name, unless it has a `name` as well: `{"ada": {"id": 3}}` is called
- * ada. */
+/**
+ * Uses an entry's key as its name, unless it has a `name` field: `{"ada": {"id": 3}}` is called
+ * ada.
+ */
 export function withKey<Field extends string>(
   { key, line, text, fields }: FoundEntry & { readonly key: string },
-  kind: FileKind<Field>,
+  schema: FileKind<Field>,
 ): FoundEntry {
-  const name = kind.columns[0]!;
+  const name = schema.columns[0]!;
   if (key === "" || fields.some((field) => field.name.toLowerCase() === name)) {
     return { line, text, fields };
   }
-  const others = fields.filter((field) => kind.fieldCalled(field.name) !== name);
+  const others = fields.filter((field) => schema.fieldCalled(field.name) !== name);
   return { line, text, fields: [{ name, value: key, line }, ...others] };
 }
 
-/** `port=5000`, and on a line of its own also `port: 5000`. */
+/** Matches `port=5000`. On a line by itself, `port: 5000` is accepted too. */
 const NAMED_CELL = /^([^=]+)=(?!""$)(.+)$/;
 export const NAMED = /^([^=:]+)[=:](.*)$/;
 
-/** The field in a text that names it so; null if there is no such field. */
+/** Parses a named field. Returns null if the text doesn't match or the name is unknown. */
 export function fieldIn<Field extends string>(
   text: string,
   line: number,
-  kind: FileKind<Field>,
+  schema: FileKind<Field>,
   pattern: RegExp,
 ): FoundField | null {
   const [, name, value] = pattern.exec(text) ?? [];
-  if (name === undefined || value === undefined || !kind.fieldCalled(name)) return null;
+  if (name === undefined || value === undefined || !schema.fieldCalled(name)) return null;
   return { name: trim(name), value: unquoted(trim(value)), line };
 }
 
-/** The title line, if there is one. */
-function findTitle<Field extends string>(
+function findHeader<Field extends string>(
   lines: readonly string[],
-  kind: FileKind<Field>,
-): Title | null {
+  schema: FileKind<Field>,
+): Header | null {
   let above = 0;
   for (const [i, raw] of lines.entries()) {
     const { text } = rowOf(raw, i + 1);
     const isRow = isRowText(text);
-    const title = isRow || isAboveRowNumbers(lines, i) ? readTitle(raw, i + 1, kind) : null;
-    if (title !== null && (above === 0 || title.separator !== " ")) return title;
+    const header = isRow || isAboveRowNumbers(lines, i) ? parseHeader(raw, i + 1, schema) : null;
+    if (header !== null && (above === 0 || header.separator !== " ")) return header;
     if (!isRow) continue;
-    // A spreadsheet may have a heading above its columns, but no entry may get lost there.
+    // A spreadsheet may have a heading above its header, but an entry must not be mistaken for one.
     const hasValues = (separator: Separator) =>
       valuesOf(text.slice(0, hashesIn(text, separator).next().value), separator).length > 1;
     if (hasValues(";") || hasValues(",")) break;
-    if (/[:=]\s*\d|\d\.\d/.test(text) || ++above > LINES_ABOVE) break;
+    if (/[:=]\s*\d|\d\.\d/.test(text) || ++above > MAX_LINES_ABOVE_HEADER) break;
   }
   return null;
 }
 
-/** Whether a line begins with `#` as the title of a column of numbers, as in `#,name,address`. */
+/**
+ * Whether a line starts with `#` as the header of a column of row numbers, as in `#,name,address`.
+ */
 function isAboveRowNumbers(lines: readonly string[], i: number): boolean {
   const [, separator] = /^[ |]*# *([,;|\t])/.exec(lines[i]!) ?? [];
   if (separator === undefined) return false;
-  const next = lines.slice(i + 1, i + 1 + LINES_ABOVE).find((raw) => HAS_CONTENT.test(raw)) ?? "";
-  const title = cellsOf(trim(lines[i]!), separator as Separator);
+  const next =
+    lines.slice(i + 1, i + 1 + MAX_LINES_ABOVE_HEADER).find((raw) => HAS_CONTENT.test(raw)) ?? "";
+  const header = cellsOf(trim(lines[i]!), separator as Separator);
   const cells = cellsOf(trim(next), separator as Separator);
-  return /^\d+$/.test(cells[0]!) && cells.length >= title.length;
+  return /^\d+$/.test(cells[0]!) && cells.length >= header.length;
 }
 
-function readTitle<Field extends string>(
+function parseHeader<Field extends string>(
   raw: string,
   line: number,
-  kind: FileKind<Field>,
-): Title | null {
+  schema: FileKind<Field>,
+): Header | null {
   for (const separator of SEPARATORS) {
     // At the end of a cell, `#` means "number": `Student #`.
     const comment = hashesIn(raw, separator).find((at) =>
       separator === " " || !raw.slice(at + 1).replace(/^ +/, "").startsWith(separator)
     );
-    const all = cellsIn(rowOf(raw, line, comment ?? raw.length), separator);
-    // A comment that fills a cell is no column.
+    const all = rowCells(rowOf(raw, line, comment ?? raw.length), separator);
+    // A comment that fills a cell isn't a column.
     const cells = comment !== undefined && all.at(-1) === "" ? all.slice(0, -1) : all;
     const end = cells.findIndex((cell) => cell.includes("=")); // "HOST REGION ROLES KEY=VALUE"
     const names = end < 0 ? cells : cells.slice(0, end);
-    const known = new Set(names.map((name) => kind.fieldCalled(name)));
+    const known = new Set(names.map((name) => schema.fieldCalled(name)));
     known.delete(undefined);
     // "peer host 5000", "name: ada, host: lab1" and "team ./run" are entries.
     const isEntry = names.some((name) => /^\d|:$|^\.{0,2}\/|^--?\w/.test(name));
-    if (known.size >= kind.columns.length && !isEntry) return { names, separator, line };
+    if (known.size >= schema.columns.length && !isEntry) return { names, separator, line };
   }
   return null;
 }
 
-function fieldsBelow<Field extends string>(
-  { names, separator }: Title,
+function parseRowUnderHeader<Field extends string>(
+  { names, separator }: Header,
   row: Row,
-  kind: FileKind<Field>,
+  schema: FileKind<Field>,
 ): readonly FoundField[] {
-  const cells = cellsIn(row, separator);
-  const titles = names.filter((name) => name !== "");
+  const cells = rowCells(row, separator);
+  const headings = names.filter((name) => name !== "");
   const values = cells.filter((cell) => cell !== "");
-  if ((kind.isRestVerbatim ? cells : values).length < 2) return fieldsOf(row, kind);
-  // Several tabs may be there to align the columns.
+  if ((schema.isRestVerbatim ? cells : values).length < 2) return fieldsOf(row, schema);
+  // Repeated tabs may only be there to align the columns.
   const isAligned = separator === "\t" && cells.length !== names.length &&
-    values.length === titles.length;
-  const [columns, found] = isAligned ? [titles, values] : [names, cells];
-  if (kind.isRestVerbatim && !isAligned) {
+    values.length === headings.length;
+  const [columns, found] = isAligned ? [headings, values] : [names, cells];
+  if (schema.isRestVerbatim && !isAligned) {
     const text = separator === "\t" ? row.untrimmed : row.text;
     return verbatimFields(names, cellsUpTo(text, separator, names.length), row.line);
   }
   const fields = columns.map((name, i) => ({ name, value: found[i] ?? "", line: row.line }));
-  return withRest(fields, found.slice(columns.length), kind);
+  return withRest(fields, found.slice(columns.length), schema);
 }
 
-function cellsIn({ text, untrimmed }: Row, separator: Separator): readonly string[] {
+function rowCells({ text, untrimmed }: Row, separator: Separator): readonly string[] {
   return cellsOf(separator === "\t" ? untrimmed : text, separator);
 }
 
-/** The fields of a row without a title: `ada 10.0.0.7:5000`, `ada: 10.0.0.7:5000`, `ada;10.0.0.7;5000`
- * or `name=ada port=5000 host=10.0.0.7`. */
+/**
+ * Parses a row in a file without a header: `ada 10.0.0.7:5000`, `ada: 10.0.0.7:5000`,
+ * `ada;10.0.0.7;5000` or `name=ada port=5000 host=10.0.0.7`.
+ */
 export function fieldsOf<Field extends string>(
   { line, text }: Pick<Row, "line" | "text">,
-  kind: FileKind<Field>,
+  schema: FileKind<Field>,
 ): readonly FoundField[] {
-  const { columns } = kind;
-  const separator = separatorOf(text, columns.length);
-  if (kind.isRestVerbatim) {
-    // If all cells are in quotes, those of the last one are a spreadsheet's, too.
+  const { columns } = schema;
+  const separator = detectSeparator(text, columns.length);
+  if (schema.isRestVerbatim) {
+    // If all cells are quoted, a spreadsheet added the last cell's quotes too.
     const between = /^"[^\t]*"(?:\t"[^\t]*")+$/.test(text) ? "\t" : separator;
     return verbatimFields(columns, cellsUpTo(text, between, columns.length), line);
   }
   const cells = valuesOf(text, separator);
-  const isNamed = (cell: string) => fieldIn(cell, line, kind, NAMED_CELL) !== null;
+  const isNamed = (cell: string) => fieldIn(cell, line, schema, NAMED_CELL) !== null;
   const named = cells.filter(isNamed);
   const plain = cells.filter((cell) => !isNamed(cell));
   const pair = columns.length === 2 && named.length < 2 ? pairOf(text) : null;
   if (pair !== null) return columns.map((name, i) => ({ name, value: pair[i]!, line }));
   const fields = columns.map((name, i) => ({ name, value: plain[i] ?? "", line }));
-  return withRest(fields, [...plain.slice(columns.length), ...named], kind);
+  return withRest(fields, [...plain.slice(columns.length), ...named], schema);
 }
 
 function verbatimFields(
@@ -302,26 +313,28 @@ function verbatimFields(
   return names.map((name, i) => ({ name, value: cells[i] ?? "", line }));
 }
 
-/** Adds cells to the last field, or to the one that they name. */
+/** Appends extra cells to the last field, except that `name=value` cells become separate fields. */
 function withRest<Field extends string>(
   fields: readonly FoundField[],
   cells: readonly string[],
-  kind: FileKind<Field>,
+  schema: FileKind<Field>,
 ): readonly FoundField[] {
   const { name, value, line } = fields.at(-1)!;
   const named: FoundField[] = [];
   const rest = [value];
   for (const cell of cells.flatMap((each) => valuesOf(each, " "))) {
-    const field = fieldIn(cell, line, kind, NAMED_CELL);
+    const field = fieldIn(cell, line, schema, NAMED_CELL);
     if (field !== null) named.push(field);
     else rest.push(cell);
   }
   return [...fields.slice(0, -1), { name, value: rest.join(" "), line }, ...named];
 }
 
-/** What is between the values: a bar, comma or semicolon, unless it stands within a value of a row that
- * has blanks. */
-function separatorOf(text: string, columns: number): Separator {
+/**
+ * Detects the separator: a bar, a comma or a semicolon, unless it occurs inside a value of a
+ * space-separated row.
+ */
+function detectSeparator(text: string, columns: number): Separator {
   const isBetween = (separator: Separator) => {
     const values = valuesOf(text, separator);
     return values.length >= columns &&

@@ -1,6 +1,6 @@
 /**
- * Files that people write, or save from an editor, a spreadsheet or a program: lists with an entry a
- * line, and settings of one program.
+ * A lenient parser for configuration files, whether written by hand or exported from a spreadsheet
+ * or a program. A file holds either a list of entries or one program's settings.
  *
  * ```ts
  * import { FileKind } from "./file_kind.ts";
@@ -20,8 +20,9 @@
  * }
  * ```
  *
- * A kind of file only says which fields it has (`file_kind.ts`). `rows.ts` takes lines apart,
- * `comments.ts` tells comments from data, `table.ts` reads lists, `settings.ts` settings, and `json.ts` both in JSON.
+ * A schema only declares the fields (`file_schema.ts`). `rows.ts` splits lines, `comments.ts`
+ * separates comments from data, `table.ts` parses lists, `settings.ts` parses settings, and
+ * `json.ts` parses both from JSON.
  *
  * @module
  */
@@ -33,66 +34,65 @@ import { tableEntries } from "./table.ts";
 
 export type { Warn };
 
-/** What the reader of a list has to know of its caller. */
 export interface ListOptions<Field extends string> {
-  /** Reads one entry by itself, and throws a `SyntaxError` or a `RangeError` if it is invalid. It is
-   * called for lines that may be data or not, and its result isn't used. */
+  /**
+   * Validates one entry on its own, throwing a `SyntaxError` or a `RangeError`. It is called for
+   * lines that may or may not be data, and its result is ignored.
+   */
   readonly check?: (entry: Entry<Field>) => unknown;
-  /** Called for what is left out although it may be data. */
+  /** Called for ignored text that may have been meant as data. */
   readonly warn?: Warn | undefined;
 }
 
 /**
- * Reads a list, entry by entry.
+ * Parses a list of entries lazily.
  *
- * @param fileName What the messages are to call it.
- * @throws {SyntaxError} When an entry is reached that lacks a field, or has an unknown one; the
- *   message is one line with file and line.
+ * @param fileName Used in error messages.
+ * @throws {SyntaxError} with file and line, on reaching an entry with a missing or unknown field.
  */
 export async function readEntries<Field extends string>(
   text: string,
   fileName: string,
-  kind: FileKind<Field>,
+  schema: FileKind<Field>,
   { check = () => {}, warn = () => {} }: ListOptions<Field> = {},
 ): Promise<Iterable<Entry<Field>>> {
   const isValid = (entry: FoundEntry): boolean => {
     try {
-      check(kind.entry(entry, fileName));
+      check(schema.entry(entry, fileName));
       return true;
     } catch (error) {
       if (error instanceof SyntaxError || error instanceof RangeError) return false;
       throw error;
     }
   };
-  const json = jsonIn(text);
+  const json = detectJson(text);
   const found = json === null
-    ? tableEntries(text, fileName, kind, { isValid, warn })
-    : (await import("./json.ts")).jsonEntries(json, fileName, kind);
-  return found.map((entry) => kind.entry(entry, fileName));
+    ? tableEntries(text, fileName, schema, { isValid, warn })
+    : (await import("./json.ts")).jsonEntries(json, fileName, schema);
+  return found.map((entry) => schema.entry(entry, fileName));
 }
 
 /**
- * Reads settings: `NAME=VALUE`, `NAME: VALUE` or `NAME VALUE` in any order, a JSON object, or values
- * alone in the order of the kind's columns. All of them may be missing; the entry's line is the one
- * behind the last.
+ * Parses settings: `NAME=VALUE`, `NAME: VALUE` or `NAME VALUE` in any order, a JSON object, or bare
+ * values in the order of the schema's columns. Any setting may be missing; the entry's line is the
+ * one after the last setting.
  *
- * @throws {SyntaxError} If there is no such setting, or one comes twice; the message is one line with
- *   file and line.
+ * @throws {SyntaxError} with file and line, if a setting is unknown or repeated.
  */
 export async function readSettings<Field extends string>(
   text: string,
   fileName: string,
-  kind: FileKind<Field>,
+  schema: FileKind<Field>,
   warn: Warn = () => {},
 ): Promise<Entry<Field>> {
-  const json = jsonIn(text);
+  const json = detectJson(text);
   const found = json === null
-    ? settingsIn(text, fileName, kind, warn)
+    ? settingsIn(text, fileName, schema, warn)
     : (await import("./json.ts")).jsonEntry(json, fileName);
   const names = new Map<Field | undefined, string>();
   for (const { name, value, line } of found.fields) {
     if (value === "") throw new SyntaxError(`${fileName}:${line}: ${name} has no value`);
-    const field = kind.fieldCalled(name);
+    const field = schema.fieldCalled(name);
     const other = names.get(field);
     if (field !== undefined && other !== undefined && other !== name) {
       throw new SyntaxError(
@@ -101,14 +101,14 @@ export async function readSettings<Field extends string>(
     }
     names.set(field, name);
   }
-  return kind.entry(found, fileName);
+  return schema.entry(found, fileName);
 }
 
-/** Blanks and comments. */
+/** Whitespace and comments. */
 const BEFORE_JSON = /(?:\s+|#.*|\/\/.*|\/\*[^]*?\*\/)*/y;
 
-/** The text, if it is JSON, with blanks in place of comments before it. */
-function jsonIn(text: string): string | null {
+/** Returns the text with its leading comments blanked out, or null if it isn't JSON. */
+function detectJson(text: string): string | null {
   BEFORE_JSON.lastIndex = 0;
   const before = BEFORE_JSON.exec(text)![0];
   const rest = text.slice(before.length);

@@ -1,5 +1,5 @@
 /**
- * Addresses as people write them: `HOST:PORT`, and `[::1]:PORT` for IPv6.
+ * Parses addresses: `HOST:PORT`, and `[::1]:PORT` for IPv6.
  *
  * ```ts
  * import { formatAddress } from "../../protocol/address.ts";
@@ -20,18 +20,17 @@ import { valueParser } from "./value_parser.ts";
 
 const PORT_MAX = 65_535;
 const ADDRESS = /^(\[[^\]]*\]|[^[\]]*):([^:]*)$/;
-/** What people copy along from a browser or a config file. */
+/** Strips a scheme and a trailing slash, which users copy from a browser or a config file. */
 const URL_PARTS = /^(?:(?:https?|tcp|udp):\/\/)?(.*?)\/?$/is;
 const HOSTNAME_LENGTH_MAX = 253;
 const HOSTNAME = /^(?!-)[A-Za-z0-9_-]{1,63}(?:\.[A-Za-z0-9_-]{1,63})*\.?$/;
 const IPV4 = /^(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(?:\.(?!$)|$)){4}$/;
 
 /**
- * Reads `HOST:PORT`. The port is a decimal number from `portMin` (0 unless told otherwise) to
- * 65535, the host is a name, an IPv4 address, or an IPv6 address in brackets. `http://HOST:PORT/` is
- * the same address.
+ * Parses `HOST:PORT` or `http://HOST:PORT/`. The port is a decimal number from `portMin` to 65535.
+ * The host is a name, an IPv4 address, or an IPv6 address in brackets.
  *
- * @throws {SyntaxError} If the text is anything else; the message quotes it.
+ * @throws {SyntaxError} quoting the text, if it is anything else.
  */
 export function parseAddress(text: string, portMin = 0): Address {
   const [, host, port] = ADDRESS.exec(URL_PARTS.exec(text)?.[1] ?? "") ?? [];
@@ -50,39 +49,40 @@ export function parseAddress(text: string, portMin = 0): Address {
 }
 
 /**
- * Reads an address from a file, where host and port may be apart: `HOST PORT`, `HOST: PORT`.
+ * Parses an address from a file, where host and port may be separate: `HOST PORT`, `HOST: PORT`.
  *
- * @throws {SyntaxError} as {@linkcode parseAddress}.
+ * @throws {SyntaxError} like {@linkcode parseAddress}.
  */
 export function parseTypedAddress(text: string, portMin = 1): Address {
-  const words = text.split(/[\s,;]+/).filter((word) => word !== "" && word !== ":");
-  const port = words.at(-1)?.replace(/^:/, "") ?? "";
-  if (words.length < 2) return parseAddress(words[0] ?? "", portMin);
-  if (words.length > 2 || !/^\d+$/.test(port) || /^[^:]+:\d+$/.test(words[0]!)) {
+  const tokens = text.split(/[\s,;]+/).filter((token) => token !== "" && token !== ":");
+  const port = tokens.at(-1)?.replace(/^:/, "") ?? "";
+  if (tokens.length < 2) return parseAddress(tokens[0] ?? "", portMin);
+  if (tokens.length > 2 || !/^\d+$/.test(port) || /^[^:]+:\d+$/.test(tokens[0]!)) {
     throw new SyntaxError(`expected HOST:PORT, got ${quote(text)}`);
   }
-  const host = words[0]!.replace(/(?<!:):$|\/$/, "");
+  const host = tokens[0]!.replace(/(?<!:):$|\/$/, "");
   const isBareIpv6 = /^[^[/]*:[^/]*:/.test(host);
   return parseAddress(isBareIpv6 ? `[${host}]:${port}` : `${host}:${port}`, portMin);
 }
 
 /**
- * Reads one address or several from a file, each in any form of {@linkcode parseTypedAddress}.
+ * Parses one or more addresses from a file, each in any form that {@linkcode parseLenientAddress}
+ * accepts.
  *
- * @throws {SyntaxError} as {@linkcode parseAddress}.
+ * @throws {SyntaxError} like {@linkcode parseAddress}.
  */
 export function parseTypedAddresses(text: string): Address[] {
-  const each: string[][] = [[]];
-  for (const word of text.split(/[\s,;]+/).filter((word) => word !== "")) {
-    const hasPort = /(?:^|:)\d+\/?$/.test(each.at(-1)!.at(-1) ?? "");
-    if (hasPort && !/^:?\d*$/.test(word)) each.push([]);
-    each.at(-1)!.push(word);
+  const groups: string[][] = [[]];
+  for (const token of text.split(/[\s,;]+/).filter((token) => token !== "")) {
+    const hasPort = /(?:^|:)\d+\/?$/.test(groups.at(-1)!.at(-1) ?? "");
+    if (hasPort && !/^:?\d*$/.test(token)) groups.push([]);
+    groups.at(-1)!.push(token);
   }
-  if (each.length === 1) return [parseTypedAddress(text)];
-  return distinct(each.map((words) => parseTypedAddress(words.join(" "))));
+  if (groups.length === 1) return [parseTypedAddress(text)];
+  return distinct(groups.map((tokens) => parseTypedAddress(tokens.join(" "))));
 }
 
-/** A value parser for one address to connect to, or several with commas between them. */
+/** A value parser for comma-separated addresses to connect to. */
 export function connectAddresses(): ValueParser<"sync", readonly Address[]> {
   return valueParser<readonly Address[]>({
     metavar: "HOST:PORT",
@@ -90,7 +90,7 @@ export function connectAddresses(): ValueParser<"sync", readonly Address[]> {
     parse(text) {
       const parts = text.includes(",") ? text.split(",").map((part) => part.trim()) : [text];
       if (parts.length > 1 && parts.includes("")) {
-        throw new SyntaxError(`${quote(text)} lacks an address: expected HOST:PORT,HOST:PORT`);
+        throw new SyntaxError(`${quote(text)} has an empty address: expected HOST:PORT,HOST:PORT`);
       }
       return distinct(parts.map((part) => parseAddress(part, 1)));
     },
@@ -102,12 +102,12 @@ function distinct(addresses: readonly Address[]): Address[] {
   return [...new Map(addresses.map((address) => [formatAddress(address), address])).values()];
 }
 
-/** A value parser for an address to listen on: port 0 means any. */
+/** A value parser for an address to listen on. Port 0 means any free port. */
 export function listenAddress(): ValueParser<"sync", Address> {
   return addressParser(0);
 }
 
-/** A value parser for an address to connect to: there must be a port. */
+/** A value parser for an address to connect to. Port 0 is rejected. */
 export function connectAddress(): ValueParser<"sync", Address> {
   return addressParser(1);
 }
@@ -139,7 +139,7 @@ function nameOrIpv4(host: string, text: string): string {
   throw new SyntaxError(`${quote(host)} in ${quote(text)} is not a host name or an IP address`);
 }
 
-/** The address without its brackets, in the canonical form that URLs give it. */
+/** Returns the address without brackets, in the canonical form of URLs. */
 function ipv6(host: string, text: string): string {
   if (URL.canParse(`http://${host}`)) return new URL(`http://${host}`).hostname.slice(1, -1);
   throw new SyntaxError(`${quote(host)} in ${quote(text)} is not an IPv6 address`);

@@ -1,14 +1,10 @@
-/**
- * Rates of links on the command line, such as `100Mbit`.
- *
- * @module
- */
+/** Parses and formats link rates such as `100Mbit`. */
 
 import type { ValueParser } from "@optique/core/valueparser";
 import { quote } from "../quote.ts";
 import { valueParser } from "./value_parser.ts";
 
-/** Units in bits a second, the largest first. */
+/** Units in bits per second, largest first. */
 const UNITS = { Gbit: 1e9, Mbit: 1e6, kbit: 1e3 } as const;
 
 const FORM = /^(\d{1,9}(?:\.\d{1,6})?)([kMG]bit)(?:\/s)?$/;
@@ -17,11 +13,11 @@ const MIN = "8kbit";
 const MAX = "100Gbit";
 
 /**
- * Reads a rate in `kbit`, `Mbit` or `Gbit` a second; `100Mbit/s` is the same as `100Mbit`.
+ * Parses a rate in `kbit`, `Mbit` or `Gbit` per second; `/s` is optional.
  *
- * @returns Bytes a second.
- * @throws {SyntaxError} If the text is anything else; the message quotes it.
- * @throws {RangeError} If it is out of bounds.
+ * @returns Bytes per second.
+ * @throws {SyntaxError} quoting the text, if it is malformed.
+ * @throws {RangeError} if the rate is out of range.
  */
 export function parseBitRate(text: string): number {
   const [, digits, unit] = FORM.exec(text) ?? [];
@@ -35,15 +31,17 @@ export function parseBitRate(text: string): number {
   return bits / 8;
 }
 
-/** Writes a rate in the largest unit in which it is at least 1; {@linkcode parseBitRate} reads it
- * back if it is a whole number of kbit. */
+/**
+ * Formats a rate in the largest unit in which it is at least 1. Whole numbers of kbit round-trip
+ * through {@linkcode parseBitRate}.
+ */
 export function formatBitRate(bytesPerSecond: number): string {
   const bits = 8 * bytesPerSecond;
   const [unit, size] = Object.entries(UNITS).find(([, size]) => bits >= size) ?? ["kbit", 1e3];
   return `${Number((bits / size).toFixed(6))}${unit}`;
 }
 
-/** A value parser for the rate of a link; its value is in bytes a second. */
+/** A value parser for a link rate, in bytes per second. */
 export function bitRate(): ValueParser<"sync", number> {
   return valueParser({
     metavar: "RATE",

@@ -1,8 +1,6 @@
 /**
- * Planned faults on the command line: `2@3s`, `2@3s-5s` and `0,1/2,3,4@2s-8s`, or several of one
- * kind, separated by commas.
- *
- * @module
+ * Parses scheduled faults: `2@3s`, `2@3s-5s` and `0,1/2,3,4@2s-8s`, or comma-separated lists of one
+ * kind.
  */
 
 import type { ValueParser } from "@optique/core/valueparser";
@@ -17,11 +15,14 @@ import type { ProcessId } from "../../protocol/process.ts";
 import { quote } from "../quote.ts";
 import { valueParser } from "./value_parser.ts";
 
-/** Who, and when: no time contains a comma, so the next fault begins after one. */
+/**
+ * Matches `PROCESSES@TIME`. A time never contains a comma, so a comma after it starts the next
+ * fault.
+ */
 const FAULT = /([\d,/]+)@([^@,]+)(?:,(?=[^@]*@)|$)/y;
 const PROCESS = /^\d{1,3}$/;
 
-/** Options for planned faults, by what they plan. */
+/** The option for each kind of fault. */
 export const PLAN_OPTIONS = {
   crashes: "--crash",
   restarts: "--restart",
@@ -29,7 +30,7 @@ export const PLAN_OPTIONS = {
   cuts: "--cut",
 } as const satisfies Record<keyof FaultPlan, string>;
 
-/** A value parser for processes and moments: `2@3s`, or `2,3@3s,4@5s`. */
+/** A value parser for faults at a point in time: `2@3s`, or `2,3@3s,4@5s`. */
 export function plannedMoments(): ValueParser<"sync", readonly PlannedMoment[]> {
   return valueParser({
     metavar: "PROCESS@TIME,...",
@@ -40,91 +41,81 @@ export function plannedMoments(): ValueParser<"sync", readonly PlannedMoment[]> 
   });
 }
 
-/** A value parser for processes and spells: `2@3s-5s`. */
+/** A value parser for faults that last for an interval: `2@3s-5s`. */
 export function plannedSpells(): ValueParser<"sync", readonly PlannedSpell[]> {
   return valueParser({
     metavar: "PROCESS@FROM-UNTIL,...",
     example: "2@3s-5s",
     parse: parseSpells,
-    format: (spells) => spells.map((spell) => `${spell.process}@${formatSpell(spell)}`).join(","),
+    format: (intervals) =>
+      intervals.map((interval) => `${interval.process}@${formatInterval(interval)}`).join(","),
   });
 }
 
-/** A value parser for cuts: `0,1/2,3,4@2s-8s`. */
+/** A value parser for partitions: `0,1/2,3,4@2s-8s`. */
 export function plannedCuts(): ValueParser<"sync", readonly PlannedCut[]> {
   return valueParser({
     metavar: "PART/PART@FROM-UNTIL,...",
     example: "0,1/2,3,4@2s-8s",
     parse: parseCuts,
     format: (cuts) =>
-      cuts.map((cut) => `${cut.parts.map(String).join("/")}@${formatSpell(cut)}`).join(","),
+      cuts.map((cut) => `${cut.parts.map(String).join("/")}@${formatInterval(cut)}`).join(","),
   });
 }
 
-/**
- * Reads processes and moments.
- *
- * @throws {SyntaxError} If the text is anything else; the message quotes it.
- */
+/** @throws {SyntaxError} quoting the text, if it is malformed. */
 export function parseMoments(text: string): readonly PlannedMoment[] {
-  const moments = faultsIn(text, "2@3s").flatMap(([who, when]) => {
+  const moments = splitFaults(text, "2@3s").flatMap(([who, when]) => {
     const atMs = parseDuration(when);
     return parsePart(who).map((process) => ({ process, atMs }));
   });
   return moments.sort((a, b) => a.atMs - b.atMs);
 }
 
-/**
- * Reads processes and spells.
- *
- * @throws {SyntaxError} If the text is anything else; the message quotes it.
- */
+/** @throws {SyntaxError} quoting the text, if it is malformed. */
 export function parseSpells(text: string): readonly PlannedSpell[] {
-  const spells = faultsIn(text, "2@3s-5s").flatMap(([who, when]) => {
-    const spell = parseSpell(when);
-    return parsePart(who).map((process) => ({ process, ...spell }));
+  const intervals = splitFaults(text, "2@3s-5s").flatMap(([who, when]) => {
+    const interval = parseInterval(when);
+    return parsePart(who).map((process) => ({ process, ...interval }));
   });
-  return spells.sort((a, b) => a.fromMs - b.fromMs);
+  return intervals.sort((a, b) => a.fromMs - b.fromMs);
 }
 
-/**
- * Reads cuts.
- *
- * @throws {SyntaxError} If the text is anything else, or a process is in two parts; the message quotes
- *   the text.
- */
+/** @throws {SyntaxError} quoting the text, if it is malformed or puts a process on two sides. */
 export function parseCuts(text: string): readonly PlannedCut[] {
   const example = "0,1/2,3,4@2s-8s";
-  const cuts = faultsIn(text, example).map(([who, when]) => {
+  const cuts = splitFaults(text, example).map(([who, when]) => {
     const parts = who.split("/").map(parsePart);
     if (parts.length < 2) {
       throw new SyntaxError(`${quote(who)} has no second part: write two, such as ${example}`);
     }
     const all = parts.flat();
     const twice = all.find((process, index) => all.indexOf(process) !== index);
-    if (twice !== undefined) throw new SyntaxError(`Process ${twice} is twice in ${quote(who)}`);
-    return { parts, ...parseSpell(when) };
+    if (twice !== undefined) {
+      throw new SyntaxError(`Process ${twice} appears twice in ${quote(who)}`);
+    }
+    return { parts, ...parseInterval(when) };
   });
   return cuts.sort((a, b) => a.fromMs - b.fromMs);
 }
 
 /**
- * Refuses a plan that a group of this size can't follow.
+ * Checks that a group of this size can follow the plan.
  *
- * @throws {RangeError} If a process doesn't exist, or is killed or stopped while it is dead, or
- *   started while it lives; the message begins with the option.
+ * @throws {RangeError} if a process doesn't exist, is killed or stopped while it is dead, or is
+ * restarted while it is alive. The message starts with the option.
  */
 export function checkPlan(plan: FaultPlan, processes: number): void {
   for (const [kind, option] of Object.entries(PLAN_OPTIONS)) {
-    for (const process of processesIn(plan, kind as keyof FaultPlan)) {
+    for (const process of affectedProcesses(plan, kind as keyof FaultPlan)) {
       if (process < processes) continue;
       throw new RangeError(
-        `${option}: there is no process ${process}, only 0 to ${processes - 1}; ` +
-          "whoever is started again keeps its number here",
+        `${option}: there is no process ${process}, only 0 to ${processes - 1}; a restarted ` +
+          "process keeps its number here",
       );
     }
   }
-  const turns = [
+  const steps = [
     ...plan.crashes.map((moment) => ({ ...moment, option: PLAN_OPTIONS.crashes })),
     ...plan.restarts.map((moment) => ({ ...moment, option: PLAN_OPTIONS.restarts })),
     ...plan.stops.map(({ process, fromMs }) => (
@@ -132,7 +123,7 @@ export function checkPlan(plan: FaultPlan, processes: number): void {
     )),
   ].sort((a, b) => a.atMs - b.atMs);
   const dead = new Set<ProcessId>();
-  for (const { process, atMs, option } of turns) {
+  for (const { process, atMs, option } of steps) {
     const isRestart = option === PLAN_OPTIONS.restarts;
     if (dead.has(process) !== isRestart) {
       const [state, remedy] = isRestart
@@ -149,13 +140,12 @@ export function checkPlan(plan: FaultPlan, processes: number): void {
   }
 }
 
-function processesIn(plan: FaultPlan, kind: keyof FaultPlan): readonly ProcessId[] {
+function affectedProcesses(plan: FaultPlan, kind: keyof FaultPlan): readonly ProcessId[] {
   if (kind === "cuts") return plan.cuts.flatMap(({ parts }) => parts.flat());
   return plan[kind].map(({ process }) => process);
 }
 
-/** Splits a text into faults. */
-function faultsIn(text: string, example: string): (readonly [who: string, when: string])[] {
+function splitFaults(text: string, example: string): (readonly [who: string, when: string])[] {
   const faults: [string, string][] = [];
   FAULT.lastIndex = 0;
   for (let position = 0; position < text.length; position = FAULT.lastIndex) {
@@ -174,12 +164,12 @@ function parsePart(text: string): readonly ProcessId[] {
   });
 }
 
-function parseSpell(text: string): Omit<PlannedSpell, "process"> {
+function parseInterval(text: string): Omit<PlannedSpell, "process"> {
   const { minMs: fromMs, maxMs: untilMs } = parseDurationRange(text);
   if (fromMs < untilMs) return { fromMs, untilMs };
-  throw new SyntaxError(`${quote(text)} is only a moment: write a range such as 3s-5s`);
+  throw new SyntaxError(`${quote(text)} is a single point in time: write a range such as 3s-5s`);
 }
 
-function formatSpell({ fromMs, untilMs }: Omit<PlannedSpell, "process">): string {
+function formatInterval({ fromMs, untilMs }: Omit<PlannedSpell, "process">): string {
   return `${formatDuration(fromMs)}-${formatDuration(untilMs)}`;
 }

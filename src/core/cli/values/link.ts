@@ -1,8 +1,4 @@
-/**
- * What a link does to datagrams, on the command line: `delay=40ms,loss=1%`.
- *
- * @module
- */
+/** The `--link` option, which describes an emulated link: `delay=40ms,loss=1%`. */
 
 import type { ValueParser } from "@optique/core/valueparser";
 import {
@@ -15,20 +11,19 @@ import {
 import { maybe } from "../options.ts";
 import { valueParser } from "./value_parser.ts";
 
-/** The option `--link`, with its description and its default. */
-export function linkOption(does: string, without = " (default: nothing)") {
+/** Declares `--link`. The help lists the syntax between `purpose` and `defaultNote`. */
+export function linkOption(purpose: string, defaultNote = " (default: nothing)") {
   return maybe(
     "--link",
     link(),
-    `${does}: delay=40ms, jitter=5ms, loss=1%, duplicate=1%, reorder=1%, or several of them, ` +
-      `separated by commas${without}`,
+    `${purpose}: delay=40ms, jitter=5ms, loss=1%, duplicate=1%, reorder=1%, or several of them, ` +
+      `separated by commas${defaultNote}`,
   );
 }
 
-/** The knobs of a link. */
 const KEYS = ["delay", "jitter", "loss", "duplicate", "reorder"];
 
-/** A value parser for the knobs of a link; knobs that aren't named stay unset. */
+/** A value parser for a link's parameters. Omitted ones stay unset. */
 export function link(): ValueParser<"sync", Partial<LinkSpec>> {
   return valueParser({
     metavar: "LINK",

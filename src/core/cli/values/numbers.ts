@@ -1,8 +1,4 @@
-/**
- * Numbers on the command line: whole ones, powers of two, ranges, how many runs, and seconds.
- *
- * @module
- */
+/** Parsers for numeric options: integers, powers of two, ranges, run counts and seconds. */
 
 import type { NonEmptyString } from "@optique/core/nonempty";
 import type { ValueParser } from "@optique/core/valueparser";
@@ -11,19 +7,15 @@ import type { Millis } from "../../protocol/process.ts";
 import { quote } from "../quote.ts";
 import { valueParser } from "./value_parser.ts";
 
-/** The smallest and the largest accepted number, both safe integers of 0 or more. */
+/** Inclusive bounds. Both are non-negative safe integers. */
 export interface Bounds {
-  /** The smallest. */
   readonly min: number;
-  /** The largest. */
   readonly max: number;
 }
 
-/** All whole numbers from the first to the last. */
+/** An inclusive range of integers, with `first <= last`. */
 export interface NumberRange {
-  /** The first. */
   readonly first: number;
-  /** The last; not below the first. */
   readonly last: number;
 }
 
@@ -32,18 +24,17 @@ const RUNS: Bounds = { min: 1, max: 1_000_000_000 };
 const SECONDS_MAX = 1_000_000_000;
 
 /**
- * Reads a whole number in decimal digits, without sign, exponent, fraction or spaces.
+ * Parses a decimal integer without sign, exponent or spaces.
  *
- * @throws {RangeError} If the text is anything else or out of bounds; the message gives the
- *   accepted numbers and quotes the text.
+ * @throws {RangeError} if the text is malformed or out of bounds. The message gives the bounds and
+ * quotes the text.
  */
 export function parseWholeNumber(text: string, bounds: Bounds): number {
-  const number = numberWithin(text, bounds);
+  const number = parseWithin(text, bounds);
   if (number >= 0) return number;
-  throw new RangeError(`expected ${describe(bounds)}, got ${quote(text)}`);
+  throw new RangeError(`expected ${describeBounds(bounds)}, got ${quote(text)}`);
 }
 
-/** A value parser for a whole number within bounds. */
 export function wholeNumber(metavar: NonEmptyString, bounds: Bounds): ValueParser<"sync", number> {
   return valueParser({
     metavar,
@@ -53,14 +44,14 @@ export function wholeNumber(metavar: NonEmptyString, bounds: Bounds): ValueParse
   });
 }
 
-/** A value parser for a power of two within bounds, which are powers of two as well. */
+/** A value parser for a power of two. The bounds must be powers of two as well. */
 export function powerOfTwo(metavar: NonEmptyString, bounds: Bounds): ValueParser<"sync", number> {
   const { min, max } = bounds;
   return valueParser({
     metavar,
     example: `${min}`,
     parse(text) {
-      const number = numberWithin(text, bounds);
+      const number = parseWithin(text, bounds);
       if (number > 0 && (number & (number - 1)) === 0) return number;
       throw new RangeError(`expected a power of two from ${min} to ${max}, got ${quote(text)}`);
     },
@@ -69,27 +60,25 @@ export function powerOfTwo(metavar: NonEmptyString, bounds: Bounds): ValueParser
 }
 
 /**
- * Reads a whole number, or two with `..` between them.
+ * Parses `N` or `FIRST..LAST`.
  *
- * @throws {RangeError} If the text is anything else, a number is out of bounds, or the second is below
- *   the first; the message quotes the text.
+ * @throws {RangeError} quoting the text, if it is malformed, out of bounds or descending.
  */
 export function parseNumberRange(text: string, bounds: Bounds): NumberRange {
-  const ends = text.split("..").map((end) => numberWithin(end, bounds));
+  const ends = text.split("..").map((end) => parseWithin(end, bounds));
   const [first = NaN, last = first] = ends;
   if (ends.length <= 2 && first <= last) return { first, last };
   const example = `${bounds.min}..${bounds.max}`;
   throw new RangeError(
-    `expected ${describe(bounds)}, or a range such as ${example}, got ${quote(text)}`,
+    `expected ${describeBounds(bounds)}, or a range such as ${example}, got ${quote(text)}`,
   );
 }
 
-/** Writes a range as {@linkcode parseNumberRange} reads it. */
+/** The inverse of {@linkcode parseNumberRange}. */
 export function formatNumberRange({ first, last }: NumberRange): string {
   return first === last ? String(first) : `${first}..${last}`;
 }
 
-/** A value parser for a whole number within bounds, or a range of them. */
 export function numberRange(
   metavar: NonEmptyString,
   bounds: Bounds,
@@ -102,15 +91,15 @@ export function numberRange(
   });
 }
 
-/** A value parser for the number of runs of a campaign: Infinity for `forever`. */
+/** A value parser for a campaign's number of runs. `forever` yields Infinity. */
 export function runCount(): ValueParser<"sync", number> {
   return valueParser({
     metavar: "K",
     example: "1",
     parse(text) {
-      const runs = text === FOREVER ? Infinity : numberWithin(text, RUNS);
+      const runs = text === FOREVER ? Infinity : parseWithin(text, RUNS);
       if (runs > 0) return runs;
-      throw new RangeError(`expected ${describe(RUNS)}, or ${FOREVER}, got ${quote(text)}`);
+      throw new RangeError(`expected ${describeBounds(RUNS)}, or ${FOREVER}, got ${quote(text)}`);
     },
     format: (runs) => runs === Infinity ? FOREVER : String(runs),
     complete: () => [FOREVER],
@@ -118,11 +107,10 @@ export function runCount(): ValueParser<"sync", number> {
 }
 
 /**
- * Reads a number of seconds, up to three decimals allowed, or a duration with its unit, such as `2s`
- * and `2m`.
+ * Parses seconds with up to three decimals, or a duration with a unit, such as `2s` or `2m`.
  *
  * @returns Whole milliseconds.
- * @throws {SyntaxError} If the text is anything else, or more than a billion seconds.
+ * @throws {SyntaxError} if the text is malformed, or exceeds a billion seconds.
  */
 export function parseSeconds(text: string): Millis {
   const seconds = /^\d+(\.\d{1,3})?$/.test(text) ? Number(text) : NaN;
@@ -131,12 +119,12 @@ export function parseSeconds(text: string): Millis {
   throw new SyntaxError(`expected seconds such as 60 or 0.5, or 2m, got ${quote(text)}`);
 }
 
-/** Writes what {@linkcode parseSeconds} reads. */
+/** The inverse of {@linkcode parseSeconds}. */
 export function formatSeconds(ms: Millis): string {
   return String(ms / 1000);
 }
 
-/** A value parser for a number of seconds; its value is in milliseconds. */
+/** A value parser that reads seconds and yields milliseconds. */
 export function seconds(): ValueParser<"sync", Millis> {
   return valueParser({
     metavar: "SECONDS",
@@ -146,12 +134,12 @@ export function seconds(): ValueParser<"sync", Millis> {
   });
 }
 
-/** The number in these digits; NaN if there is anything else, or the number is out of bounds. */
-function numberWithin(text: string, { min, max }: Bounds): number {
+/** Returns NaN if the text isn't an integer within the bounds. */
+function parseWithin(text: string, { min, max }: Bounds): number {
   const number = /^\d{1,16}$/.test(text) ? Number(text) : NaN;
   return number >= min && number <= max ? number : NaN;
 }
 
-function describe({ min, max }: Bounds): string {
+function describeBounds({ min, max }: Bounds): string {
   return `a whole number from ${min} to ${max}`;
 }

@@ -1,8 +1,4 @@
-/**
- * Multicast orders on the command line: one, or several such as `none,lamport`.
- *
- * @module
- */
+/** Parsers for multicast orders: a single one, or a list such as `none,lamport`. */
 
 import type { ValueParser } from "@optique/core/valueparser";
 import { type Order, ORDERS } from "../../protocol/process.ts";
@@ -10,28 +6,24 @@ import { quote } from "../quote.ts";
 import { valueParser } from "./value_parser.ts";
 import { completeList, parseDistinct, parseWord } from "./words.ts";
 
-/** Reads the name of an order. */
 function parseOrderName(text: string): Order {
   if (text === "") throw new SyntaxError(`An order is empty: use ${ORDERS.join(", ")}`);
   return parseWord(text, { noun: "order", known: ORDERS }, 2);
 }
 
 /**
- * Reads one or more orders, separated by commas, and keeps their sequence.
+ * Parses a comma-separated list of orders.
  *
- * @throws {SyntaxError} If there is none, or one that doesn't exist or is given twice; the message
- *   names it.
+ * @throws {SyntaxError} if an order is empty, unknown or repeated.
  */
 export function parseOrderList(text: string): readonly Order[] {
   return parseDistinct(text, parseOrderName, "The order ");
 }
 
-/** Writes orders as {@linkcode parseOrderList} reads them. */
 export function formatOrderList(orders: readonly Order[]): string {
   return orders.join(",");
 }
 
-/** A value parser for one or more orders. */
 export function orderList(): ValueParser<"sync", readonly Order[]> {
   return valueParser({
     metavar: "ORDER,...",
@@ -42,7 +34,6 @@ export function orderList(): ValueParser<"sync", readonly Order[]> {
   });
 }
 
-/** A value parser for one order. */
 export function order(): ValueParser<"sync", Order> {
   return valueParser({
     metavar: "ORDER",

@@ -1,8 +1,4 @@
-/**
- * Names of files and folders. The command checks whether they exist.
- *
- * @module
- */
+/** Parsers for paths. The command checks whether they exist. */
 
 import type { Suggestion } from "@optique/core/parser";
 import type { ValueParser } from "@optique/core/valueparser";
@@ -10,11 +6,11 @@ import { quote, refuseDamaged } from "../quote.ts";
 import { valueParser } from "./value_parser.ts";
 
 /**
- * Reads the name of a file or folder. A leading hyphen is refused: most likely the user forgot a
- * value, and this is the next option.
+ * Validates a path. A leading hyphen is rejected, because it usually means that the user forgot the
+ * value and this is the next option.
  *
- * @throws {SyntaxError} If the name is empty, begins with a hyphen, has a NUL in it, or was given in
- *   another encoding than UTF-8.
+ * @throws {SyntaxError} if the path is empty, starts with a hyphen, contains NUL or isn't valid
+ * UTF-8.
  */
 export function parsePath(text: string): string {
   if (text === "") throw new SyntaxError("The name of a file or folder is empty");
@@ -26,17 +22,15 @@ export function parsePath(text: string): string {
   return text;
 }
 
-/** A value parser for the name of a file. */
 export function file(metavar: "FILE" | "CONFIG" = "FILE"): ValueParser<"sync", string> {
   return pathParser(metavar, "file");
 }
 
-/** A value parser for the name of a folder. */
 export function directory(): ValueParser<"sync", string> {
   return pathParser("DIR", "directory");
 }
 
-/** Lets the shell complete names of files or folders after the prefix. */
+/** Returns a suggestion that makes the shell complete paths. */
 export function completePath(prefix: string, type: "file" | "directory"): Suggestion {
   return { kind: "file", type, pattern: prefix };
 }

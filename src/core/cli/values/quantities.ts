@@ -1,8 +1,4 @@
-/**
- * Quantities on the command line: durations, sizes in bytes, percentages and rates.
- *
- * @module
- */
+/** Parsers for quantities: durations, byte sizes, percentages and rates. */
 
 import type { ValueParser } from "@optique/core/valueparser";
 import {
@@ -18,7 +14,6 @@ import { quote } from "../quote.ts";
 import { valueParser } from "./value_parser.ts";
 import type { Bounds } from "./numbers.ts";
 
-/** The value that switches something off. */
 const OFF = "off";
 
 const SIZE = /^(\d{1,16})(B|KiB|MiB|GiB)?$/;
@@ -28,16 +23,16 @@ const MIB_BYTES = 1024 * KIB_BYTES;
 const GIB_BYTES = 1024 * MIB_BYTES;
 const RATE = /^(\d{1,9}(?:\.\d{1,9})?|\.\d{1,9})\/(s|min|h)$/;
 const UNIT_SECONDS: Readonly<Record<string, number>> = { s: 1, min: 60, h: 3600 };
-/** The greatest rate, a second. */
+/** Per second. */
 const RATE_MAX = 1000;
-/** The least rate above 0, a second: once an hour. */
+/** Per second: once an hour. */
 const RATE_MIN = 1 / 3600;
 
 /**
- * Reads a duration within bounds, such as `250ms` or `2m`.
+ * Parses a duration such as `250ms` or `2m`.
  *
- * @throws {SyntaxError} If the text is not a duration.
- * @throws {RangeError} If the duration is out of bounds; the message gives the bounds.
+ * @throws {SyntaxError} if the text is not a duration.
+ * @throws {RangeError} giving the bounds, if the duration is outside them.
  */
 export function parseBoundedDuration(text: string, { minMs, maxMs }: DurationRange): Millis {
   const ms = parseDuration(text);
@@ -48,11 +43,11 @@ export function parseBoundedDuration(text: string, { minMs, maxMs }: DurationRan
 }
 
 /**
- * Reads an interval of at most `maxMs`: a duration, `10ms`, or a range that each one is drawn from,
- * `5-20ms` or `5ms-1s`.
+ * Parses an interval: either a fixed duration, `10ms`, or a range to draw from, `5-20ms` or
+ * `5ms-1s`.
  *
- * @throws {SyntaxError} If the text is neither.
- * @throws {RangeError} If the interval may be longer than `maxMs`.
+ * @throws {SyntaxError} if the text is neither.
+ * @throws {RangeError} if the interval can exceed `maxMs`.
  */
 export function parseInterval(text: string, maxMs: Millis): DurationRange {
   const range = parseDurationRange(text);
@@ -62,7 +57,7 @@ export function parseInterval(text: string, maxMs: Millis): DurationRange {
   );
 }
 
-/** Writes an interval as {@linkcode parseInterval} reads it. */
+/** The inverse of {@linkcode parseInterval}. */
 export function formatInterval({ minMs, maxMs }: DurationRange): string {
   if (minMs === maxMs) return formatDuration(minMs);
   const first = formatDuration(minMs);
@@ -71,7 +66,7 @@ export function formatInterval({ minMs, maxMs }: DurationRange): string {
   return `${sameUnit ? parseFloat(first) : first}-${second}`;
 }
 
-/** A value parser for a duration within bounds; its value is in milliseconds. */
+/** A value parser for a bounded duration, in milliseconds. */
 export function duration(bounds: DurationRange): ValueParser<"sync", Millis> {
   return valueParser({
     metavar: "DURATION",
@@ -91,13 +86,12 @@ export function interval(maxMs: Millis): ValueParser<"sync", DurationRange> {
   });
 }
 
-/** Writes bounds for help and error messages: `10ms to 1m`. */
+/** Formats bounds for help and error messages: `10ms to 1m`. */
 export function formatBounds({ minMs, maxMs }: DurationRange): string {
   return `${formatDuration(minMs)} to ${formatDuration(maxMs)}`;
 }
 
-/** A value parser for a duration within bounds; its value is in milliseconds, null for `off`, or
- * another word for that. */
+/** Like {@linkcode duration}, but also accepts the keyword `off`, which yields null. */
 export function durationOrOff(
   bounds: DurationRange,
   off = OFF,
@@ -112,10 +106,10 @@ export function durationOrOff(
 }
 
 /**
- * Reads a whole number of bytes, KiB (1024 bytes), MiB or GiB, within bounds in bytes.
- * `KB` and `MB` are refused: to some they are 1000, to others 1024.
+ * Parses an integer size in bytes, KiB, MiB or GiB. `KB` and `MB` are rejected, because they may
+ * mean either 1000 or 1024.
  *
- * @throws {RangeError} If the text is anything else; the message quotes it.
+ * @throws {RangeError} quoting the text, if it is malformed or out of bounds.
  */
 export function parseByteSize(text: string, { min, max }: Bounds): number {
   const [, digits, unit] = SIZE.exec(text) ?? [];
@@ -130,7 +124,7 @@ export function parseByteSize(text: string, { min, max }: Bounds): number {
   );
 }
 
-/** Writes a size in the largest unit that leaves a whole number; plain bytes have no unit. */
+/** Formats a size in the largest unit that divides it. Plain bytes have no unit. */
 export function formatByteSize(sizeBytes: number): string {
   if (sizeBytes > 0 && sizeBytes % GIB_BYTES === 0) return `${sizeBytes / GIB_BYTES}GiB`;
   if (sizeBytes > 0 && sizeBytes % MIB_BYTES === 0) return `${sizeBytes / MIB_BYTES}MiB`;
@@ -138,7 +132,6 @@ export function formatByteSize(sizeBytes: number): string {
   return `${sizeBytes}`;
 }
 
-/** A value parser for a size within bounds in bytes. */
 export function byteSize(bounds: Bounds): ValueParser<"sync", number> {
   return valueParser({
     metavar: "BYTES",
@@ -154,7 +147,7 @@ function unitBytes(unit: string | undefined): number {
   return unit === "KiB" ? KIB_BYTES : 1;
 }
 
-/** A value parser for a percentage from `0%` to `100%`; its value is a share from 0 to 1. */
+/** A value parser that reads `0%` to `100%` and yields a fraction from 0 to 1. */
 export function percentage(): ValueParser<"sync", number> {
   return valueParser({
     metavar: "PERCENT",
@@ -165,11 +158,11 @@ export function percentage(): ValueParser<"sync", number> {
 }
 
 /**
- * Reads a rate: a number, decimals allowed, and one of the units `/s`, `/min` and `/h`; or `off`.
+ * Parses `off`, or a decimal number with the unit `/s`, `/min` or `/h`.
  *
- * @returns How many a second; 0 for `off`.
- * @throws {SyntaxError} If the text is anything else; the message quotes it.
- * @throws {RangeError} If it is less than 1/h or more than 1000/s.
+ * @returns The rate per second, or 0 for `off`.
+ * @throws {SyntaxError} quoting the text, if it is malformed.
+ * @throws {RangeError} if the rate is below 1/h or above 1000/s.
  */
 export function parseRate(text: string): number {
   if (text === OFF) return 0;
@@ -184,15 +177,14 @@ export function parseRate(text: string): number {
   throw new RangeError(`expected a rate from 1/h to ${RATE_MAX}/s, or off, got ${quote(text)}`);
 }
 
-/** Writes a rate in the smallest unit in which it is at least 1, rounded to a millionth;
- * {@linkcode parseRate} reads it back. */
+/** Formats a rate in the smallest unit in which it is at least 1, rounded to six decimals. */
 export function formatRate(perSecond: number): string {
   if (perSecond === 0) return OFF;
   const unit = perSecond >= 1 ? "s" : perSecond * 60 >= 1 ? "min" : "h";
   return `${Number((perSecond * UNIT_SECONDS[unit]!).toFixed(6))}/${unit}`;
 }
 
-/** A value parser for a rate; its value is how many a second, 0 for `off`. */
+/** A value parser that yields a rate per second, or 0 for `off`. */
 export function rate(): ValueParser<"sync", number> {
   return valueParser({
     metavar: "RATE",

@@ -1,8 +1,4 @@
-/**
- * Topologies on the command line, and the names of their regions.
- *
- * @module
- */
+/** Parsers for topology and region names. */
 
 import type { ValueParser } from "@optique/core/valueparser";
 import { quote } from "../quote.ts";
@@ -10,7 +6,7 @@ import { completePath, parsePath } from "./path.ts";
 import { valueParser } from "./value_parser.ts";
 import { AWS_2020, BUILT_IN_TOPOLOGIES } from "../../host/links/topologies.ts";
 
-/** A value parser for the name of a built-in topology or of a file; either is a string. */
+/** A value parser for the name of a built-in topology or a topology file. */
 export function topology(): ValueParser<"sync", string> {
   return valueParser({
     metavar: "TOPOLOGY",
@@ -22,17 +18,17 @@ export function topology(): ValueParser<"sync", string> {
 }
 
 /**
- * Reads the name of a region: as in topology files, anything without blanks and control characters. It
- * can't begin with a hyphen, like an option. The command checks whether the topology has this region.
+ * Validates a region name. As in topology files, it has no whitespace or control characters. The
+ * command checks whether the topology has this region.
  *
- * @throws {SyntaxError} If the text is empty, has a blank in it, or begins with a hyphen.
+ * @throws {SyntaxError} if the name is empty, has such a character, or starts with a hyphen like an
+ * option.
  */
 export function parseRegion(text: string): string {
   if (/^(?!-)[^\s\p{Cc}]+$/u.test(text)) return text;
   throw new SyntaxError(`expected the name of a region, such as us-east-1, got ${quote(text)}`);
 }
 
-/** A value parser for the name of a region. */
 export function region(): ValueParser<"sync", string> {
   return valueParser({
     metavar: "REGION",

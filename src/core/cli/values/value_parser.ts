@@ -1,35 +1,29 @@
-/**
- * The bridge between functions that read a value, which throw errors, and the command-line parser,
- * which returns them.
- *
- * @module
- */
+/** Adapts parse functions, which throw errors, to Optique's value parsers, which return them. */
 
 import { text } from "@optique/core/message";
 import type { NonEmptyString } from "@optique/core/nonempty";
 import type { Suggestion } from "@optique/core/parser";
 import type { ValueParser } from "@optique/core/valueparser";
 
-/** How one kind of value is read, written and completed. */
+/** How to parse, format and complete one type of value. */
 export interface ValueKind<T> {
   /** The placeholder for the value in the help, such as `HOST:PORT`. */
   readonly metavar: NonEmptyString;
-  /** A text that {@linkcode ValueKind.parse} accepts. */
+  /** Any valid input. */
   readonly example: string;
-  /** Reads the value; throws a RangeError or SyntaxError with a one-line message otherwise. */
+  /** Throws a RangeError or a SyntaxError with a one-line message if the text is invalid. */
   readonly parse: (text: string) => T;
-  /** Writes the value so that {@linkcode ValueKind.parse} reads it back. */
+  /** The inverse of `parse`. */
   readonly format: (value: T) => string;
-  /** Suggestions for the shell; those that don't begin with the prefix are dropped. */
+  /** Shell completions. Strings that don't start with the prefix are filtered out. */
   readonly complete?: (prefix: string) => Iterable<string | Suggestion>;
 }
 
-/** A value parser for any text. */
 export function anyText(metavar: NonEmptyString): ValueParser<"sync", string> {
   return valueParser({ metavar, example: "", parse: String, format: String });
 }
 
-/** A value parser for the command line; only errors about the value become messages. */
+/** Creates an Optique value parser. Only RangeErrors and SyntaxErrors become usage messages. */
 export function valueParser<T>(kind: ValueKind<T>): ValueParser<"sync", T> {
   return {
     mode: "sync",
@@ -45,9 +39,9 @@ export function valueParser<T>(kind: ValueKind<T>): ValueParser<"sync", T> {
       }
     },
     *suggest(prefix) {
-      for (const offer of kind.complete?.(prefix) ?? []) {
-        if (typeof offer !== "string") yield offer;
-        else if (offer.startsWith(prefix)) yield { kind: "literal", text: offer };
+      for (const suggestion of kind.complete?.(prefix) ?? []) {
+        if (typeof suggestion !== "string") yield suggestion;
+        else if (suggestion.startsWith(prefix)) yield { kind: "literal", text: suggestion };
       }
     },
   };

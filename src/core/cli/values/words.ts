@@ -1,8 +1,4 @@
-/**
- * Words on the command line: a choice from a list, and names of processes.
- *
- * @module
- */
+/** Parsers for keywords and process names. */
 
 import type { NonEmptyString } from "@optique/core/nonempty";
 import { findSimilar } from "@optique/core/suggestion";
@@ -13,19 +9,19 @@ import { valueParser } from "./value_parser.ts";
 const NAME_LENGTH_MAX = 64;
 const NAME = /^[\p{L}\p{N}][\p{L}\p{N}._:-]*$/u;
 
-/** The accepted words, and what they stand for. */
+/** A set of accepted keywords. */
 export interface WordKind<Word extends string> {
-  /** The placeholder for a word in the help, such as `MODE`. */
+  /** The placeholder in the help, such as `MODE`. */
   readonly metavar: NonEmptyString;
-  /** What a word is, such as `partition mode`. */
+  /** What error messages call a keyword, such as `partition mode`. */
   readonly noun: string;
   readonly known: readonly Word[];
 }
 
 /**
- * Reads one of the known words.
+ * Parses one of the known keywords.
  *
- * @throws {SyntaxError} If it is unknown; the message quotes it and suggests a similar word.
+ * @throws {SyntaxError} if it is unknown. The message quotes it and suggests a similar one.
  */
 export function parseWord<Word extends string>(
   text: string,
@@ -39,7 +35,6 @@ export function parseWord<Word extends string>(
   throw new SyntaxError(`There is no ${noun} ${quote(text)}: ${hint}`);
 }
 
-/** A value parser for one of the known words. */
 export function word<Word extends string>(kind: WordKind<Word>): ValueParser<"sync", Word> {
   return valueParser({
     metavar: kind.metavar,
@@ -50,8 +45,7 @@ export function word<Word extends string>(kind: WordKind<Word>): ValueParser<"sy
   });
 }
 
-/** A value parser for one or more of the known words, separated by commas; duplicates count
- * once. */
+/** A value parser for comma-separated keywords. Duplicates are dropped. */
 export function wordList<Word extends string>(
   kind: WordKind<Word>,
 ): ValueParser<"sync", readonly Word[]> {
@@ -65,13 +59,14 @@ export function wordList<Word extends string>(
 }
 
 /**
- * Reads a name: 1 to 64 letters and digits of any script, dots, hyphens, underscores and colons,
- * a letter or a digit first. So a name fits into a line of a table and can't be taken for an option.
+ * Parses a name: 1 to 64 letters or digits of any script, dots, hyphens, underscores and colons,
+ * starting with a letter or a digit. Such a name fits into a table cell and can't be mistaken for
+ * an option.
  *
- * @throws {SyntaxError} If the text is anything else; the message quotes it.
+ * @throws {SyntaxError} quoting the text, if it is invalid.
  */
 export function parseName(text: string): string {
-  // Some programs on macOS write é as a letter and an accent.
+  // Some macOS programs write é as a letter plus a combining accent.
   const name = NAME.test(text) ? text : text.normalize("NFC");
   if (NAME.test(name) && [...name].length <= NAME_LENGTH_MAX) return name;
   throw new SyntaxError(
@@ -81,21 +76,19 @@ export function parseName(text: string): string {
   );
 }
 
-/** A value parser for the name of a process. */
 export function name(): ValueParser<"sync", string> {
   return valueParser({ metavar: "NAME", example: "a", parse: parseName, format: String });
 }
 
 /**
- * Reads one or more names, separated by commas, and keeps their order.
+ * Parses a comma-separated list of names.
  *
- * @throws {SyntaxError} If one of them is not a name, or is given twice; the message names it.
+ * @throws {SyntaxError} if a name is invalid or repeated.
  */
 export function parseNames(text: string): readonly string[] {
   return parseDistinct(text, parseName);
 }
 
-/** A value parser for one or more names. */
 export function names(): ValueParser<"sync", readonly string[]> {
   return valueParser({
     metavar: "NAME,...",
@@ -105,23 +98,24 @@ export function names(): ValueParser<"sync", readonly string[]> {
   });
 }
 
-/** Reads items that are separated by commas, without duplicates; error messages put `title` before
- * the item. */
+/**
+ * Parses comma-separated items and rejects duplicates. `prefix` precedes the item in that error.
+ */
 export function parseDistinct<Item extends string>(
   text: string,
   parse: (item: string) => Item,
-  title = "",
+  prefix = "",
 ): readonly Item[] {
   const items: Item[] = [];
   for (const word of text.split(",")) {
     const item = parse(word);
-    if (items.includes(item)) throw new SyntaxError(`${title}${item} is given twice`);
+    if (items.includes(item)) throw new SyntaxError(`${prefix}${item} is given twice`);
     items.push(item);
   }
   return items;
 }
 
-/** Completes a list with each known word that it doesn't contain yet. */
+/** Yields the list extended by each keyword that it doesn't contain yet. */
 export function* completeList(prefix: string, known: readonly string[]): Generator<string> {
   const written = prefix.slice(0, prefix.lastIndexOf(",") + 1);
   const taken = new Set(written.split(","));
