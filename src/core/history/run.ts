@@ -1,6 +1,6 @@
 /**
- * A run: the journals of a group that multicast in one order, and the facts stored beside them in
- * `run.json`.
+ * A run: the journals of a group that multicast in one order, and the metadata stored next to them
+ * in `run.json`.
  *
  * ```json
  * {"processes":3,"incomplete":[2],"latencyOf":"last-delivery","seed":7}
@@ -14,44 +14,46 @@ import type { Journal } from "./journal.ts";
 import { MAX_PROCESSES } from "./json_lines.ts";
 import { isWhole, parseObject } from "./json_values.ts";
 
-/** What the checkers judge. */
+/** The input of the checkers. */
 export interface Run {
-  /** How many processes the group had; their numbers are 0 to `processes - 1`. */
+  /** The number of processes, which are numbered from 0. */
   readonly processes: number;
   /** The available journals. A process that crashed or never answered may have none. */
   readonly journals: ReadonlyMap<ProcessId, Journal>;
-  /** Processes that did not reach the end of the run: crashed, hung, or cut short. A process
-   * without a journal is always among them. */
+  /**
+   * Processes that didn't reach the end of the run because they crashed, hung or were stopped.
+   * Includes every process without a journal.
+   */
   readonly incomplete: ReadonlySet<ProcessId>;
-  /** Those of them whose journals lack their last events. */
+  /** The incomplete processes whose journals are missing their last events. */
   readonly cut?: ReadonlySet<ProcessId>;
-  /** Processes that were started again, by their new numbers: which ones they had been. */
+  /** Maps each restarted process's new number to its previous one. */
   readonly returns?: ReadonlyMap<ProcessId, ProcessId>;
 }
 
 /** Where delivery latency is measured: at the last process, or at the sender itself. */
 export type LatencyOf = "last-delivery" | "own-delivery";
 
-/** The facts about a run that its journals do not hold. */
+/** The properties of a run that its journals don't record. */
 export interface RunFacts {
-  /** How many processes the group had. */
   readonly processes: number;
-  /** The processes that did not reach the end of the run. */
   readonly incomplete: ReadonlySet<ProcessId>;
-  /** Those of them whose logs lack their last events; undefined for none. */
+  /** See {@linkcode Run.cut}. */
   readonly cut?: ReadonlySet<ProcessId> | undefined;
-  /** Processes that were started again, as in a run; undefined for none. */
+  /** See {@linkcode Run.returns}. */
   readonly returns?: ReadonlyMap<ProcessId, ProcessId> | undefined;
-  /** `last-delivery` only if all clocks are one machine's. */
+  /** `last-delivery` only if all processes share one machine's clock. */
   readonly latencyOf: LatencyOf;
-  /** The number of events written to each process's log, by process number; null if unknown. A log
-   * with fewer was cut off. */
+  /**
+   * The number of events written to each process's log, or null if unknown. A log with fewer events
+   * was truncated.
+   */
   readonly events?: readonly (number | null)[];
-  /** Anything else the writer wants to keep: seed, interval, topology. */
+  /** Anything else to keep, such as the seed, interval and topology. */
   readonly metadata: Readonly<Record<string, unknown>>;
 }
 
-/** Writes facts as one line of JSON. Metadata can't override the other facts. */
+/** Formats the facts as one line of JSON. Metadata can't override the other fields. */
 export function formatRunFacts(facts: RunFacts): string {
   return JSON.stringify({
     ...facts.metadata,
@@ -69,22 +71,22 @@ function sorted(processes: ReadonlySet<ProcessId>): ProcessId[] {
 }
 
 /**
- * Reads facts back.
+ * The inverse of {@linkcode formatRunFacts}.
  *
- * @param absent Replaces facts missing from the text.
- * @throws {SyntaxError} The text is not JSON, or not an object.
- * @throws {RangeError} A fact is invalid or missing.
+ * @param defaults Used for fields missing from the text.
+ * @throws {SyntaxError} if the text is not a JSON object.
+ * @throws {RangeError} if a field is invalid or missing.
  */
 export function parseRunFacts(
   text: string,
-  absent: Partial<Omit<RunFacts, "metadata">> = {},
+  defaults: Partial<Omit<RunFacts, "metadata">> = {},
 ): RunFacts {
   const {
-    processes = absent.processes,
-    incomplete = absent.incomplete && [...absent.incomplete],
+    processes = defaults.processes,
+    incomplete = defaults.incomplete && [...defaults.incomplete],
     cut,
     returns,
-    latencyOf = absent.latencyOf,
+    latencyOf = defaults.latencyOf,
     events = [],
     ...metadata
   } = parseObject(text);

@@ -1,32 +1,29 @@
-/**
- * How the members of a group changed during a run, in short.
- *
- * @module
- */
+/** A summary of the membership changes during a run. */
 
 import type { Millis, ProcessId } from "../protocol/process.ts";
 import type { Departure } from "../protocol/view_record.ts";
 
-/** All that changed. */
 export interface ViewChanges {
-  /** How many views the group had. */
+  /** The number of views. */
   readonly count: number;
-  /** In the order in which it happened. */
+  /** In chronological order. */
   readonly departures: readonly Departed[];
-  /** The longest that a process stood still for a change; null if unknown. */
+  /** The longest that a view change blocked a process; null if unknown. */
   readonly longestStandstillMs: Millis | null;
-  /** The longest that a message waited for a change at a process that had it; null if unknown. */
+  /** The longest that a view change delayed the delivery of a received message; null if unknown. */
   readonly longestWaitMs: Millis | null;
 }
 
-/** Somebody who was no longer in the group. */
+/** A process that left the group or was excluded. */
 export interface Departed {
   readonly process: ProcessId;
-  /** It said goodbye, its process ended, or nothing came from it. */
+  /** Whether it left gracefully, exited or fell silent. */
   readonly why: Departure;
   /** The number of the first view without it. */
   readonly view: number;
-  /** The number under which it came back before the run ended: its own, or that of the process that was
-   * started in its place. Null if it didn't. */
+  /**
+   * The number with which it rejoined before the run ended: its own, or that of its restarted
+   * successor. Null if it didn't rejoin.
+   */
   readonly returned: ProcessId | null;
 }

@@ -1,11 +1,12 @@
 /**
- * The views of a process as lines of its log, each after the events that came before it.
+ * Formats and parses the view events in a process's log. Each follows the events that preceded the
+ * view.
  *
  * ```json
  * {"event":"view","process":1,"number":3,"members":[0,1,5],"left":[{"process":2,"why":"ended"}],"since":1732100000123.4,"at":1732100000171}
  * ```
  *
- * What is unknown, empty or 0 is omitted: `left`, `restored`, `since`, `at`.
+ * `left`, `restored`, `since` and `at` are omitted if they are unknown, empty or 0.
  *
  * @module
  */
@@ -17,7 +18,6 @@ import type { ProcessKeys } from "./process_keys.ts";
 
 const DEPARTURES: readonly unknown[] = ["left", "ended", "silent"] satisfies Departure[];
 
-/** Writes a view as a line. */
 export function formatView(process: ProcessId, view: ViewRecord): string {
   const { number, members, left, restored, since, at } = view;
   const line = {
@@ -34,17 +34,17 @@ export function formatView(process: ProcessId, view: ViewRecord): string {
 }
 
 /**
- * Reads a view; null if the fields aren't those of one.
+ * Parses a view, or returns null if the fields aren't a valid one.
  *
- * @param after How many events come before it.
+ * @param after The number of events before the view.
  * @param keys Numbers the processes.
  */
 export function readView(fields: JsonObject, after: number, keys: ProcessKeys): ViewRecord | null {
   const { number, members, left = [], restored = 0, since = NaN, at = NaN } = fields;
   if (!isWhole(number, 1, Number.MAX_SAFE_INTEGER) || !isWhole(restored, 0, after)) return null;
   if (!Array.isArray(members) || !Array.isArray(left)) return null;
-  const isGone = (gone: unknown) => isObject(gone) && DEPARTURES.includes(gone.why);
-  if (!left.every(isGone)) return null;
+  const isDeparture = (value: unknown) => isObject(value) && DEPARTURES.includes(value.why);
+  if (!left.every(isDeparture)) return null;
   const view = {
     after,
     restored,
@@ -59,7 +59,7 @@ export function readView(fields: JsonObject, after: number, keys: ProcessKeys): 
   return isKnown ? view : null;
 }
 
-/** A view with other numbers for its processes. */
+/** Returns a copy of the view with its processes renumbered. */
 export function renumberView(
   view: ViewRecord,
   numberOf: (process: ProcessId) => ProcessId,

@@ -1,24 +1,26 @@
-/**
- * Which messages had to wait for a change of the group's members.
- *
- * @module
- */
+/** Measures how view changes delayed deliveries. */
 
 import type { Millis } from "../protocol/process.ts";
 import { DELIVER, type Journal } from "./journal.ts";
 
-/** Whoever delivers at once notes both events at the same time, or almost. */
-const AT_ONCE_MS: Millis = 1;
+/** A delivery within this time of the arrival counts as immediate. */
+const IMMEDIATE_MS: Millis = 1;
 
-/** What waited for a view at a process. */
+/** The delays that one view change caused at one process. */
 export interface ViewWait {
-  /** How many messages had come before it, but were delivered only after the process stood still. */
+  /**
+   * The number of messages that arrived before the view was installed, but were delivered only
+   * after the view change had blocked the process.
+   */
   readonly waiting: number;
-  /** How long one of them waited at most, from its arrival or the last view on. */
+  /**
+   * The longest wait among them, measured from the arrival or from the previous view, whichever is
+   * later.
+   */
   readonly longestMs: Millis;
 }
 
-/** By view of a process: the messages that waited for it. */
+/** Returns the delays for each view in a journal. */
 export function waitsFor(journal: Journal): ViewWait[] {
   const { views } = journal;
   const waits = views.map(() => ({ waiting: 0, longestMs: 0 }));
@@ -32,12 +34,12 @@ export function waitsFor(journal: Journal): ViewWait[] {
     }
     const arrival = arrivals.get(message);
     arrivals.delete(message);
-    // What was delivered as soon as it came has waited for nothing.
-    if (arrival === undefined || !(at[event]! - at[arrival]! >= AT_ONCE_MS)) continue;
+    // A message that was delivered on arrival didn't wait.
+    if (arrival === undefined || !(at[event]! - at[arrival]! >= IMMEDIATE_MS)) continue;
     for (let view = views.length - 1; view >= 0 && views[view]!.after > arrival; view--) {
       if (views[view]!.since > at[event]!) continue;
       waits[view]!.waiting++;
-      // The time before the last view was spent waiting for that one.
+      // Time before the previous view is attributed to that view.
       const since = Math.max(at[arrival]!, views[view - 1]?.at ?? -Infinity);
       waits[view]!.longestMs = Math.max(waits[view]!.longestMs, views[view]!.at - since);
     }

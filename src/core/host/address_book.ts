@@ -1,19 +1,17 @@
 /**
- * Resolves host names for datagram senders that can't wait: lookups run in the background, and
- * datagrams sent before one succeeds are lost.
+ * A DNS cache for datagram senders, which can't block: lookups run in the background, and datagrams
+ * sent before the first one succeeds are lost.
  *
- * A name may have several addresses, and they change when its process moves. The book learns from the
- * socket which of them answer:
+ * A name may have several addresses, and they change when its process moves. The address book
+ * learns from the socket which of them answer:
  *
- * - While one address answers, datagrams go only there, even if the name no longer has it.
- * - While the peer is silent, they go to all addresses of the name and to the one that answered last,
- *   and the name is resolved again every few seconds.
- * - An address that the name has lost is dropped once it is known to be another process's, because then
- *   the answers aren't the peer's. Schedulers reuse addresses.
+ * - While one address answers, datagrams go only there, even if the name no longer resolves to it.
+ * - While the peer is silent, datagrams go to all addresses of the name and to the one that
+ *   answered last, and the name is resolved again every few seconds.
+ * - An address that the name no longer resolves to is dropped once it is known to belong to another
+ *   process, because then the answers aren't the peer's. Schedulers reuse addresses.
  *
- * There are no timers: sending drives all of this, so a peer that gets nothing costs nothing.
- *
- * @module
+ * Sending drives all of this, without timers, so an idle peer costs nothing.
  */
 
 import { type Address, formatAddress } from "../protocol/address.ts";
@@ -21,30 +19,37 @@ import type { DatagramSocket } from "./datagram_socket.ts";
 import { isOwnHost } from "./own_addresses.ts";
 import { isIP, resolveAll } from "./resolve.ts";
 
-/** A peer is silent if nothing has come from it this long after a datagram went there. */
+/** A peer counts as silent if nothing arrives from it within this time of a send. */
 export const SILENCE_MS = 1000;
 
-/** The time between lookups of a name that is unknown, or whose peer is silent. */
+/** The interval between lookups of a name that is unresolved, or whose peer is silent. */
 export const LOOK_UP_AGAIN_MS = 2000;
 
-/** The time between lookups of a name whose address answers: it may be another process's by now. */
+/**
+ * The interval between lookups of a name whose address answers. The address may have been
+ * reassigned.
+ */
 export const REFRESH_MS = 30_000;
 
-/** A datagram goes to at most this many addresses. If a name has more, they take turns. */
+/**
+ * A datagram goes to at most this many addresses. If a name has more, they are tried in rotation.
+ */
 export const MAX_FAN_OUT = 4;
 
 /** At most this many destinations are cached. */
 const MAX_ENTRIES = 2000;
 
-/** Where the datagrams for a `HOST:PORT` go. */
+/** The resolved addresses of a `HOST:PORT`. */
 export interface Destination {
-  /** Numbers destinations from 0. */
+  /** A dense index, from 0. */
   readonly index: number;
-  /** Send to each. It changes over time, and is empty while the host is unknown. */
+  /**
+   * Send to all of these. The list changes over time, and is empty while the host is unresolved.
+   */
   readonly addresses: readonly Deno.NetAddr[];
 }
 
-/** What a book needs from the operating system. */
+/** The resolver and the clock, which tests replace. */
 export interface AddressBookSystem {
   readonly resolve: typeof resolveAll;
   readonly now: () => number;
@@ -56,32 +61,32 @@ interface Entry extends Destination {
   readonly peer: NamedPeer | null;
 }
 
-/** What is known about a destination whose host is a name. */
+/** The state of a destination whose host is a name. */
 interface NamedPeer extends Address {
   /** The result of the last successful lookup. */
   listed: readonly string[];
   /** The address that answered last, listed or not. */
   chosen: string | null;
   isSilent: boolean;
-  /** Whether `chosen` has been heard since the last check. */
+  /** Whether anything has arrived from `chosen` since the last check. */
   isHeard: boolean;
   checkAt: number;
-  /** When the last lookup ended; Infinity during one. */
+  /** When the last lookup finished; Infinity during a lookup. */
   resolvedAt: number;
-  /** Counts the checks that found it silent, to rotate through many addresses. */
+  /** The number of checks that found the peer silent. It drives the rotation of addresses. */
   round: number;
 }
 
-/** Addresses that one socket can send to. */
+/** Resolves destinations for one socket. */
 export class AddressBook {
   readonly #family: 4 | 6;
   readonly #ownPort: number;
   readonly #system: AddressBookSystem;
   readonly #entries = new Map<string, Entry>();
-  /** The entries with names, by each IP address that they list or have chosen. */
+  /** The named entries, indexed by each IP address that they list or have chosen. */
   readonly #byHostname = new Map<string, Set<Entry>>();
 
-  /** Takes the socket's `onHeard`, so a socket has one book. */
+  /** Overwrites the socket's `onHeard`, so a socket can have only one address book. */
   constructor(
     socket: Pick<DatagramSocket, "address" | "onHeard">,
     system: AddressBookSystem = { resolve: resolveAll, now: () => performance.now() },
@@ -92,7 +97,7 @@ export class AddressBook {
     socket.onHeard = (from) => this.#hear(from);
   }
 
-  /** Where to send now. Call it for each datagram. */
+  /** Returns the current destination. Call it for each datagram. */
   find(address: Address): Destination {
     const key = formatAddress(address);
     const entry = this.#entries.get(key) ?? this.#add(key, address);
@@ -120,7 +125,7 @@ export class AddressBook {
     return entry;
   }
 
-  /** A full book evicts its oldest entry and reuses its index. */
+  /** When the cache is full, evicts the oldest entry and reuses its index. */
   #nextIndex(): number {
     const oldest = this.#entries.entries().next().value;
     if (oldest === undefined || this.#entries.size < MAX_ENTRIES) return this.#entries.size;
@@ -134,7 +139,7 @@ export class AddressBook {
     if (this.#byHostname.size === 0) return;
     const entries = this.#byHostname.get(hostname);
     if (entries === undefined) return;
-    // Not in the loop: choosing changes the set.
+    // Collect first, because `#choose` modifies the set.
     let answered: Entry[] | undefined;
     for (const entry of entries) {
       const peer = entry.peer!;
@@ -164,7 +169,10 @@ export class AddressBook {
     if (now - peer.resolvedAt >= intervalMs) void this.#lookUp(entry, peer);
   }
 
-  /** Whether another name at the same port has the chosen address: one of the two may be outdated. */
+  /**
+   * Whether another name with the same port lists the chosen address, so that one of the two may be
+   * stale.
+   */
   #isShared(peer: NamedPeer): boolean {
     for (const { peer: other } of this.#byHostname.get(peer.chosen ?? "") ?? []) {
       if (other !== peer && other!.port === peer.port && other!.listed.includes(peer.chosen!)) {
@@ -174,7 +182,7 @@ export class AddressBook {
     return false;
   }
 
-  /** Whether the name has lost the chosen address to another peer, or to this socket. */
+  /** Whether the chosen address now belongs to another peer, or to this socket. */
   #isReassigned(peer: NamedPeer): boolean {
     const { chosen, listed, port } = peer;
     if (chosen === null || listed.includes(chosen)) return false;
@@ -191,30 +199,32 @@ export class AddressBook {
     if (!isEvicted) this.#update(entry, peer, listed, peer.chosen);
   }
 
-  /** Changes a peer's addresses, and everything that follows from them. */
+  /** Updates a peer's addresses, the reverse index and the destination. */
   #update(entry: Entry, peer: NamedPeer, listed: readonly string[], chosen: string | null): void {
-    for (const hostname of candidatesOf(peer)) {
+    for (const hostname of candidateAddresses(peer)) {
       const entries = this.#byHostname.get(hostname)!;
       entries.delete(entry);
       if (entries.size === 0) this.#byHostname.delete(hostname);
     }
     peer.listed = listed;
     peer.chosen = chosen;
-    const candidates = candidatesOf(peer);
+    const candidates = candidateAddresses(peer);
     for (const hostname of candidates) {
       this.#byHostname.set(hostname, (this.#byHostname.get(hostname) ?? new Set()).add(entry));
     }
-    const hostnames = peer.isSilent || chosen === null ? inTurn(candidates, peer.round) : [chosen];
+    const hostnames = peer.isSilent || chosen === null
+      ? selectForRound(candidates, peer.round)
+      : [chosen];
     entry.addresses = hostnames.map((hostname) => udpAddress(hostname, peer.port));
   }
 }
 
-function candidatesOf({ listed, chosen }: NamedPeer): readonly string[] {
+function candidateAddresses({ listed, chosen }: NamedPeer): readonly string[] {
   return chosen === null || listed.includes(chosen) ? listed : [...listed, chosen];
 }
 
-/** The addresses whose turn it is. Sorted, because name servers shuffle them. */
-function inTurn(hostnames: readonly string[], round: number): readonly string[] {
+/** Returns this round's addresses. They are sorted first, because name servers shuffle them. */
+function selectForRound(hostnames: readonly string[], round: number): readonly string[] {
   if (hostnames.length <= MAX_FAN_OUT) return hostnames;
   const start = round % Math.ceil(hostnames.length / MAX_FAN_OUT) * MAX_FAN_OUT;
   return hostnames.toSorted().slice(start, start + MAX_FAN_OUT);

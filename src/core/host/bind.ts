@@ -9,10 +9,10 @@ import { resolveAll } from "./resolve.ts";
 import { listenError } from "./tcp_errors.ts";
 
 /**
- * Calls `listen` with the first address of the host that belongs to this machine. A name may also have
- * others, such as that of the machine on which the process ran before.
+ * Calls `listen` with the first address of the host that belongs to this machine. A name may also
+ * have others, such as that of the machine where the process ran before.
  *
- * @throws {Error} if that fails; the one-line message names the address.
+ * @throws {Error} naming the address, if binding fails.
  */
 export async function bind<Socket>(
   address: Address,

@@ -1,8 +1,6 @@
 /**
- * A UDP socket for protocol hosts: delivers datagrams by callback, marks turns of the event loop,
- * and sends without waiting.
- *
- * @module
+ * A UDP socket for protocol hosts. It delivers datagrams by callback, signals the end of each turn
+ * of the event loop, and sends without waiting.
  */
 
 import { setImmediate } from "node:timers";
@@ -12,8 +10,10 @@ import { SEALED_BEGINS, SEALED_EXTRA_BYTES } from "../wire/sealing/envelope.ts";
 import { bind } from "./bind.ts";
 import { decodeNote, Door, encodeNote, type Refusal } from "./door.ts";
 
-/** Datagrams are received back to back into blocks of this size, and payloads are views on them:
- * nothing is copied, and a block is freed with its last payload. */
+/**
+ * Datagrams are received back to back into blocks of this size, and payloads are views of them.
+ * Nothing is copied, and a block is freed with its last payload.
+ */
 const BLOCK_BYTES = 1024 * 1024;
 
 /** The largest UDP payload, and so the minimum free space in a block. */
@@ -23,38 +23,42 @@ const MAX_RECEIVED_BYTES = 65_536;
  * acknowledgements aren't starved. */
 const MAX_DATAGRAMS_PER_TURN = 128;
 
-/** How many more sockets it may have; and how many files a process may still open if it can't have all. */
+/**
+ * The most additional sockets to open. If descriptors run out, `SPARE_FILES` of them are closed
+ * again.
+ */
 const SIDE_PORTS = 7;
 const SPARE_FILES = 4;
 
-/** With more unfinished sends than this, the sender should wait. */
-const MANY_PENDING_SENDS = 256;
+/** With this many pending sends, the sender should back off. */
+const CONGESTED_PENDING_SENDS = 256;
 
-/** The most unfinished sends; further datagrams are lost, as in a full network queue. */
+/** The limit on pending sends. Further datagrams are dropped, as by a full network queue. */
 const MAX_PENDING_SENDS = 4096;
 
-/** A socket's callbacks. */
 export interface DatagramHandler {
-  /** A datagram arrived; its bytes are never reused. */
+  /** Called for each datagram. Its bytes are never reused. */
   receive(bytes: Uint8Array, from: Deno.NetAddr): void;
-  /** All waiting datagrams have been delivered: time to answer. */
+  /** Called after all waiting datagrams have been delivered, so that replies can be batched. */
   endTurn(): void;
-  /** Whether the turn of the last datagram needs an `endTurn`. If omitted, it always does; a turn
-   * costs about a tenth of handling a datagram. */
+  /**
+   * Whether the last datagram needs an `endTurn`; always, if omitted. A turn costs about a tenth as
+   * much as handling a datagram.
+   */
   needsTurn?(): boolean;
 }
 
-/** Traffic counts of a socket. */
 export interface DatagramCounts {
   /** Datagrams sent. */
   datagrams: number;
   /** Their payload bytes. */
   bytes: number;
-  /** Sends refused by the operating system, or made while too many were pending. */
+  /**
+   * Sends that the operating system rejected, or that were dropped because too many were pending.
+   */
   unsent: number;
 }
 
-/** A UDP socket that receives until it is closed. */
 export class DatagramSocket {
   readonly #socket: Deno.DatagramConn;
   readonly #handler: DatagramHandler;
@@ -63,23 +67,23 @@ export class DatagramSocket {
   readonly #seal: DatagramSeal<Deno.NetAddr> | null;
   readonly #counts: DatagramCounts = { datagrams: 0, bytes: 0, unsent: 0 };
   readonly #closed: Promise<void>[];
-  #side: readonly Deno.DatagramConn[] = [];
+  #sideSockets: readonly Deno.DatagramConn[] = [];
   #isClosed = false;
   #pendingSends = 0;
   #turnScheduled = false;
   #datagramsInTurn = 0;
 
-  /** The address it receives on, with the actual port. */
+  /** The bound address, with the actual port. */
   readonly address: Address;
 
-  /** Called with the source of each datagram that the handler gets, for the socket's address book. */
+  /** Called with the source of each accepted datagram. The socket's address book sets it. */
   onHeard: ((from: Deno.NetAddr) => void) | null = null;
 
   /**
-   * Opens a socket on `address`, port 0 for any.
+   * Opens a socket on `address`; port 0 means any free port.
    *
-   * @param door Lets datagrams in; open by default.
-   * @throws {Error} if that fails; the one-line message names the address.
+   * @param authenticator Admits datagrams. The default admits all.
+   * @throws {Error} naming the address, if binding fails.
    */
   static async open(
     address: Address,
@@ -101,49 +105,53 @@ export class DatagramSocket {
     this.#closed = [this.#receiveAll(socket)];
   }
 
-  /** What has been sent so far. */
   get counts(): Readonly<DatagramCounts> {
     return this.#counts;
   }
 
-  /** What is left of a datagram of this size for its text. */
+  /** Returns the payload capacity of a datagram of this size, after the overhead of encryption. */
   roomIn(datagramBytes: number): number {
     return this.#seal === null ? datagramBytes : datagramBytes - SEALED_EXTRA_BYTES;
   }
 
-  /** The ports of its other sockets. */
+  /** The ports of the additional sockets. */
   get sidePorts(): readonly number[] {
-    return this.#side.map(({ addr }) => (addr as Deno.NetAddr).port);
+    return this.#sideSockets.map(({ addr }) => (addr as Deno.NetAddr).port);
   }
 
-  /** Lets it receive at some more ports, each with a buffer of its own, unless it does already. Returns
-   * their numbers: fewer if the system has no more. */
+  /**
+   * Opens additional receive ports, each with its own kernel buffer, unless they are open already.
+   * Returns their numbers, which may be fewer if the system runs out.
+   */
   openSidePorts(): readonly number[] {
-    if (this.#side.length === 0 && !this.#isClosed) {
-      this.#side = this.#listenBeside();
-      for (const socket of this.#side) this.#closed.push(this.#receiveAll(socket));
+    if (this.#sideSockets.length === 0 && !this.#isClosed) {
+      this.#sideSockets = this.#openSideSockets();
+      for (const socket of this.#sideSockets) this.#closed.push(this.#receiveAll(socket));
     }
     return this.sidePorts;
   }
 
-  /** Whether so many sends are unfinished that the sender should wait for another turn. */
+  /** Whether the sender should wait for another turn, because too many sends are pending. */
   get isCongested(): boolean {
-    return this.#pendingSends >= MANY_PENDING_SENDS;
+    return this.#pendingSends >= CONGESTED_PENDING_SENDS;
   }
 
-  /** Sends a datagram and returns at once. The bytes must not change afterwards. A failed send is
-   * counted, and otherwise like a loss in transit.
+  /**
+   * Sends a datagram without waiting. The bytes must not change afterwards. A failed send is
+   * counted, and otherwise treated as a loss.
    *
-   * @param isForAll Whether others get the same bytes: then they are sealed once. */
-  send(bytes: Uint8Array, to: Deno.NetAddr, isForAll = false): void {
-    const datagram = this.#sealed(bytes, to, isForAll);
+   * @param isBroadcast Whether the same bytes go to other peers too, so that they are encrypted
+   * only once.
+   */
+  send(bytes: Uint8Array, to: Deno.NetAddr, isBroadcast = false): void {
+    const datagram = this.#sealed(bytes, to, isBroadcast);
     if (datagram !== null) this.#transmit(datagram, to);
   }
 
-  /** Null if it is sent later. */
-  #sealed(bytes: Uint8Array, to: Deno.NetAddr, isForAll = false): Uint8Array | null {
+  /** Returns null if the datagram is held back to be sent later. */
+  #sealed(bytes: Uint8Array, to: Deno.NetAddr, isBroadcast = false): Uint8Array | null {
     if (this.#seal === null) return bytes;
-    return this.#seal.seal(bytes, to, performance.now(), isForAll);
+    return this.#seal.seal(bytes, to, performance.now(), isBroadcast);
   }
 
   #transmit(bytes: Uint8Array, to: Deno.NetAddr): void {
@@ -157,11 +165,11 @@ export class DatagramSocket {
     this.#socket.send(bytes, to).then(this.#onSent, this.#onUnsent);
   }
 
-  /** Sends a datagram from each of its ports: afterwards, most firewalls let in there what comes back. */
+  /** Sends a datagram from every port, so that stateful firewalls admit replies to each. */
   sendFromAll(bytes: Uint8Array, to: Deno.NetAddr): void {
     this.send(bytes, to);
     if (this.#isClosed) return;
-    for (const socket of this.#side) {
+    for (const socket of this.#sideSockets) {
       const datagram = this.#sealed(bytes, to);
       if (datagram !== null) socket.send(datagram, to).catch(() => {});
     }
@@ -174,11 +182,10 @@ export class DatagramSocket {
     setImmediate(this.#onTurn);
   }
 
-  /** Stops receiving and sending. */
   async close(): Promise<void> {
     if (!this.#isClosed) {
       this.#isClosed = true;
-      for (const socket of [this.#socket, ...this.#side]) socket.close();
+      for (const socket of [this.#socket, ...this.#sideSockets]) socket.close();
     }
     await Promise.all(this.#closed);
   }
@@ -198,7 +205,7 @@ export class DatagramSocket {
     if (!this.#isClosed) this.#handler.endTurn();
   };
 
-  #listenBeside(): Deno.DatagramConn[] {
+  #openSideSockets(): Deno.DatagramConn[] {
     const sockets: Deno.DatagramConn[] = [];
     const address = { transport: "udp", hostname: this.address.host, port: 0 } as const;
     try {
@@ -209,22 +216,24 @@ export class DatagramSocket {
     return sockets;
   }
 
-  #take(bytes: Uint8Array, from: Deno.NetAddr): void {
+  #handleDatagram(bytes: Uint8Array, from: Deno.NetAddr): void {
     const note = decodeNote(bytes);
     if (note !== null) return this.#door.refusedBy(unmapHost(from.hostname), note);
-    const text = this.#seal !== null
+    const plaintext = this.#seal !== null
       ? this.#seal.receive(bytes, from, performance.now())
       : bytes[0] === SEALED_BEGINS && bytes.length >= SEALED_EXTRA_BYTES
       ? "sealed"
       : bytes;
-    if (text instanceof Uint8Array) {
+    if (plaintext instanceof Uint8Array) {
       this.onHeard?.(from);
-      this.#handler.receive(text, from);
-    } else if (text !== null) this.#refuse(text, from);
+      this.#handler.receive(plaintext, from);
+    } else if (plaintext !== null) this.#refuse(plaintext, from);
   }
 
-  #refuse(why: Refusal, from: Deno.NetAddr): void {
-    if (this.#door.refuse(unmapHost(from.hostname), why)) this.#transmit(encodeNote(why), from);
+  #refuse(reason: Refusal, from: Deno.NetAddr): void {
+    if (this.#door.refuse(unmapHost(from.hostname), reason)) {
+      this.#transmit(encodeNote(reason), from);
+    }
   }
 
   async #receiveAll(socket: Deno.DatagramConn): Promise<void> {
@@ -236,16 +245,16 @@ export class DatagramSocket {
         used = 0;
       }
       try {
-        // While datagrams are waiting, this loop stays in the same turn.
-        const room = block.subarray(used, used + MAX_RECEIVED_BYTES);
-        const [bytes, from] = await socket.receive(room);
+        // While datagrams are waiting, this loop stays in the same turn of the event loop.
+        const target = block.subarray(used, used + MAX_RECEIVED_BYTES);
+        const [bytes, from] = await socket.receive(target);
         if (this.#isClosed) return;
         used += bytes.length;
-        this.#take(bytes, from as Deno.NetAddr);
+        this.#handleDatagram(bytes, from as Deno.NetAddr);
       } catch (error) {
         if (this.#isClosed) return;
         if (!(error instanceof Deno.errors.ConnectionReset)) throw error;
-        // Windows reports an earlier datagram sent to a port where nobody listens.
+        // Windows reports here that an earlier datagram hit a closed port.
       }
       if (this.#handler.needsTurn?.() ?? true) this.scheduleTurn();
       if (++this.#datagramsInTurn >= MAX_DATAGRAMS_PER_TURN) await nextTurn();

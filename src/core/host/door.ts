@@ -1,8 +1,7 @@
 /**
- * Who may take part: anybody in an open group, and in a closed one whoever has its secret. Each process has
- * one door for all its sockets; it counts whom it turns away, and tells its user once.
- *
- * @module
+ * Admission to a group: an open group admits anyone, and a closed group only holders of its secret.
+ * Each process has one authenticator for all its sockets. It counts rejected traffic, and warns the
+ * user once per host.
  */
 
 import type { Refusal, Refusals } from "../wire/refusals.ts";
@@ -10,9 +9,12 @@ import type { DatagramSeal } from "../wire/sealing/datagram_seal.ts";
 
 export type { Refusal, Refusals };
 
-/** What people are told when somebody can't take part who may want to: here, and there; and as which refusal
- * the other side sees that. All others are accidents, or the work of strangers, and only count. */
-const TOLD = {
+/**
+ * The refusals that suggest a misconfigured peer. `local` is the warning for this side, `remote` is
+ * sent to the peer, and `mirrored` is the same refusal from the peer's point of view. Other
+ * refusals are accidents or attacks, and are only counted. The `remote` texts are wire format.
+ */
+const REPORTED = {
   open: {
     here: "has no secret, so it can't take part in this closed group",
     there: "this group is closed: give its secret with --secret-file",
@@ -38,111 +40,116 @@ export type ByteStream =
     "localAddr" | "remoteAddr" | "read" | "write" | "close" | "setKeepAlive" | "setNoDelay"
   >;
 
-/** Why a server doesn't let this process in. */
+/** A server rejected this process. */
 export class NotLetIn extends Error {}
 
 /** The server closed the connection without a reason, as a proxy does while its server is down. */
 export class ClosedInHandshake extends NotLetIn {}
 
-/** A refusal of which both sides are told. */
-export type ToldRefusal = keyof typeof TOLD;
+/** A refusal that is reported to both sides. */
+export type ToldRefusal = keyof typeof REPORTED;
 
-/** Returns what to tell the other side, or null if this refusal only counts. */
-export function reasonThere(why: Refusal): string | null {
-  return isTold(why) ? TOLD[why].there : null;
+/** Returns the reason to send to the peer, or null if this refusal is only counted. */
+export function reasonThere(reason: Refusal): string | null {
+  return isReported(reason) ? REPORTED[reason].there : null;
 }
 
-function isTold(why: string): why is ToldRefusal {
-  return Object.hasOwn(TOLD, why);
+function isReported(reason: string): reason is ToldRefusal {
+  return Object.hasOwn(REPORTED, reason);
 }
 
-/** The most hosts to tell of, and how long each must have been quiet to be told of again. */
-const MAX_TOLD = 100;
+/** The most hosts to warn about. A warning is repeated only after `QUIET_MS` without a refusal. */
+const MAX_TRACKED_HOSTS = 100;
 const QUIET_MS = 60_000;
 
-/** How often something has come up, and when it last did. */
+/** How often each key has occurred, and when it last did. */
 type Counts = Map<string, { count: number; at: number }>;
 
-/** What a secret does for a process. */
+/** Encryption and authentication with a group's secret. */
 export interface Seal {
-  /** For one socket. */
+  /** Creates the encryption state for one UDP socket. */
   datagrams(send: (datagram: Uint8Array, to: Deno.NetAddr) => void): DatagramSeal<Deno.NetAddr>;
-  /** The sealed stream over a connection that this process has opened. Calls `onChanged` if somebody else
-   * writes into it, which breaks it.
+  /**
+   * Runs the client's handshake and returns the encrypted stream. `onTampered` is called if a third
+   * party injects data, which breaks the stream.
    *
-   * @throws {Error} why there is none. */
-  connect(stream: ByteStream, onChanged: () => void): Promise<ByteStream>;
-  /** The same for one that the other side has opened; or why it isn't let in. Null if it ends before it has
-   * said enough.
+   * @throws {Error} if the handshake fails.
+   */
+  connect(stream: ByteStream, onTampered: () => void): Promise<ByteStream>;
+  /**
+   * Runs the server's handshake. Returns the encrypted stream, the reason for rejecting the client,
+   * or null if the client disconnects during the handshake.
    *
-   * @throws {Error} if it breaks. */
-  accept(stream: ByteStream, onChanged: () => void): Promise<ByteStream | Refusal | null>;
+   * @throws {Error} if the connection breaks.
+   */
+  accept(stream: ByteStream, onTampered: () => void): Promise<ByteStream | Refusal | null>;
 }
 
-const NOTE = "mpcomm refuses ";
+const NOTICE_PREFIX = "mpcomm refuses ";
 
-/** Tells the sender of a datagram that it was refused. */
-export function encodeNote(why: ToldRefusal): Uint8Array {
-  return new TextEncoder().encode(NOTE + why);
+/** Encodes the datagram that notifies a sender of a refusal. */
+export function encodeNote(reason: ToldRefusal): Uint8Array {
+  return new TextEncoder().encode(NOTICE_PREFIX + reason);
 }
 
-/** Reads such a note; null if it is something else. */
+/** Decodes a refusal notice, or returns null for any other datagram. */
 export function decodeNote(datagram: Uint8Array): ToldRefusal | null {
-  if (datagram.length > 50 || datagram[0] !== NOTE.charCodeAt(0)) return null;
+  if (datagram.length > 50 || datagram[0] !== NOTICE_PREFIX.charCodeAt(0)) return null;
   const text = new TextDecoder().decode(datagram);
-  const why = text.slice(NOTE.length);
-  return text.startsWith(NOTE) && isTold(why) ? why : null;
+  const reason = text.slice(NOTICE_PREFIX.length);
+  return text.startsWith(NOTICE_PREFIX) && isReported(reason) ? reason : null;
 }
 
-/** The door of a process. */
 export class Door {
   /** Null in an open group. */
   readonly seal: Seal | null;
-  readonly #onTrouble: (line: string) => void;
+  readonly #onWarning: (line: string) => void;
   readonly #refused = new Map<Refusal, number>();
-  /** By host and reason. */
+  /** Our refusals, by host and reason. */
   readonly #seen: Counts = new Map();
-  /** The same for what others say: anybody can say it. */
+  /** Refusals that peers report. They are kept apart because they are unauthenticated. */
   readonly #heard: Counts = new Map();
 
-  /** @param onTrouble Gets a line for people when somebody can't take part who may want to. */
-  constructor(seal: Seal | null = null, onTrouble: (line: string) => void = () => {}) {
+  /** @param onWarning Called with a one-line warning when a peer seems to be misconfigured. */
+  constructor(seal: Seal | null = null, onWarning: (line: string) => void = () => {}) {
     this.seal = seal;
-    this.#onTrouble = onTrouble;
+    this.#onWarning = onWarning;
   }
 
-  /** How much has been refused for which reason: datagrams and connections. */
+  /** The number of rejected datagrams and connections, by reason. */
   get refused(): Refusals {
     return Object.fromEntries(this.#refused);
   }
 
-  /** Counts what came from a host and isn't let in. Returns whether to tell the host why: less and less
-   * often, as it may not be where that came from. */
-  refuse(host: string, why: Refusal): why is ToldRefusal {
-    this.#refused.set(why, (this.#refused.get(why) ?? 0) + 1);
-    if (!isTold(why)) return false;
-    const count = countIn(this.#seen, `${host} ${why}`);
-    if (count === 1 && !this.#heard.has(`${host} ${why}`)) this.#tell(host, why);
+  /**
+   * Counts rejected traffic from a host, and returns whether to notify the host. Notices back off
+   * exponentially, because the source address may be spoofed.
+   */
+  refuse(host: string, reason: Refusal): reason is ToldRefusal {
+    this.#refused.set(reason, (this.#refused.get(reason) ?? 0) + 1);
+    if (!isReported(reason)) return false;
+    const count = countOccurrence(this.#seen, `${host} ${reason}`);
+    if (count === 1 && !this.#heard.has(`${host} ${reason}`)) this.#warn(host, reason);
     return Number.isInteger(Math.log2(count));
   }
 
-  /** A host says that it refuses what comes from here, and why. */
-  refusedBy(host: string, why: ToldRefusal): void {
-    const seen = TOLD[why].mirrored;
-    const count = countIn(this.#heard, `${host} ${seen}`);
-    if (count === 1 && !this.#seen.has(`${host} ${seen}`)) this.#tell(host, seen);
+  /** Handles a host's notice that it rejects our traffic. */
+  refusedBy(host: string, reason: ToldRefusal): void {
+    const seen = REPORTED[reason].mirrored;
+    const count = countOccurrence(this.#heard, `${host} ${seen}`);
+    if (count === 1 && !this.#seen.has(`${host} ${seen}`)) this.#warn(host, seen);
   }
 
-  #tell(host: string, why: ToldRefusal): void {
-    this.#onTrouble(`${host} ${TOLD[why].here}`);
+  #warn(host: string, reason: ToldRefusal): void {
+    this.#onWarning(`${host} ${REPORTED[reason].here}`);
   }
 }
 
-/** How often this has come up; 0 if it can't be kept in mind. */
-function countIn(counts: Counts, key: string): number {
+/** Counts an occurrence and returns the new count, or 0 if the table is full. */
+function countOccurrence(counts: Counts, key: string): number {
   const now = performance.now();
   const { count, at } = counts.get(key) ?? { count: 0, at: now };
-  if (count === 0 && counts.size >= MAX_TOLD) return 0;
+  if (count === 0 && counts.size >= MAX_TRACKED_HOSTS) return 0;
   const next = now < at + QUIET_MS ? count + 1 : 1;
   counts.set(key, { count: next, at: now });
   return next;

@@ -6,27 +6,28 @@
 
 import { basename, dirname, join } from "node:path";
 
-/** How {@linkcode replaceDurably} replaces a file. */
 export interface ReplaceOptions {
-  /** Whether no other process writes the file. Then the temporary file has a fixed name, so crashes
-   * leave at most one behind. */
+  /**
+   * Set if no other process writes the file. The temporary file then has a fixed name, so crashes
+   * leave at most one behind.
+   */
   readonly isOnlyWriter?: boolean;
-  /** Gives the temporary file its final name; for callers that must lock it first. */
-  readonly rename?: ((draft: string, path: string) => void) | undefined;
+  /** Renames the temporary file. Override it to lock the file first. */
+  readonly rename?: ((tempPath: string, path: string) => void) | undefined;
 }
 
 /**
- * What opening or syncing a folder fails with if it can't be done at all: the folder may be written but
- * not read, or its file system doesn't sync folders. Any other error, such as EIO or ENOSPC, means
- * that the change may be lost.
+ * Errors that mean that a folder can't be synced at all: it is writable but not readable, or its
+ * file system doesn't support it. Any other error, such as EIO or ENOSPC, means that the change may
+ * be lost.
  */
 const UNSYNCABLE_ERRNOS: ReadonlySet<unknown> = new Set(["EACCES", "EBADF", "EINVAL", "ENOTSUP"]);
 
 /**
- * Replaces or creates a file, which is on disk when this returns. A power failure leaves either the old
- * or the new contents.
+ * Atomically replaces or creates a file, which is on disk when this returns. A power failure leaves
+ * either the old or the new contents.
  *
- * @throws {Error} what Deno throws. The file then has the old contents, or the new ones if only the sync
+ * @throws {Error} from Deno. The file then has the old contents, or the new ones if only the sync
  * of its folder failed.
  */
 export function replaceDurably(
@@ -36,24 +37,25 @@ export function replaceDurably(
 ): void {
   const folder = dirname(path);
   const unique = isOnlyWriter ? "" : `.${crypto.randomUUID()}`;
-  const draft = join(folder, `.${basename(path)}${unique}.new`);
+  const tempPath = join(folder, `.${basename(path)}${unique}.new`);
   try {
-    writeDurably(draft, contents);
-    rename(draft, path);
+    writeDurably(tempPath, contents);
+    rename(tempPath, path);
   } catch (error) {
-    removeDraft(draft);
+    removeTempFile(tempPath);
     throw error;
   }
   syncFolderSync(folder);
 }
 
 /**
- * Makes the creation, renaming and removal of files in a folder durable, where the system can.
+ * Makes the creation, renaming and removal of files in a folder durable, where the system supports
+ * it.
  *
- * @throws {Error} what Deno throws, if those changes may be lost.
+ * @throws {Error} from Deno, if those changes may be lost.
  */
 export async function syncFolder(folder: string): Promise<void> {
-  if (Deno.build.os === "windows") return; // It can't open folders.
+  if (Deno.build.os === "windows") return; // Windows can't open folders.
   try {
     using file = await Deno.open(folder);
     await file.sync();
@@ -84,10 +86,10 @@ function writeDurably(path: string, contents: string): void {
   file.syncSync();
 }
 
-function removeDraft(path: string): void {
+function removeTempFile(path: string): void {
   try {
     Deno.removeSync(path);
   } catch {
-    // It wasn't created, and the caller reports why.
+    // The file was never created, and the caller reports why.
   }
 }

@@ -1,8 +1,8 @@
 /**
  * Keeps the user's environment apart from mpcomm's own.
  *
- * Deno reads its variables before any code runs, so the launcher (`scripts/start.sh`, or the
- * parent of a copy) hides them, and says what it has changed:
+ * Deno reads its variables before any code runs. So the launcher (`scripts/start.sh`, or a parent
+ * mpcomm process) hides them, and records what it has changed:
  *
  * ```text
  * MPCOMM_OWN_VARIABLES  the names of the variables that it has set, separated by spaces
@@ -12,8 +12,8 @@
  *                       a name stands for a variable that the shell has passed on unchanged.
  * ```
  *
- * {@linkcode separateEnvironment} moves all of that into memory. What stays in the process's
- * environment is the user's, and children inherit it byte for byte.
+ * {@linkcode separateEnvironment} moves all of that into memory. The remaining environment is the
+ * user's, and child processes inherit it byte for byte.
  *
  * @module
  */
@@ -21,7 +21,6 @@
 import { environmentBytes, exactText, splitAtNul } from "./process_bytes.ts";
 import { isRuntimeVariable } from "./runtime_variables.ts";
 
-/** Environment variables by name. */
 export type Variables = Readonly<Record<string, string>>;
 
 const OWN_VARIABLES = "MPCOMM_OWN_VARIABLES";
@@ -29,18 +28,20 @@ const USER_PREFIX = "MPCOMM_USER_";
 const ENVIRON_PREFIX = "MPCOMM_ENVIRON_";
 const EQUALS_SIGN = 0x3d;
 
-/** Without the second one, Deno adds itself to PATH as `node` if there is no Node.js. */
+/** Without the second variable, Deno adds itself to PATH as `node` if Node.js is missing. */
 const OWN_DEFAULTS = [["DENO_NO_UPDATE_CHECK", "1"], ["DENO_DISABLE_NODE_SHIM", "1"]] as const;
 
-/** The variables that were set for mpcomm. */
+/** The variables that were set for mpcomm itself. */
 const own = new Map<string, string>(OWN_DEFAULTS);
-/** The user's runtime variables. */
+/** The user's variables that Deno would obey. */
 const hidden = new Map<string, string>();
-/** The entries of MPCOMM_ENVIRON_<n>, if there are any. */
+/** The decoded entries of MPCOMM_ENVIRON_<n>, if present. */
 let snapshot: Uint8Array[] | null = null;
 
-/** Leaves only the user's variables in the environment, without those that Deno would obey. Call it
- * once, at the start: changing the environment isn't safe while other threads read it. */
+/**
+ * Restores the user's environment, except for variables that Deno would obey. Call it once at
+ * startup, because changing the environment isn't safe while other threads read it.
+ */
 export function separateEnvironment(): void {
   const current = new Map(Object.entries(Deno.env.toObject()));
   const user = current.has(OWN_VARIABLES) ? undoLauncher(current) : undoDeno(current);
@@ -53,7 +54,7 @@ export function separateEnvironment(): void {
   }
 }
 
-/** Returns the user's variables, given those that a launcher or a parent has left. */
+/** Recovers the user's variables from those that a launcher or a parent process passed. */
 function undoLauncher(current: ReadonlyMap<string, string>): Map<string, string> {
   const user = new Map(current);
   user.delete(OWN_VARIABLES);
@@ -74,11 +75,11 @@ function undoLauncher(current: ReadonlyMap<string, string>): Map<string, string>
   }
   if (base64 === "") return user;
   snapshot = withValues(splitAtNul(Uint8Array.fromBase64(base64)));
-  // Of two entries with one name, getenv(3) finds the first.
+  // If a name occurs twice, getenv(3) returns the first entry.
   return new Map(snapshot.map(parseEntry).filter((entry) => entry !== null).reverse());
 }
 
-/** Replaces each entry that is only a name with the variable that this process has received. */
+/** Replaces each name-only entry with the variable that this process received. */
 function withValues(entries: Uint8Array[]): Uint8Array[] {
   if (entries.every((entry) => entry.includes(EQUALS_SIGN))) return entries;
   const decoder = new TextDecoder();
@@ -94,10 +95,10 @@ function withValues(entries: Uint8Array[]): Uint8Array[] {
   });
 }
 
-/** Returns the user's variables, if the user has started Deno directly. */
+/** Recovers the user's variables when Deno was started directly. */
 function undoDeno(current: ReadonlyMap<string, string>): Map<string, string> {
   const user = new Map(current);
-  // Copies find the packages of the source tree there.
+  // Child mpcomm processes need this to find the source tree's packages.
   const cache = current.get("DENO_DIR");
   if (cache !== undefined) own.set("DENO_DIR", cache);
   const path = current.get("PATH");
@@ -107,47 +108,49 @@ function undoDeno(current: ReadonlyMap<string, string>): Map<string, string> {
   return user;
 }
 
-/** Null if it isn't `NAME=VALUE` in UTF-8. */
+/** Returns null unless the entry is `NAME=VALUE` in UTF-8. */
 function parseEntry(bytes: Uint8Array): [name: string, value: string] | null {
   const text = exactText(bytes) ?? "";
   const at = text.indexOf("=");
   return at > 0 ? [text.slice(0, at), text.slice(at + 1)] : null;
 }
 
-/** The value of a variable that may have been set for mpcomm alone. */
+/** Returns a variable that may have been set for mpcomm alone. */
 export function ownVariable(name: string): string | undefined {
   return own.get(name) ?? Deno.env.get(name);
 }
 
-/** What another program needs besides the inherited variables to have the user's environment. */
+/** Returns the variables to add to another program's environment, so that it equals the user's. */
 export function hiddenVariables(): Variables {
   return Object.fromEntries(hidden);
 }
 
-/** The user's environment, except for the {@linkcode binaryVariables}. */
+/** Returns the user's environment, except for the {@linkcode binaryVariables}. */
 export function userEnvironment(): Variables {
   return { ...Deno.env.toObject(), ...hiddenVariables() };
 }
 
-/** What a copy of mpcomm needs besides the inherited variables.
+/**
+ * Returns the variables to add to the environment of a child mpcomm process.
  *
- * @param more Variables for the copy alone, which it reads with {@linkcode ownVariable}. */
-export function copyVariables(more: Variables = {}): Variables {
-  const variables = { ...Object.fromEntries(own), ...more };
+ * @param extra Variables for the child alone, which it reads with {@linkcode ownVariable}.
+ */
+export function copyVariables(extra: Variables = {}): Variables {
+  const variables = { ...Object.fromEntries(own), ...extra };
   variables[OWN_VARIABLES] = Object.keys(variables).join(" ");
   for (const [name, value] of hidden) variables[USER_PREFIX + name] = value;
   return variables;
 }
 
-/** A variable of the user that isn't text. */
+/** A user's variable that isn't valid UTF-8. */
 export interface BinaryVariable {
   /** With U+FFFD for invalid bytes. */
   readonly name: string;
-  /** Whether children inherit it, also through a shell. */
+  /** Whether child processes inherit it, even through a shell. */
   readonly isInherited: boolean;
 }
 
-/** The user's variables that aren't UTF-8. Only Linux shows them. */
+/** Returns the user's variables that aren't valid UTF-8. Only Linux exposes them. */
 export function binaryVariables(): BinaryVariable[] {
   const entries = (snapshot ?? environmentBytes() ?? []).filter((it) => exactText(it) === null);
   return entries.map((entry) => {

@@ -1,15 +1,10 @@
-/**
- * Reads small files named by users, overwrites others, makes temporary folders, and explains file
- * errors.
- *
- * @module
- */
+/** File helpers: bounded reads, safe overwrites, temporary folders and error messages. */
 
 import { resolve } from "node:path";
 import { decodeText } from "./text_source.ts";
 import { unlessTransient } from "./transient_error.ts";
 
-/** The reason without the path, which the caller adds, and without Deno's advice. */
+/** Describes a file error without the path, which the caller adds, and without Deno's advice. */
 export function fileReason(error: unknown): string {
   const { AlreadyExists, NotADirectory, NotFound, PermissionDenied } = Deno.errors;
   if (error instanceof NotFound) return "no such file or folder";
@@ -19,13 +14,13 @@ export function fileReason(error: unknown): string {
   return error.message.replace(/ \(os error \d+\).*$/s, "").toLowerCase();
 }
 
-/** @throws {Error} naming the place, which Deno's error doesn't. */
+/** @throws {Error} naming the parent folder, which Deno's error doesn't. */
 export function makeTemporaryFolder(prefix = "mpcomm-"): string {
   try {
     return Deno.makeTempDirSync({ prefix });
   } catch (error) {
-    const place = Deno.env.get("TMPDIR") ?? "the usual place";
-    throw new Error(`Cannot make a temporary folder in ${place} (TMPDIR): ${fileReason(error)}`, {
+    const parent = Deno.env.get("TMPDIR") ?? "the default location";
+    throw new Error(`Cannot make a temporary folder in ${parent} (TMPDIR): ${fileReason(error)}`, {
       cause: error,
     });
   }
@@ -34,38 +29,39 @@ export function makeTemporaryFolder(prefix = "mpcomm-"): string {
 /** The longest path of a Unix socket, without the final NUL. */
 const SOCKET_PATH_BYTES = Deno.build.os === "linux" ? 107 : 103;
 
-/** The longest name that Deno gives the folder, with a slash on each side. */
+/** The longest name that Deno generates for the folder, with a slash on each side. */
 const SOCKET_FOLDER_BYTES = "/mpcomm-0123456789abcdef/".length;
 
 /**
- * Makes a temporary folder for Unix sockets: in /tmp if TMPDIR is too long for them.
+ * Creates a temporary folder for Unix sockets. Falls back to /tmp if TMPDIR is too long for them.
  *
- * @param nameBytes The length of the longest name of a socket.
- * @param allowed What TMPDIR must match too, if a program would interpret some characters.
- * @throws {Error} naming the place.
+ * @param nameBytes The length of the longest socket name.
+ * @param allowed A pattern that TMPDIR must also match, for programs that interpret some
+ * characters.
+ * @throws {Error} naming the parent folder.
  */
 export function makeSocketFolder(nameBytes: number, allowed?: RegExp): string {
-  const place = resolve(Deno.env.get("TMPDIR") || "/tmp");
-  const pathBytes = new TextEncoder().encode(place).length + SOCKET_FOLDER_BYTES + nameBytes;
-  const isUsable = pathBytes <= SOCKET_PATH_BYTES && (allowed?.test(place) ?? true);
-  const dir = isUsable ? place : "/tmp";
+  const parent = resolve(Deno.env.get("TMPDIR") || "/tmp");
+  const pathBytes = new TextEncoder().encode(parent).length + SOCKET_FOLDER_BYTES + nameBytes;
+  const isUsable = pathBytes <= SOCKET_PATH_BYTES && (allowed?.test(parent) ?? true);
+  const dir = isUsable ? parent : "/tmp";
   try {
     return Deno.makeTempDirSync({ dir, prefix: "mpcomm-" });
   } catch (error) {
-    const why = isUsable ? "TMPDIR" : "TMPDIR is too long or unusual for a socket";
-    throw new Error(`Cannot make a temporary folder in ${dir} (${why}): ${fileReason(error)}`, {
+    const note = isUsable ? "TMPDIR" : "TMPDIR is too long or unusual for a socket";
+    throw new Error(`Cannot make a temporary folder in ${dir} (${note}): ${fileReason(error)}`, {
       cause: error,
     });
   }
 }
 
-/** The names of standard input. Linux can't open them if it is a socket, as under Node.js or systemd,
- * or a pipe that another user has made, as under sudo. */
+/**
+ * The paths of standard input. Linux can't open them if stdin is a socket, as under Node.js or
+ * systemd, or another user's pipe, as under sudo.
+ */
 const STANDARD_INPUT = ["/dev/stdin", "/dev/fd/0", "/proc/self/fd/0"];
 
-/** Opens a file or a pipe to read it.
- *
- * @throws {Error} what Deno throws if it can't be read. */
+/** Opens a file or a pipe for reading. */
 export async function openToRead(
   path: string,
 ): Promise<Pick<Deno.FsFile, "read" | "readable"> & Disposable> {
@@ -74,15 +70,13 @@ export async function openToRead(
   return {
     read: (bytes) => stdin.read(bytes),
     readable: stdin.readable,
-    [Symbol.dispose]: () => {}, // It stays open for others.
+    [Symbol.dispose]: () => {}, // Leave stdin open for other readers.
   };
 }
 
 /**
- * The bytes of a file; null if there are more than `maxBytes`. Also reads pipes, and never more
- * than the limit, whatever size the file claims.
- *
- * @throws {Error} what Deno throws if it can't be read.
+ * Reads a file or a pipe, or returns null if it has more than `maxBytes`. The limit holds whatever
+ * size the file reports.
  */
 export async function readBoundedFile(path: string, maxBytes: number): Promise<Uint8Array | null> {
   using file = await openToRead(path);
@@ -97,10 +91,10 @@ export async function readBoundedFile(path: string, maxBytes: number): Promise<U
 }
 
 /**
- * The text of a file in UTF-8 or UTF-16.
+ * Reads a text file in UTF-8 or UTF-16. All error messages name the file.
  *
- * @throws {SyntaxError} If it is neither; all messages are one line and name the file.
- * @throws {Error} If it can't be read, or is longer than `maxBytes`.
+ * @throws {SyntaxError} if it has another encoding.
+ * @throws {Error} if it can't be read, or is longer than `maxBytes`.
  */
 export async function readTextFile(path: string, maxBytes: number): Promise<string> {
   let bytes: Uint8Array | null;
@@ -113,23 +107,25 @@ export async function readTextFile(path: string, maxBytes: number): Promise<stri
   try {
     return decodeText(bytes);
   } catch {
-    const place = `${path}${lineOfDamage(bytes)}`;
-    throw new SyntaxError(`${place}: not a text file in UTF-8: save it in that encoding`);
+    const location = `${path}${invalidLineSuffix(bytes)}`;
+    throw new SyntaxError(`${location}: not a text file in UTF-8: save it in that encoding`);
   }
 }
 
-/** `:7` if line 7 is the first with bytes that aren't UTF-8, such as umlauts in a code page of
- * Windows. */
-function lineOfDamage(bytes: Uint8Array): string {
-  if (bytes.includes(0) || bytes[0]! >= 0xfe) return ""; // UTF-16 cut off, or no text at all.
+/**
+ * Returns `:N`, where N is the first line with invalid UTF-8, such as umlauts in a Windows code
+ * page. Returns "" if no line can be named.
+ */
+function invalidLineSuffix(bytes: Uint8Array): string {
+  if (bytes.includes(0) || bytes[0]! >= 0xfe) return ""; // Truncated UTF-16, or binary data.
   const [before, after] = new TextDecoder().decode(bytes).split("\uFFFD", 2);
   return after === undefined ? "" : `:${before!.split(/\r\n|\n|\r/).length}`;
 }
 
-/** Writes a file piece by piece. Deno's own functions for that (`FsFile.writable`, and `writeFile`
+/**
+ * Writes a file chunk by chunk. Deno's own functions for that (`FsFile.writable`, and `writeFile`
  * with a stream) report success when the disk is full.
- *
- * @throws {Error} what Deno throws if it can't be written. */
+ */
 export async function writeChunks(
   path: string,
   chunks: Iterable<string | Uint8Array>,
@@ -142,26 +138,28 @@ export async function writeChunks(
   }
 }
 
-/** Overwrites a file. If `write` fails, for instance because the disk is full, the file gets its older
- * content back. */
+/**
+ * Overwrites a file, and restores its previous contents if `write` fails, for example because the
+ * disk is full.
+ */
 export async function overwrite(path: string, write: () => Promise<void>): Promise<void> {
   const info = await Deno.stat(path).catch(unlessTransient(null));
-  const older = info?.isFile ? await Deno.readFile(path).catch(unlessTransient(null)) : null;
+  const previous = info?.isFile ? await Deno.readFile(path).catch(unlessTransient(null)) : null;
   try {
     await write();
   } catch (error) {
     if (info === null) await Deno.remove(path).catch(() => {});
-    if (older !== null) await Deno.writeFile(path, older).catch(() => {});
+    if (previous !== null) await Deno.writeFile(path, previous).catch(() => {});
     throw error;
   }
 }
 
-/** Runs a reader and prefixes its errors with the place being read. */
-export function inContext<T>(place: string, read: () => T): T {
+/** Runs a parser and prefixes its errors with `location`. */
+export function inContext<T>(location: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
     if (!(error instanceof SyntaxError || error instanceof RangeError)) throw error;
-    throw new SyntaxError(`${place}: ${error.message}`, { cause: error });
+    throw new SyntaxError(`${location}: ${error.message}`, { cause: error });
   }
 }

@@ -1,8 +1,4 @@
-/**
- * Finds the program of a user's command, as a shell would.
- *
- * @module
- */
+/** Resolves a user's command to an executable, as a shell would. */
 
 import { fileReason } from "./files.ts";
 import { isTransient } from "./transient_error.ts";
@@ -12,13 +8,13 @@ const EXIT_NOT_FOUND = 127;
 /** A shell's exit code for a command that can't be run. */
 const EXIT_NOT_EXECUTABLE = 126;
 
-/** Where to look for commands if PATH isn't set. */
+/** The search path if PATH isn't set. */
 const PATH_DEFAULT = "/usr/local/bin:/usr/bin:/bin";
 
 /** A command that can't be run. */
 export class CommandError extends Error {
   override name = "CommandError";
-  /** A shell's exit code: 127 if it isn't there, 126 if it can't be run. */
+  /** A shell's exit code: 127 if the command is missing, 126 if it can't be run. */
   readonly exitCode: number;
 
   constructor(message: string, exitCode: number) {
@@ -28,11 +24,11 @@ export class CommandError extends Error {
 }
 
 /**
- * Returns the path of the program that `command` names: itself if it contains a slash, otherwise
- * the first match in `path`, by default PATH.
+ * Returns the path of the program that `command` names: `command` itself if it contains a slash,
+ * and otherwise the first match in `path`.
  *
- * @throws {CommandError} if there is none.
- * @throws {Error} if that is unknown, because of an I/O error or the like.
+ * @throws {CommandError} if no runnable program is found.
+ * @throws {Error} if an I/O error or similar prevented the search.
  */
 export async function findCommand(
   command: string,
@@ -45,21 +41,23 @@ export async function findCommand(
   if (command === "") throw failure;
   let transient: Error | undefined;
   for (const candidate of candidates) {
-    const obstacle = await obstacleTo(candidate).catch((error) => {
+    const problem = await checkExecutable(candidate).catch((error) => {
       transient ??= new Error(`Cannot read ${candidate}: ${fileReason(error)}`, { cause: error });
       return "missing"; // A later folder may have it.
     });
-    if (obstacle === null) return candidate;
-    if (failure.exitCode === EXIT_NOT_FOUND && obstacle !== "missing") {
-      failure = new CommandError(`Can't run ${candidate}: ${obstacle}`, EXIT_NOT_EXECUTABLE);
+    if (problem === null) return candidate;
+    if (failure.exitCode === EXIT_NOT_FOUND && problem !== "missing") {
+      failure = new CommandError(`Can't run ${candidate}: ${problem}`, EXIT_NOT_EXECUTABLE);
     }
   }
   throw transient ?? failure;
 }
 
-/** Why a file can't be run, or null. Whether this particular user may run it only shows on
- * trying. */
-async function obstacleTo(file: string): Promise<string | null> {
+/**
+ * Returns why a file can't be run, or null. Whether this particular user may run it shows only when
+ * it is started.
+ */
+async function checkExecutable(file: string): Promise<string | null> {
   try {
     const { isFile, isDirectory, mode } = await Deno.stat(file);
     if (isDirectory) return "it is a folder";
@@ -70,10 +68,10 @@ async function obstacleTo(file: string): Promise<string | null> {
   }
 }
 
-/** The error if the program at `file` was found but could not be started. */
+/** Returns the error for a program that was found but failed to start. */
 export function startError(command: string, error: unknown): CommandError {
   if (error instanceof Deno.errors.NotFound) {
-    // Or the file itself has vanished; the system doesn't say which.
+    // The system doesn't report whether the file or its interpreter is missing.
     const reason = "it has vanished, or names an interpreter that is missing";
     return new CommandError(`Can't run ${command}: ${reason}`, EXIT_NOT_FOUND);
   }

@@ -1,7 +1,5 @@
 /**
- * Whether this process survives when its terminal closes.
- *
- * @module
+ * Preserves an ignored SIGHUP, so that a process under `nohup` survives when its terminal closes.
  */
 
 import { libc, SIG_IGN } from "./libc.ts";
@@ -18,8 +16,10 @@ export function ignoresHangUp(): boolean {
   return isIgnored;
 }
 
-/** Keeps SIGHUP ignored if it is. Call this before adding a listener for any signal: with the first
- * one Deno handles SIGHUP too, which would then end the process. */
+/**
+ * Keeps SIGHUP ignored if it is. Call this before adding any signal listener: with the first one,
+ * Deno handles SIGHUP too, and that signal would then terminate the process.
+ */
 export function keepIgnoringHangUp(): void {
   const action = new BigUint64Array(SIGACTION_WORDS);
   isIgnored = libc("sigaction")(SIGHUP, null, action) === 0 && action[0] === SIG_IGN;

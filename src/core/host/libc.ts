@@ -11,20 +11,20 @@ const SYMBOLS = {
   waitid: { parameters: ["i32", "u32", "buffer", "i32"], result: "i32" },
   // Only on macOS.
   sysctlbyname: { parameters: ["buffer", "buffer", "buffer", "pointer", "usize"], result: "i32" },
-  // Only the addresses of these are needed, as signal handlers.
+  // Only the addresses of these functions are needed, as signal handlers.
   getpid: { type: "pointer" },
   sigignore: { type: "pointer" },
 } as const;
 
 type Libc = Deno.DynamicLibrary<typeof SYMBOLS>["symbols"];
 
-/** The signal action SIG_IGN. */
 export const SIG_IGN = 1n;
 
 const loaded: Partial<Libc> = {};
 
 /**
- * Returns a symbol of the C library. Each takes half a millisecond to load, so that is done on demand.
+ * Returns a symbol of the C library. Symbols are loaded on demand, because each takes half a
+ * millisecond.
  *
  * @throws {Error} on Windows, or without permission to load native code.
  */

@@ -1,6 +1,6 @@
 /**
- * Builds lines of text directly as UTF-8 bytes: where each message is a line, intermediate strings
- * would cost more than all other processing.
+ * Builds lines of text directly as UTF-8 bytes. When each message becomes a line, intermediate
+ * strings would cost more than all other processing.
  *
  * ```ts
  * import { LineBuffer } from "./line_buffer.ts";
@@ -16,51 +16,55 @@
  */
 
 const CAPACITY_BYTES = 4096;
-/** A larger buffer stays only while it is needed. */
+/** A larger buffer is released once it isn't needed. */
 const LARGE_BYTES = 1024 * 1024;
-/** Digits of the largest safe integer. */
+/** The number of digits of the largest safe integer. */
 const MAX_DIGITS = 16;
-/** The most bytes that a UTF-16 unit takes. */
+/** The most UTF-8 bytes per UTF-16 code unit. */
 const MAX_CHARACTER_BYTES = 3;
 
 const encoder = new TextEncoder();
 
-/** A byte times this is a word that has it four times. */
+/** Multiplying a byte by this repeats it in all four bytes of a word. */
 const EACH_BYTE = 0x0101_0101;
 const SPACES = 0x20 * EACH_BYTE;
 const HIGH_BITS = 0x80 * EACH_BYTE | 0;
 
-/** The bytes that need no escaping: printable ASCII, less two. Each of those fills a word. */
+/**
+ * The set of bytes that need no escaping: printable ASCII with two exceptions. Each exception is
+ * repeated to fill a word.
+ */
 export interface PlainBytes {
   readonly one: number;
   readonly other: number;
 }
 
-/** The printable ASCII characters, except for up to two. A space can't be one: `plain` pads with it. */
+/**
+ * Returns printable ASCII with up to two exceptions. A space can't be an exception, because `plain`
+ * pads with it.
+ */
 export function printableAscii(one = "\x7f", other = one): PlainBytes {
   return { one: one.charCodeAt(0) * EACH_BYTE, other: other.charCodeAt(0) * EACH_BYTE };
 }
 
-/** Lines to be written. */
 export class LineBuffer {
   #bytes = new Uint8Array(CAPACITY_BYTES);
-  /** The same memory. */
+  /** A view of `#bytes`. */
   #words = new DataView(this.#bytes.buffer);
   #length = 0;
-  /** The other of two buffers that take turns. */
+  /** The spare buffer, for double buffering. */
   #lent = new Uint8Array(0);
 
-  /** Whether there is nothing to write. */
   get isEmpty(): boolean {
     return this.#length === 0;
   }
 
-  /** How many bytes there are to write. */
+  /** In bytes. */
   get length(): number {
     return this.#length;
   }
 
-  /** Appends a whole number from 0, in decimal. */
+  /** Appends a non-negative integer in decimal. */
   number(value: number): void {
     this.#reserve(MAX_DIGITS);
     const bytes = this.#bytes;
@@ -80,7 +84,6 @@ export class LineBuffer {
     }
   }
 
-  /** Any text. */
   text(text: string): void {
     this.#reserve(MAX_CHARACTER_BYTES * text.length);
     for (let i = 0; i < text.length; i++) {
@@ -94,7 +97,6 @@ export class LineBuffer {
     }
   }
 
-  /** Appends what another one has. */
   append(other: LineBuffer): void {
     const length = other.#length;
     this.#reserve(length);
@@ -105,21 +107,18 @@ export class LineBuffer {
     this.#length += length;
   }
 
-  /** Empties it. */
   clear(): void {
     this.#length = 0;
   }
 
-  /** Appends bytes unchanged if none needs escaping; otherwise nothing.
-   *
-   * @returns whether it did. */
+  /** Appends the bytes if none of them needs escaping, and returns whether it did. */
   plain(from: Uint8Array, { one, other }: PlainBytes): boolean {
     const start = this.#length;
     const end = start + from.length;
     this.#reserve(from.length + 4);
     this.#bytes.set(from, start);
     const words = this.#words;
-    words.setInt32(end, SPACES); // Fills up the last word.
+    words.setInt32(end, SPACES); // Pad the last word.
     // Participants run without TurboFan, so four bytes are checked at once. Each term sets
     // a byte's high bit: if it is above 0x7f, below a space, DEL, or equal to an exception.
     let found = 0;
@@ -133,7 +132,7 @@ export class LineBuffer {
     return true;
   }
 
-  /** Returns everything gathered, in its own memory, and empties the buffer. */
+  /** Returns a copy of the contents and empties the buffer. */
   take(): Uint8Array<ArrayBuffer> {
     const taken = this.#bytes.slice(0, this.#length);
     this.#length = 0;
@@ -141,8 +140,10 @@ export class LineBuffer {
     return taken;
   }
 
-  /** The same without a copy, of which a steady flow would pile up many until the garbage is collected.
-   * The bytes stay as they are until the next call. */
+  /**
+   * Like {@linkcode take}, but without the copy, which would pile up garbage under steady load. The
+   * bytes are valid until the next call.
+   */
   lend(): Uint8Array<ArrayBuffer> {
     const lent = this.#bytes.subarray(0, this.#length);
     const isTooLarge = this.#lent.length > Math.max(LARGE_BYTES, 16 * lent.length);

@@ -1,37 +1,37 @@
 /**
- * Metrics: what a program tells those who operate it. They are read from what it knows anyway, when
- * somebody asks.
- *
- * @module
+ * Metric definitions. Values are read from existing state on each scrape, so hot paths need no
+ * instrumentation.
  */
 
-/** One metric of a program in this state. */
+/** A metric whose value is read from a `State`. */
 export interface Metric<State> {
-  /** A counter only grows, until the process ends. */
+  /** A counter only increases during the life of a process. */
   readonly type: "counter" | "gauge";
   readonly help: string;
-  /** What its values differ in; null if there is only one. */
+  /** The name of its label; null if it has a single value. */
   readonly label: string | null;
-  /** Returns its value, or none if that is unknown; or one for each value of its label. */
+  /** Returns the value, null if it is unknown, or one value for each value of the label. */
   readonly read: (state: State) => number | null | Iterable<readonly [string, number]>;
 }
 
-/** Metrics by their names, which follow Prometheus' rules: `mpcomm_`, then what is measured, its unit,
- * and `_total` if it is a counter. */
+/**
+ * Metrics by name. Names follow Prometheus's conventions: `mpcomm_`, the quantity, its unit, and
+ * `_total` for a counter.
+ */
 export type Metrics<State> = Readonly<Record<string, Metric<State>>>;
 
-/** A metric that only grows, until the process ends. */
 export function counter<State>(help: string, read: (state: State) => number | null): Metric<State> {
   return { type: "counter", help, label: null, read };
 }
 
-/** A metric that grows and shrinks. */
 export function gauge<State>(help: string, read: (state: State) => number | null): Metric<State> {
   return { type: "gauge", help, label: null, read };
 }
 
-/** The same metric for each of a few things, which a label tells apart: each is stored by itself, so
- * there must never be many. */
+/**
+ * Defines a metric with a label. Each label value is a separate time series, so there must be few
+ * of them.
+ */
 export function each<State>(
   label: string,
   type: Metric<State>["type"],

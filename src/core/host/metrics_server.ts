@@ -1,11 +1,8 @@
-/**
- * Serves metrics over HTTP, as Prometheus reads them, and a readiness probe.
- *
- * @module
- */
+/** Serves Prometheus metrics and a readiness probe over HTTP. */
 
 import type * as Client from "prom-client";
-// The package's main module also loads HTTP clients, clusters and quantiles.
+// The imports avoid the package's main module, which also loads HTTP clients, clusters and
+// quantiles.
 import Counter from "prom-client/lib/counter.js";
 import Gauge from "prom-client/lib/gauge.js";
 import Registry from "prom-client/lib/registry.js";
@@ -16,29 +13,27 @@ import { bind } from "./bind.ts";
 const PATH = "/metrics";
 const READY_PATH = "/ready";
 
-/** Whether a process does its work. */
 export interface Readiness {
   readonly isReady: boolean;
-  /** One line for operators: what it does, or what it waits for. May be empty. */
+  /** One line for operators: what the process is doing or waiting for. May be empty. */
   readonly status: string;
 }
 
-/** Metrics at an address. */
 export class MetricsServer implements AsyncDisposable {
   readonly #registry: Client.Registry = new Registry();
-  /** Each brings some metrics up to date. */
+  /** Callbacks that refresh the metrics before a scrape. */
   readonly #updates: (() => void)[] = [];
   readonly #server: Deno.HttpServer<Deno.NetAddr>;
   readonly #closing = new AbortController();
-  /** Where it listens, with the actual port. */
+  /** The bound address, with the actual port. */
   readonly address: Address;
-  /** What `/ready` answers. */
+  /** The state that `/ready` reports. */
   readiness: Readiness = { isReady: false, status: "Starting" };
 
   /**
-   * Listens on `address`, port 0 for any.
+   * Listens on `address`; port 0 means any free port.
    *
-   * @throws {Error} in one line that names the address, if that fails.
+   * @throws {Error} naming the address, if binding fails.
    */
   static async open(address: Address): Promise<MetricsServer> {
     return await bind(address, (hostname) => new MetricsServer(address, hostname));
@@ -52,21 +47,21 @@ export class MetricsServer implements AsyncDisposable {
       onListen() {
         // The caller announces the address.
       },
-      onError: (error) => answer(500, (error as Error).message),
-    }, (request) => this.#answer(request));
+      onError: (error) => handle(500, (error as Error).message),
+    }, (request) => this.#handle(request));
     this.address = { host, port: this.#server.addr.port };
   }
 
-  /** Serves these too. `look` returns the state that they are read from. */
-  add<State>(metrics: Metrics<State>, look: () => State): void {
+  /** Registers metrics. `getState` is called on each scrape. */
+  add<State>(metrics: Metrics<State>, getState: () => State): void {
     const setters = Object.entries(metrics).map(([name, metric]) => this.#setter(name, metric));
     this.#updates.push(() => {
-      const state = look();
+      const state = getState();
       for (const set of setters) set(state);
     });
   }
 
-  /** Stops at once. */
+  /** Stops without waiting for open requests. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closing.abort();
     await this.#server.finished;
@@ -85,24 +80,24 @@ export class MetricsServer implements AsyncDisposable {
     };
   }
 
-  async #answer({ method, url }: Request): Promise<Response> {
+  async #handle({ method, url }: Request): Promise<Response> {
     if (method !== "GET" && method !== "HEAD") {
-      return answer(405, "This page is read-only", { allow: "GET, HEAD" });
+      return handle(405, "This page is read-only", { allow: "GET, HEAD" });
     }
     const { pathname } = new URL(url);
-    if (pathname === "/") return answer(302, `See ${PATH}`, { location: PATH });
+    if (pathname === "/") return handle(302, `See ${PATH}`, { location: PATH });
     if (pathname === READY_PATH) {
       const { isReady, status } = this.readiness;
-      return answer(isReady ? 200 : 503, status || (isReady ? "Ready" : "Not ready"));
+      return handle(isReady ? 200 : 503, status || (isReady ? "Ready" : "Not ready"));
     }
-    if (pathname !== PATH) return answer(404, `There are only ${PATH} and ${READY_PATH}`);
+    if (pathname !== PATH) return handle(404, `There are only ${PATH} and ${READY_PATH}`);
     for (const update of this.#updates) update();
     const text = await this.#registry.metrics();
     return new Response(text, { headers: { "content-type": this.#registry.contentType } });
   }
 }
 
-function answer(status: number, text: string, headers: Record<string, string> = {}): Response {
+function handle(status: number, text: string, headers: Record<string, string> = {}): Response {
   const type = { "content-type": "text/plain; charset=utf-8" };
   return new Response(`${text}\n`, { status, headers: { ...type, ...headers } });
 }

@@ -1,22 +1,18 @@
-/**
- * Files and folders that this process creates, and may have to remove again.
- *
- * @module
- */
+/** Creates files and folders in a way that can be rolled back. */
 
 import { rmdirSync } from "node:fs";
 import { dirname, normalize } from "node:path";
 
 /**
- * Creates a folder and its parents, as far as they are missing. Returns a function that removes the new ones
- * if they are empty.
+ * Creates a folder and any missing parents. Returns a function that removes the new folders if they
+ * are empty.
  *
- * @throws {Error} what Deno throws. Then nothing was created.
+ * @throws {Error} from Deno, in which case nothing was created.
  */
 export function makeFolders(folder: string): () => void {
   const missing: string[] = [];
   for (let path = folder; isMissing(path) && path !== dirname(path); path = dirname(path)) {
-    // `new/../old` can't be found before `new` is there.
+    // `new/../old` can't be found until `new` exists.
     if (isMissing(normalize(path))) missing.push(path);
   }
   const undo = () => missing.forEach(removeEmptyFolder);
@@ -29,7 +25,7 @@ export function makeFolders(folder: string): () => void {
   return undo;
 }
 
-/** Creates a folder if necessary, and writes into it. If that fails, it leaves no new folder. */
+/** Creates a folder if necessary and calls `write`. If that throws, the new folders are removed. */
 export function inFolder(folder: string, write: () => void): void {
   const undo = makeFolders(folder);
   try {
@@ -40,25 +36,27 @@ export function inFolder(folder: string, write: () => void): void {
   }
 }
 
-/** For a file that is about to be opened or created, and that its users lock. Returns a function that removes
- * it if it is new, empty and unlocked. */
+/**
+ * Call this before opening or creating a file that its users lock. Returns a function that removes
+ * the file if it is new, empty and unlocked.
+ */
 export function removerIfUnused(path: string): () => void {
   const isNew = isMissing(path);
   return () => {
     if (!isNew) return;
     try {
       using file = Deno.openSync(path);
-      // If the path is a symbolic link, it is the target that is new.
+      // If the path is a symbolic link, the new file is its target.
       if (file.tryLockSync(true) && file.statSync().size === 0) {
         Deno.removeSync(Deno.realPathSync(path));
       }
     } catch {
-      // It wasn't created, and the caller reports why.
+      // The file was never created, and the caller reports why.
     }
   };
 }
 
-/** @throws {Error} what Deno throws, unless files can be created in the folder. */
+/** @throws {Error} from Deno, unless files can be created in the folder. */
 export async function checkWritable(folder: string): Promise<void> {
   await Deno.remove(await Deno.makeTempFile({ dir: folder }));
 }
@@ -76,6 +74,6 @@ function removeEmptyFolder(folder: string): void {
   try {
     rmdirSync(folder);
   } catch {
-    // It has contents, or wasn't created.
+    // The folder isn't empty, or was never created.
   }
 }

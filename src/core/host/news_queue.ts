@@ -1,31 +1,27 @@
-/**
- * Defers callbacks until the protocol has returned, since they may call it again.
- *
- * @module
- */
+/** Defers callbacks until the protocol has returned, because they may re-enter it. */
 
-/** Deferred notifications, in order. */
 export class NewsQueue {
-  #news: (() => void)[] = [];
-  #isTelling = false;
+  #callbacks: (() => void)[] = [];
+  #isRunning = false;
 
-  /** Adds a callback to run later. */
-  add(tell: () => void): void {
-    this.#news.push(tell);
+  add(callback: () => void): void {
+    this.#callbacks.push(callback);
   }
 
-  /** Runs all callbacks, also new ones. */
+  /**
+   * Runs all callbacks in order, including those added meanwhile. A re-entrant call does nothing.
+   */
   tellAll(): void {
-    if (this.#isTelling || this.#news.length === 0) return;
-    this.#isTelling = true;
+    if (this.#isRunning || this.#callbacks.length === 0) return;
+    this.#isRunning = true;
     try {
-      while (this.#news.length > 0) {
-        const news = this.#news;
-        this.#news = [];
-        for (const tell of news) tell();
+      while (this.#callbacks.length > 0) {
+        const callbacks = this.#callbacks;
+        this.#callbacks = [];
+        for (const callback of callbacks) callback();
       }
     } finally {
-      this.#isTelling = false;
+      this.#isRunning = false;
     }
   }
 }

@@ -1,5 +1,5 @@
 /**
- * This machine's addresses, as its network interfaces have them.
+ * The addresses of this machine's network interfaces.
  *
  * ```ts
  * import { isOwnHost } from "./own_addresses.ts";
@@ -12,20 +12,18 @@
 
 import { isLoopback } from "../protocol/address.ts";
 
-/** What we need to know about a network interface. */
 export type Interface = Pick<Deno.NetworkInterfaceInfo, "name" | "family" | "address">;
 
-/** Interfaces to containers and virtual machines on this machine: nobody else uses them. */
-const INWARD =
+/** Interfaces to local containers and virtual machines, which other machines can't reach. */
+const VIRTUAL_INTERFACE =
   /^(?:docker|br-|veth|virbr|cni|flannel|cali|lxc|lxd|podman|vmnet|vboxnet|bridge\d{3}|vEthernet)/;
 
-/** Addresses that are only valid on one cable. */
 const LINK_LOCAL = /^(?:169\.254\.|fe[89ab][\da-f]:)/i;
 
 /**
- * The addresses at which other machines may reach this one: IPv4 ones, or without any the IPv6 ones,
- * unless `family` is given. One for each interface, in the system's sequence. Behind NAT and in most
- * clouds, machines further away need another one, which no interface has.
+ * Returns the addresses at which other machines may reach this one, one per interface, in the
+ * system's order. Unless `family` is given, they are IPv4, or IPv6 as a fallback. Behind NAT and in
+ * most clouds, distant machines need a different address, which no interface has.
  */
 export function outwardHosts(
   family: 0 | 4 | 6 = 0,
@@ -35,12 +33,12 @@ export function outwardHosts(
     const hosts = outwardHosts(4, interfaces);
     return hosts.length > 0 ? hosts : outwardHosts(6, interfaces);
   }
-  const usable = interfaces.filter((one) =>
-    one.family === `IPv${family}` && !isLoopback(one.address) && !LINK_LOCAL.test(one.address)
+  const usable = interfaces.filter((info) =>
+    info.family === `IPv${family}` && !isLoopback(info.address) && !LINK_LOCAL.test(info.address)
   );
-  const outward = usable.filter(({ name }) => !INWARD.test(name));
+  const external = usable.filter(({ name }) => !VIRTUAL_INTERFACE.test(name));
   const firsts = new Map<string, string>();
-  for (const { name, address } of outward.length > 0 ? outward : usable) {
+  for (const { name, address } of external.length > 0 ? external : usable) {
     if (!firsts.has(name)) firsts.set(name, address);
   }
   return [...firsts.values()];
@@ -54,7 +52,7 @@ export function isOwnHost(
   return isLoopback(host) || interfaces.some(({ address }) => address === host);
 }
 
-/** Empty where they can't be read: on some phones, and without permission. */
+/** Returns an empty list where interfaces can't be read: on some phones, and without permission. */
 function ownInterfaces(): readonly Interface[] {
   try {
     return Deno.networkInterfaces();

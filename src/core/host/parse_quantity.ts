@@ -1,5 +1,5 @@
 /**
- * Durations and percentages as people write them: `250ms`, `1.5s`, `1%`.
+ * Parses and formats durations and percentages: `250ms`, `1.5s`, `1%`.
  *
  * A unit is never optional: an experiment can't afford to guess whether a bare `250` means
  * milliseconds or seconds. Decimals are scaled in decimal, so `70us` is exactly the number `0.07`
@@ -18,11 +18,9 @@
 
 import type { Millis } from "../protocol/process.ts";
 
-/** A range of durations to draw from, in milliseconds; `minMs <= maxMs`. */
+/** A range of durations, with `minMs <= maxMs`. */
 export interface DurationRange {
-  /** The shortest, in milliseconds. */
   readonly minMs: Millis;
-  /** The longest, in milliseconds. */
   readonly maxMs: Millis;
 }
 
@@ -31,15 +29,17 @@ const DURATION = /^(\d+(?:\.\d+)?|\.\d+)(us|ms|s|m)$/;
 const PERCENTAGE = /^(\d+(?:\.\d+)?|\.\d+)%$/;
 const MINUTE_MS = 60_000;
 
-/** The longest duration that can be written, in milliseconds: 2^31 - 1, nearly 25 days. Beyond it a
- * JavaScript timer fires at once, turning a very long timeout into none. */
+/**
+ * The longest accepted duration: 2^31 - 1 ms, nearly 25 days. With a longer delay, a JavaScript
+ * timer fires immediately.
+ */
 export const LONGEST_MS: Millis = 2 ** 31 - 1;
 
 /**
- * Reads a duration: a number, decimals allowed, and one of the units `us`, `ms`, `s` and `m`.
+ * Parses a decimal number with the unit `us`, `ms`, `s` or `m`.
  *
- * @returns Milliseconds, from 0 to {@linkcode LONGEST_MS}.
- * @throws {SyntaxError} If the text is anything else; the message is one line and quotes the text.
+ * @returns Milliseconds, from 0 to {@linkcode MAX_DURATION_MS}.
+ * @throws {SyntaxError} quoting the text, if it is anything else.
  */
 export function parseDuration(text: string): Millis {
   const [, digits, unit] = DURATION.exec(text) ?? [];
@@ -50,10 +50,10 @@ export function parseDuration(text: string): Millis {
 }
 
 /**
- * Reads one duration, `20ms`, or two, `5-20ms` or `500us-2ms`; the first of two may omit a shared
+ * Parses a duration, `20ms`, or a range, `5-20ms` or `500us-2ms`. The lower bound may omit a shared
  * unit.
  *
- * @throws {SyntaxError} If the text is anything else, or if the first is longer than the second.
+ * @throws {SyntaxError} if the text is malformed, or the range is descending.
  */
 export function parseDurationRange(text: string): DurationRange {
   const dash = text.indexOf("-");
@@ -67,16 +67,16 @@ export function parseDurationRange(text: string): DurationRange {
   const unit = DURATION.exec(second)?.[2] ?? "";
   const minMs = parseDuration(NUMBER.test(first) ? first + unit : first);
   if (minMs > maxMs) {
-    throw new SyntaxError(`The range ${quote(text)} begins above its end`);
+    throw new SyntaxError(`The range ${quote(text)} starts above its end`);
   }
   return { minMs, maxMs };
 }
 
 /**
- * Writes a duration in the largest of `us`, `ms` and `s` in which it is at least 1, and whole
- * minutes in `m`. It is rounded to the nanosecond; {@linkcode parseDuration} reads it back.
+ * Formats a duration in the largest of `us`, `ms` and `s` in which it is at least 1, or in `m` for
+ * whole minutes. Rounds to the nanosecond.
  *
- * @throws {RangeError} If the duration is negative or not finite.
+ * @throws {RangeError} if the duration is negative or not finite.
  */
 export function formatDuration(ms: Millis): string {
   if (!Number.isFinite(ms) || ms < 0) throw new RangeError(`Not a duration in milliseconds: ${ms}`);
@@ -89,28 +89,29 @@ export function formatDuration(ms: Millis): string {
 }
 
 /**
- * Reads a percentage from `0%` to `100%`, decimals allowed.
+ * Parses a percentage from `0%` to `100%`, with optional decimals.
  *
- * @returns A share from 0 to 1.
- * @throws {SyntaxError} If the text is anything else; the message is one line and quotes the text.
+ * @returns A fraction from 0 to 1.
+ * @throws {SyntaxError} quoting the text, if it is anything else.
  */
 export function parsePercentage(text: string): number {
   const digits = PERCENTAGE.exec(text)?.[1];
   if (digits === undefined) throw notAPercentage(text);
-  const share = Number(`${digits}e-2`);
-  if (share > 1) throw new SyntaxError(`${quote(text)} is more than 100%`);
-  return share;
+  const fraction = Number(`${digits}e-2`);
+  if (fraction > 1) throw new SyntaxError(`${quote(text)} is more than 100%`);
+  return fraction;
 }
 
 /**
- * Writes a share from 0 to 1 as a percentage, rounded to a millionth of a percent;
- * {@linkcode parsePercentage} reads it back.
+ * Formats a fraction as a percentage, rounded to six decimals.
  *
- * @throws {RangeError} If the share is not between 0 and 1.
+ * @throws {RangeError} if the fraction is not between 0 and 1.
  */
-export function formatPercentage(share: number): string {
-  if (!(share >= 0 && share <= 1)) throw new RangeError(`Not a share between 0 and 1: ${share}`);
-  return `${Number(`${share.toFixed(8)}e2`)}%`;
+export function formatPercentage(fraction: number): string {
+  if (!(fraction >= 0 && fraction <= 1)) {
+    throw new RangeError(`Not a share between 0 and 1: ${fraction}`);
+  }
+  return `${Number(`${fraction.toFixed(8)}e2`)}%`;
 }
 
 /** Scales by moving the decimal point, which avoids rounding. */
@@ -155,13 +156,12 @@ function notAPercentage(text: string): SyntaxError {
   );
 }
 
-/** `0.01` is most likely a share; `5` is most likely a percentage. */
+/** `0.01` is most likely a fraction, and `5` a percentage. */
 function percentHint(text: string): string {
   const value = Number(text);
   return value <= 1 ? `${formatPercentage(value)} for a share of ${text}` : `${text}%`;
 }
 
-/** Quotes any text on one line. */
 function quote(text: string): string {
   return JSON.stringify(text);
 }

@@ -1,13 +1,9 @@
-/**
- * Waiting with a time limit.
- *
- * @module
- */
+/** Sleeps and deadlines. */
 
 import { clearImmediate, setImmediate } from "node:timers";
 import type { Millis } from "../protocol/process.ts";
 
-/** Resolves after `ms` milliseconds, or when the signal aborts, if sooner. */
+/** Resolves after `ms` milliseconds, or earlier if the signal is aborted. */
 export async function pause(ms: Millis, signal?: AbortSignal): Promise<void> {
   if (signal?.aborted) return;
   const { promise, resolve } = Promise.withResolvers<void>();
@@ -29,40 +25,45 @@ export async function waitAtMost(ms: Millis, work: Promise<unknown>): Promise<vo
   }
 }
 
-/** This many bytes extend a deadline by a millisecond: 64 kbit/s never misses it. */
+/**
+ * Each transfer of this many bytes extends a deadline by 1 ms, so a link of 64 kbit/s never times
+ * out.
+ */
 const BYTES_PER_MS = 8;
 
-/** A deadline for the other end of a connection. Traffic extends it, so that a slow line gets the
- * time it needs. What arrived while this process was suspended is read first. */
+/**
+ * A timeout for the other end of a connection. Traffic extends it, so that a slow link gets the
+ * time that it needs. Data that arrived while this process was suspended is read before the timeout
+ * fires.
+ */
 export class PacedDeadline {
-  readonly #onLate: () => void;
+  readonly #onTimeout: () => void;
   #endsAt: Millis;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #ending: ReturnType<typeof setImmediate> | undefined;
+  #expiry: ReturnType<typeof setImmediate> | undefined;
 
-  /** Starts now; `ms` may be Infinity: none. */
-  constructor(ms: Millis, onLate: () => void) {
-    this.#onLate = onLate;
+  /** Starts the timer. `ms` may be Infinity. */
+  constructor(ms: Millis, onTimeout: () => void) {
+    this.#onTimeout = onTimeout;
     this.#endsAt = performance.now() + ms;
     if (ms < Infinity) this.#wait(ms);
   }
 
-  /** Extends the deadline for bytes transferred. */
+  /** Extends the deadline for the bytes transferred. */
   moved(bytes: number): void {
     this.#endsAt += bytes / BYTES_PER_MS;
   }
 
-  /** Cancels the deadline. */
   stop(): void {
     clearTimeout(this.#timer);
-    clearImmediate(this.#ending);
+    clearImmediate(this.#expiry);
   }
 
   #wait(ms: Millis): void {
     this.#timer = setTimeout(() => {
       const restMs = this.#endsAt - performance.now();
       if (restMs > 0) this.#wait(restMs);
-      else this.#ending = setImmediate(this.#onLate);
+      else this.#expiry = setImmediate(this.#onTimeout);
     }, ms);
   }
 }

@@ -1,16 +1,14 @@
 /**
- * The arguments and variables of this process as bytes. Deno has them only as text: it replaces
- * invalid UTF-8 in an argument with U+FFFD, and omits a variable that contains any.
- *
- * @module
+ * This process's arguments and environment as raw bytes. Deno exposes them only as text: it
+ * replaces invalid UTF-8 in an argument with U+FFFD, and omits a variable that contains any.
  */
 
-/** The whole command line, with Deno and its flags; null on systems other than Linux. */
+/** Returns the whole command line, including Deno and its flags. Null except on Linux. */
 export function commandLineBytes(): Uint8Array[] | null {
   return readList("/proc/self/cmdline");
 }
 
-/** The `NAME=VALUE` entries that this process started with; null on systems other than Linux. */
+/** Returns the `NAME=VALUE` entries that this process started with. Null except on Linux. */
 export function environmentBytes(): Uint8Array[] | null {
   return readList("/proc/self/environ");
 }
@@ -19,7 +17,7 @@ function readList(path: string): Uint8Array[] | null {
   try {
     return splitAtNul(Deno.readFileSync(path));
   } catch {
-    return null; // There is no /proc.
+    return null; // /proc isn't available.
   }
 }
 
@@ -32,7 +30,7 @@ export function splitAtNul(bytes: Uint8Array): Uint8Array[] {
   return strings;
 }
 
-/** The text that encodes to exactly these bytes; null if they aren't UTF-8. */
+/** Decodes the bytes losslessly, or returns null if they aren't valid UTF-8. */
 export function exactText(bytes: Uint8Array): string | null {
   try {
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
@@ -42,8 +40,8 @@ export function exactText(bytes: Uint8Array): string | null {
 }
 
 /**
- * The first of `Deno.args` that Deno has changed, if any. Where the bytes can't be read, each U+FFFD
- * counts as a change, except on Windows, whose arguments aren't bytes.
+ * Returns the first of `Deno.args` that wasn't valid UTF-8, if any. Where the raw bytes can't be
+ * read, any U+FFFD counts, except on Windows, whose arguments aren't bytes.
  */
 export function changedArgument(): string | undefined {
   const { args } = Deno;

@@ -1,29 +1,25 @@
-/**
- * Signals to process groups.
- *
- * @module
- */
+/** Sends signals to process groups. */
 
 import { listGroup } from "./process_table.ts";
 
 /** Signals a process group. Does nothing if it is empty, or no process in it may be signalled. */
 export function signalGroup(group: number, signal: Deno.Signal): void {
-  // 0 and 1 would mean this process's own group and everybody.
+  // 0 would mean this process's own group, and 1 all processes.
   if (group <= 1) return;
   try {
     Deno.kill(-group, signal);
   } catch {
-    // They have ended already, or belong to another user.
+    // The processes have already exited, or belong to another user.
   }
 }
 
-/** Asks a process group to end. Continues stopped processes: they couldn't hear it before. */
+/** Signals a process group and resumes it, since stopped processes don't handle signals. */
 export function askGroup(group: number, signal: Deno.Signal): void {
   signalGroup(group, signal);
   signalGroup(group, "SIGCONT");
 }
 
-/** Whether a process group has any processes, dead or alive. */
+/** Whether a process group has any processes, including zombies. */
 export function groupExists(group: number): boolean {
   try {
     Deno.kill(-group, 0);
@@ -33,8 +29,9 @@ export function groupExists(group: number): boolean {
   }
 }
 
-/** Whether a process group has living processes, except for one. If that can't be determined,
- * assumes yes. */
+/**
+ * Whether a process group has a live process other than `except`. True if that can't be determined.
+ */
 export async function groupLives(group: number, except = 0): Promise<boolean> {
   if (!groupExists(group)) return false;
   try {

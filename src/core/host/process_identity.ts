@@ -1,12 +1,11 @@
 /**
- * Proof from the local kernel that another process has exited. Unlike a refused connection, no
- * firewall, NAT or proxy can produce it.
+ * Proof from the local kernel that another process has exited. Unlike a refused connection, it
+ * can't come from a firewall, a NAT or a proxy.
  *
- * A process sends its identity to others while it lives. Those in the same scope can later ask the
- * kernel about it. On Linux the scope is the boot ID, the PID namespace and the time namespace, which
- * shifts the start times in /proc. On macOS it is the boot session. Elsewhere there is no identity.
- *
- * @module
+ * A running process sends its identity to its peers. Peers in the same scope can later query the
+ * kernel about it. On Linux the scope consists of the boot ID, the PID namespace and the time
+ * namespace, which shifts the start times in /proc. On macOS it is the boot session. Other systems
+ * provide no identity.
  */
 
 import type { ProcessIdentity } from "../wire/process_identity.ts";
@@ -30,20 +29,22 @@ export function ownIdentity(): ProcessIdentity | null {
   return own;
 }
 
-/** Whether the local kernel proves that the process has exited. False if it can't tell. */
+/** Whether the local kernel proves that the process has exited. False if unknown. */
 export function hasExited(identity: ProcessIdentity): boolean {
   return processState(identity) === "exited";
 }
 
-/** What the local kernel says about a process. A stopped process counts as running, and so does
- * one whose ID is in use by a process that /proc hides. */
+/**
+ * Queries the local kernel about a process. A stopped process counts as running, and so does one
+ * whose ID is in use by a process that /proc hides.
+ */
 export function processState(identity: ProcessIdentity): "running" | "exited" | "unknown" {
   if (identity.scope !== ownIdentity()?.scope) return "unknown";
   try {
     Deno.kill(identity.pid, 0);
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return "exited";
-    // Otherwise it exists, and belongs to another user.
+    // Otherwise the process exists and belongs to another user.
   }
   if (identity.startTicks === 0) return "running";
   // A missing entry proves nothing: hidepid hides other users' processes.
@@ -52,7 +53,10 @@ export function processState(identity: ProcessIdentity): "running" | "exited" | 
   return stat.isZombie || stat.startTicks !== identity.startTicks ? "exited" : "running";
 }
 
-/** This boot's ID, which is the first word of a scope; null if the system doesn't provide one. */
+/**
+ * Returns the boot ID, which is the first word of a scope, or null if the system doesn't provide
+ * one.
+ */
 export function ownBoot(): string | null {
   return ownIdentity()?.scope.split(" ")[0] ?? null;
 }
@@ -67,7 +71,8 @@ function linuxIdentity(): ProcessIdentity {
   const boot = Deno.readTextFileSync("/proc/sys/kernel/random/boot_id").trim();
   if (boot === "") throw new Error("The boot ID is hidden");
   const scope = [boot, Deno.readLinkSync("/proc/self/ns/pid"), timeNamespace()].join(" ");
-  // Several IDs mean that /proc belongs to an outer PID namespace, where ours name other processes.
+  // Several IDs mean that /proc belongs to an outer PID namespace, where our PIDs refer to other
+  // processes.
   const isOwnProc = /^NSpid:\s+\d+$/m.test(Deno.readTextFileSync("/proc/self/status"));
   const startTicks = isOwnProc ? readStat(Deno.pid)?.startTicks ?? 0 : 0;
   return { scope: isOwnProc ? scope : `${scope} outer`, pid: Deno.pid, startTicks };
@@ -82,7 +87,7 @@ function timeNamespace(): string {
   }
 }
 
-/** Without a start time, a reused process ID counts as running, which is the safe side. */
+/** Without a start time, a reused process ID counts as running, which errs on the safe side. */
 function darwinIdentity(): ProcessIdentity | null {
   const name = new TextEncoder().encode("kern.bootsessionuuid\0");
   const value = new Uint8Array(64);

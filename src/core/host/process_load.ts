@@ -1,37 +1,35 @@
 /**
- * Whether this process keeps up with what arrives: the datagrams that were dropped because it didn't
- * read them before its receive buffer was full, and how much of the time it was busy.
+ * Measures whether this process keeps up with incoming traffic: how many datagrams overflowed its
+ * receive buffers, and how much of the time it was busy.
  *
- * Only Linux says so. It counts the dropped datagrams of each socket (the last column of
- * `/proc/net/udp`), and for each thread how long it ran, and how long it was ready to run but had
- * no processor (`/proc/PID/schedstat`, in nanoseconds). The event loop is in the main thread, which
- * has the process's number.
- *
- * @module
+ * Only Linux provides this. It counts each socket's dropped datagrams (the last column of
+ * `/proc/net/udp`), and each thread's time spent running and waiting for a CPU
+ * (`/proc/PID/schedstat`, in nanoseconds). The event loop runs on the main thread, whose ID is the
+ * process's.
  */
 
 import type { Millis } from "../protocol/process.ts";
 
-/** What the system has counted so far. */
+/** The kernel's cumulative counters. */
 export interface LoadCounts {
-  /** How many datagrams each UDP port of this machine has dropped. */
+  /** The dropped datagrams of each UDP port on this machine. */
   readonly dropped: ReadonlyMap<number, number>;
-  /** For how long the event loop has had something to do. */
+  /** How long the event loop has been running or runnable. */
   readonly busyMs: Millis;
 }
 
-/** Returns the counts; null if the system has none. */
+/** Returns the counters, or null if the system doesn't provide them. */
 export async function loadCounts(): Promise<LoadCounts | null> {
   if (Deno.build.os !== "linux") return null;
   const paths = ["/proc/net/udp", "/proc/net/udp6", "/proc/self/schedstat"];
-  // A kernel may lack IPv6, or the scheduler's statistics.
+  // A kernel may have no IPv6, or no scheduler statistics.
   const texts = await Promise.all(paths.map((path) => Deno.readTextFile(path).catch(() => "")));
   return texts.every((text) => text === "") ? null : readLoadCounts(texts.join("\n"));
 }
 
 const NS_PER_MS = 1e6;
 
-/** Reads them from the text of these files. */
+/** Parses the concatenated contents of these files. */
 export function readLoadCounts(text: string): LoadCounts {
   const dropped = new Map<number, number>();
   let busyMs = 0;
@@ -48,15 +46,15 @@ export function readLoadCounts(text: string): LoadCounts {
   return { dropped, busyMs };
 }
 
-/** How a process kept up for a while. */
+/** A process's load over an interval. */
 export interface ProcessLoad {
-  /** Datagrams that its ports had no room for. */
+  /** Datagrams that overflowed its receive buffers. */
   readonly dropped: number;
-  /** The share of the time in which its event loop had something to do, in steps of 0.01. */
+  /** The fraction of the time that its event loop was busy, in steps of 0.01. */
   readonly busyRate: number;
 }
 
-/** How the process at these ports kept up between two counts, so many milliseconds apart. */
+/** Computes the load on `ports` from two readings that were taken `ms` apart. */
 export function loadBetween(
   before: LoadCounts,
   after: LoadCounts,
@@ -70,7 +68,6 @@ export function loadBetween(
   return { dropped: Math.max(0, dropped), busyRate: Math.min(100, Math.max(0, percent)) / 100 };
 }
 
-/** Measures how this process keeps up with what comes. */
 export class LoadMeter {
   readonly #before: LoadCounts | null;
   readonly #since: Millis = performance.now();
@@ -79,12 +76,11 @@ export class LoadMeter {
     this.#before = before;
   }
 
-  /** Begins now. */
   static async begin(): Promise<LoadMeter> {
     return new LoadMeter(await loadCounts());
   }
 
-  /** The load since the beginning, of what came to these ports; null if the system doesn't say. */
+  /** Returns the load on `ports` since the start, or null if the system doesn't provide it. */
   async read(ports: readonly number[]): Promise<ProcessLoad | null> {
     const ms = performance.now() - this.#since;
     const after = await loadCounts();

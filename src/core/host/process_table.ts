@@ -1,15 +1,12 @@
 /**
- * This machine's processes: their parents, and who has the terminal.
+ * Lists this machine's processes, with their parents, groups and terminals.
  *
- * Linux has them in /proc. Elsewhere `ps` gives the same numbers.
- *
- * @module
+ * On Linux the data comes from /proc, and elsewhere from `ps`.
  */
 
 import { libc } from "./libc.ts";
 import { programOutput } from "./subprocess.ts";
 
-/** A snapshot of one process of this machine. */
 export interface ProcessRow {
   readonly pid: number;
   /** Its parent, or the process that adopted it. */
@@ -18,23 +15,22 @@ export interface ProcessRow {
   readonly group: number;
   /** Its terminal's foreground group; 0 or less without a terminal. */
   readonly terminalGroup: number;
-  /** Whether it has ended and only its exit code remains. */
   readonly isZombie: boolean;
-  /** What it has in memory, including what it shares with others; 0 if that wasn't listed. */
+  /** Includes shared memory; 0 if it wasn't listed. */
   readonly residentBytes: number;
 }
 
-/** The processes by number. */
+/** By PID. */
 export type ProcessTable = ReadonlyMap<number, ProcessRow>;
 
 const PS_ARGS = "-A -o pid= -o stat= -o ppid= -o pgid= -o tpgid= -o rss=";
 
-/** A shell command that lists them. Some may end while being listed; that is no failure. */
+/** A shell command that lists all processes. It is no error if some exit during the listing. */
 export const LIST_PROCESSES =
   `if [ -r /proc/self/stat ]; then cat /proc/[0-9]*/stat; else ps ${PS_ARGS}; fi`;
 
-/** How many files of /proc are open at once. */
-const READS_AT_ONCE = 32;
+/** The most files of /proc to open concurrently. */
+const MAX_CONCURRENT_READS = 32;
 
 /** pid (name) state ppid pgrp session tty tpgid, 15 more, rss in pages, ...: see proc_pid_stat(5).
  * The name may contain spaces, brackets and line breaks. */
@@ -66,7 +62,7 @@ export async function listGroup(group: number): Promise<ProcessRow[]> {
   return [...table.values()].filter((row) => row.group === group);
 }
 
-/** The IDs in /proc; null if there is none, or if it belongs to another PID namespace. */
+/** Returns the PIDs in /proc, or null if /proc is missing or belongs to another PID namespace. */
 function processIds(): number[] | null {
   try {
     if (Deno.readLinkSync("/proc/self") !== String(Deno.pid)) return null;
@@ -78,13 +74,13 @@ function processIds(): number[] | null {
 
 async function readProcesses(pids: readonly number[]): Promise<ProcessTable> {
   const lines: string[] = [];
-  for (let at = 0; at < pids.length; at += READS_AT_ONCE) {
-    lines.push(...await Promise.all(pids.slice(at, at + READS_AT_ONCE).map(readStat)));
+  for (let at = 0; at < pids.length; at += MAX_CONCURRENT_READS) {
+    lines.push(...await Promise.all(pids.slice(at, at + MAX_CONCURRENT_READS).map(readStat)));
   }
   return parseProcesses(lines.join(""));
 }
 
-/** Empty if the process has ended, or belongs to another user and is hidden. */
+/** Returns "" if the process has exited, or belongs to another user and is hidden. */
 async function readStat(pid: number): Promise<string> {
   try {
     return await Deno.readTextFile(`/proc/${pid}/stat`);
@@ -101,7 +97,7 @@ async function runPs(): Promise<ProcessTable> {
   return parseProcesses(new TextDecoder().decode(stdout));
 }
 
-/** Parses output of /proc or `ps`; skips what it can't read. */
+/** Parses the output of /proc or `ps`, skipping unreadable lines. */
 export function parseProcesses(text: string, pageBytes = 4096): ProcessTable {
   const table = new Map<number, ProcessRow>();
   const format = /^\d+ \(/.test(text) ? STAT : PS;
@@ -118,18 +114,20 @@ export function parseProcesses(text: string, pageBytes = 4096): ProcessTable {
   return table;
 }
 
-/** The groups of a process and all its descendants, as far as the chain of parents is unbroken. */
+/**
+ * Returns the process groups of `root` and its descendants. Orphaned descendants can't be found.
+ */
 export function groupsBelow(table: ProcessTable, root: number): Set<number> {
   const groups = new Set<number>();
   for (const { pid, group } of table.values()) {
-    if (group > 1 && isBelow(table, pid, root)) groups.add(group);
+    if (group > 1 && isInSubtree(table, pid, root)) groups.add(group);
   }
   return groups;
 }
 
 /** Whether `pid` is `root` or one of its descendants. */
-function isBelow(table: ProcessTable, pid: number, root: number): boolean {
-  // A table taken while processes came and went might contain cycles.
+function isInSubtree(table: ProcessTable, pid: number, root: number): boolean {
+  // A table read while processes started and exited might contain cycles.
   for (let steps = 0, at = pid; at > 0 && steps <= table.size; steps++) {
     if (at === root) return true;
     at = table.get(at)?.parent ?? 0;
@@ -137,28 +135,33 @@ function isBelow(table: ProcessTable, pid: number, root: number): boolean {
   return false;
 }
 
-/** Whether a process may hand the terminal to a process group that it starts: its own group has the
- * terminal, and no other member may need it. A process waiting for it, like a script, doesn't; one
- * reading from or writing to it, like a pager, may. */
+/**
+ * Whether a process may give the terminal to a process group that it starts. Its own group must be
+ * in the foreground, and no other member of that group may need the terminal. An ancestor that
+ * waits for it, such as a script, doesn't; another process in its pipeline, such as a pager, may.
+ */
 export function mayHandOnTerminal(table: ProcessTable, self: number): boolean {
   const own = table.get(self);
   if (own === undefined || own.terminalGroup !== own.group) return false;
   return table.values().every(({ pid, group }) =>
-    group !== own.group || isBelow(table, self, pid) || isBelow(table, pid, self)
+    group !== own.group || isInSubtree(table, self, pid) || isInSubtree(table, pid, self)
   );
 }
 
-/** Whether another process group is using a process's terminal: it was started with `&`. */
+/**
+ * Whether another process group has the process's terminal, because the process was started with
+ * `&`.
+ */
 export function isInBackground(table: ProcessTable, self: number): boolean {
   const own = table.get(self);
   return own !== undefined && own.terminalGroup > 0 && own.terminalGroup !== own.group;
 }
 
-/** Whether a process's terminal belongs to a process that is not `root` or a descendant. */
+/** Whether the terminal's foreground group has a process other than `root` and its descendants. */
 export function isTerminalTaken(table: ProcessTable, self: number, root: number): boolean {
   const terminalGroup = table.get(self)?.terminalGroup ?? 0;
   return terminalGroup > 0 &&
     table.values().some(({ pid, group, isZombie }) =>
-      group === terminalGroup && !isZombie && !isBelow(table, pid, root)
+      group === terminalGroup && !isZombie && !isInSubtree(table, pid, root)
     );
 }

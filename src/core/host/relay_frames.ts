@@ -1,11 +1,9 @@
 /**
- * The output of a lab's comparison server on another host, with everything that goes with it: one
- * byte stream over ssh, which preserves order.
+ * Multiplexes the output, messages and files of a lab's remote comparison server onto one ordered
+ * byte stream over ssh.
  *
- * A frame is a kind byte, a four-byte length (most significant byte first), and that many bytes.
- * Anything that shells print before the first frame is skipped, up to a mark.
- *
- * @module
+ * A frame is a kind byte, a four-byte big-endian length, and the payload. Anything that shells
+ * print before the marker line is skipped.
  */
 
 import { Buffer } from "node:buffer";
@@ -13,10 +11,8 @@ import { Buffer } from "node:buffer";
 /** Frame contents: text for stdout or stderr, a message as JSON, or part of a file. */
 export const FRAME_KINDS = ["stdout", "stderr", "message", "data"] as const;
 
-/** A frame's kind. */
 export type FrameKind = (typeof FRAME_KINDS)[number];
 
-/** A frame. */
 export interface Frame {
   readonly kind: FrameKind;
   readonly bytes: Uint8Array;
@@ -28,7 +24,7 @@ export const RELAY_MARK = "mpcomm relays from here on";
 const HEADER_BYTES = 5;
 /** Longer payloads are split. */
 const PAYLOAD_BYTES_MAX = 65_536;
-/** Shells may print at most this much before the mark. */
+/** The most that shells may print before the marker. */
 const PREAMBLE_BYTES_MAX = 1_048_576;
 
 /** Encodes bytes as one or more consecutive frames. */
@@ -52,9 +48,9 @@ export class FrameDecoder {
   #rest: Uint8Array = new Uint8Array();
 
   /**
-   * Takes the next bytes.
+   * Consumes a chunk and yields the completed frames.
    *
-   * @throws {TypeError} if they are no frames.
+   * @throws {TypeError} if the data is malformed.
    */
   *push(bytes: Uint8Array): Generator<Frame> {
     let rest = this.#rest.length === 0 ? bytes : Buffer.concat([this.#rest, bytes]);
@@ -72,7 +68,7 @@ export class FrameDecoder {
     this.#rest = rest.slice();
   }
 
-  /** Whether the stream could end here: only whole frames have arrived. */
+  /** Whether the stream is at a frame boundary. */
   get isWhole(): boolean {
     return this.#rest.length === 0;
   }
@@ -81,9 +77,9 @@ export class FrameDecoder {
 const MARK = `${RELAY_MARK}\n`;
 
 /**
- * Yields everything after the mark.
+ * Yields everything after the marker.
  *
- * @throws {TypeError} if there is none.
+ * @throws {TypeError} if the marker doesn't arrive within the preamble limit.
  */
 export async function* behindMark(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let preamble: Buffer | null = Buffer.alloc(0);

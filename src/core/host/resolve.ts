@@ -4,44 +4,47 @@
  * @module
  */
 
-/** How to resolve a host. */
 export interface ResolveOptions {
-  /** The address family: 4, 6, or 0 for either. A socket supports only one, so whoever sends from a
-   * given socket asks for its family.
+  /**
+   * The address family: 4, 6, or 0 for either. A socket supports only one, so a caller with a bound
+   * socket passes its family.
    *
-   * @default {0} */
+   * @default {0}
+   */
   readonly family?: 0 | 4 | 6;
-  /** Gives up after this time; the operating system may take half a minute to notice that no name
-   * server answers.
+  /**
+   * The operating system may take half a minute to notice that no name server answers.
    *
-   * @default {5000} */
+   * @default {5000}
+   */
   readonly timeoutMs?: number;
 }
 
 /** Each lookup blocks one of the runtime's threads, which file operations need too. */
 export const MAX_CONCURRENT_LOOKUPS = 8;
 
-/** How long to wait for a lookup if an earlier one has found addresses. */
+/** How long to wait for a lookup if cached addresses are available as a fallback. */
 const KNOWN_NAME_TIMEOUT_MS = 1000;
 
-/** The last addresses of at most this many names are kept. */
+/** The size of the cache. */
 const MAX_KNOWN_NAMES = 2000;
 
 interface Lookup {
   readonly done: PromiseWithResolvers<void>;
-  /** How many callers wait for it. It leaves the queue with the last one. */
+  /** The number of waiting callers. A queued lookup is dropped when the last one times out. */
   waiting: number;
 }
 
 /**
- * Bounds what a failing name server costs. Callers share the lookup of a name, only a few lookups run
- * at a time, and one that fails or hangs yields the name's last addresses.
+ * A resolver that bounds the cost of a failing name server. Concurrent callers share one lookup per
+ * name, only a few lookups run at a time, and a lookup that fails or hangs yields the name's cached
+ * addresses.
  */
 export class Resolver {
   readonly #lookUp: (name: string) => Promise<readonly string[]>;
   readonly #running = new Map<string, Lookup>();
   readonly #queued = new Map<string, Lookup>();
-  /** The least recently resolved name first. */
+  /** The cache, with the least recently resolved name first. */
   readonly #known = new Map<string, readonly string[]>();
 
   constructor(lookUp: (name: string) => Promise<readonly string[]>) {
@@ -49,8 +52,8 @@ export class Resolver {
   }
 
   /**
-   * All addresses of a host, which may already be an IP literal: at least one, and IPv4 first, so that
-   * all processes of a group agree.
+   * Returns all addresses of a host, which may already be an IP literal. IPv4 addresses come first,
+   * so that all processes of a group agree.
    *
    * @throws {Error} naming the host, if no address of that family is known.
    */
@@ -77,7 +80,7 @@ export class Resolver {
     return wanted;
   }
 
-  /** Resolves to whether the lookup ended in time. */
+  /** Resolves to whether the lookup finished in time. */
   async #refresh(name: string, timeoutMs: number): Promise<boolean> {
     let lookup = this.#running.get(name) ?? this.#queued.get(name);
     if (lookup === undefined) {
@@ -104,7 +107,7 @@ export class Resolver {
   }
 
   async #run(name: string, lookup: Lookup): Promise<void> {
-    // The reasons (no such name, name server unreachable) can't be told apart reliably.
+    // An unknown name can't be distinguished reliably from an unreachable name server.
     const addresses = await this.#lookUp(name).catch(() => []);
     if (addresses.length > 0) {
       this.#known.delete(name);
@@ -129,15 +132,19 @@ export function resolveAll(host: string, options: ResolveOptions = {}): Promise<
   return SYSTEM_RESOLVER.resolve(host, options);
 }
 
-/** The first address of {@linkcode resolveAll}. To reach a host, try all of them. */
+/**
+ * Returns the first address of {@linkcode resolveAll}. To reach a host, try all of them instead.
+ */
 export async function resolveHost(host: string, options: ResolveOptions = {}): Promise<string> {
   return (await resolveAll(host, options))[0]!;
 }
 
 const ZONE = /%[\da-z.:-]+$/i;
 
-/** The version of an IP address: 4 or 6; 0 for any other text. `node:net` has this too, but loads
- * slower than everything else most commands need. */
+/**
+ * Returns the IP version of an address, or 0 for any other text. `node:net` has this too, but it
+ * takes longer to load than everything else that most commands need.
+ */
 export function isIP(text: string): 0 | 4 | 6 {
   return isIPv4(text) ? 4 : isIPv6(text) ? 6 : 0;
 }

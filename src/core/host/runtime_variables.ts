@@ -5,8 +5,11 @@
  * @module
  */
 
-/** Their names; `*` stands for any suffix. With `COMPLETE`, Deno prints a completion script instead of
- * running a program, and with `SSLKEYLOGFILE` it writes the keys of TLS connections to a file. */
+/**
+ * The variables' names; `*` stands for any suffix. With `COMPLETE`, Deno prints a completion script
+ * instead of running a program, and with `SSLKEYLOGFILE` it writes the keys of TLS connections to a
+ * file.
+ */
 export const RUNTIME_VARIABLES: readonly string[] = [
   "DENO_*",
   "NODE_*",

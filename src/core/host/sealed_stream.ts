@@ -1,8 +1,6 @@
 /**
- * Connections that are sealed with a secret: a handshake, then records of what is written, each with its
- * length in two bytes, as the Noise framework has it.
- *
- * @module
+ * Encrypted TCP streams, following the Noise Protocol Framework: a handshake, then records with a
+ * two-byte length prefix.
  */
 
 import { TAG_BYTES } from "../wire/sealing/aead.ts";
@@ -22,14 +20,14 @@ import { text } from "../wire/validation.ts";
 import { ClosedInHandshake, NotLetIn, reasonThere, type Refusal, type Seal } from "./door.ts";
 import type { ByteStream } from "./tcp_connection.ts";
 
-/** Each side begins with this, and mixes it into the handshake. */
+/** Each side sends this first, and mixes it into the handshake. */
 const PROLOGUE = new TextEncoder().encode(SEALED_PROLOGUE);
 
 const GREETING_BYTES = PROLOGUE.length + HANDSHAKE_BYTES;
 
-const NOTHING: Uint8Array = new Uint8Array(0);
+const EMPTY: Uint8Array = new Uint8Array(0);
 
-/** What a process does with the secret of its group, which has 32 bytes. */
+/** Creates the encryption for a group's 32-byte secret. */
 export function sealWith(secret: Uint8Array): Seal {
   const key = connectionKey(secret);
   return {
@@ -40,72 +38,78 @@ export function sealWith(secret: Uint8Array): Seal {
         session: crypto.getRandomValues(new Uint8Array(SESSION_BYTES)),
         keyOf: ({ hostname, port }) => `${hostname} ${port}`,
       }),
-    connect: (stream, onChanged) => connect(stream, key, onChanged),
-    accept: (stream, onChanged) => accept(stream, key, onChanged),
+    connect: (stream, onTampered) => connect(stream, key, onTampered),
+    accept: (stream, onTampered) => accept(stream, key, onTampered),
   };
 }
 
 async function connect(
   stream: ByteStream,
   key: Uint8Array,
-  onChanged: () => void,
+  onTampered: () => void,
 ): Promise<ByteStream> {
   const initiator = new Initiator(key, { prologue: PROLOGUE });
-  await writeAll(stream, joined(PROLOGUE, initiator.question));
+  await writeAll(stream, concat(PROLOGUE, initiator.question));
   const answer = await readGreeting(stream);
   if (answer === null) throw new ClosedInHandshake("it may have no secret, or be about to end");
-  if (!beginsSealed(answer)) throw new NotLetIn(refusalIn(answer));
+  if (!startsWithPrologue(answer)) throw new NotLetIn(parseRefusal(answer));
   if (answer.length < GREETING_BYTES) throw new Error("it closed the connection too early");
   const keys = initiator.finish(answer.subarray(PROLOGUE.length, GREETING_BYTES));
   if (keys === null) throw new NotLetIn(reasonThere("foreign")!);
   const sealed = new SealedStream(stream, keys, {
     begun: answer.subarray(GREETING_BYTES),
-    onChanged,
+    onChanged: onTampered,
   });
-  // The other side waits for a record: a stranger could have repeated the question.
-  await sealed.write(NOTHING);
+  // The server waits for a first record, because an attacker could have replayed our handshake
+  // message.
+  await sealed.write(EMPTY);
   return sealed;
 }
 
 async function accept(
   stream: ByteStream,
   key: Uint8Array,
-  onChanged: () => void,
+  onTampered: () => void,
 ): Promise<ByteStream | Refusal | null> {
-  const question = await readGreeting(stream);
-  if (question === null) return null;
-  if (!beginsSealed(question)) return "open";
-  if (question.length < GREETING_BYTES) return null;
-  const answer = respond(key, question.subarray(PROLOGUE.length, GREETING_BYTES), {
+  const greeting = await readGreeting(stream);
+  if (greeting === null) return null;
+  if (!startsWithPrologue(greeting)) return "open";
+  if (greeting.length < GREETING_BYTES) return null;
+  const answer = respond(key, greeting.subarray(PROLOGUE.length, GREETING_BYTES), {
     prologue: PROLOGUE,
   });
   if (answer === null) return "foreign";
-  await writeAll(stream, joined(PROLOGUE, answer.message));
-  const begun = question.subarray(GREETING_BYTES);
-  const sealed = new SealedStream(stream, answer.keys, { begun, onChanged });
+  await writeAll(stream, concat(PROLOGUE, answer.message));
+  const initialBytes = greeting.subarray(GREETING_BYTES);
+  const sealed = new SealedStream(stream, answer.keys, {
+    begun: initialBytes,
+    onChanged: onTampered,
+  });
   return await sealed.hasBegun() ? sealed : "repeated";
 }
 
-/** The first bytes from the other side: a whole greeting and perhaps more, or whatever else it says. Null if
- * it closes the connection without a word. */
+/**
+ * Reads the peer's first bytes: a complete greeting and possibly more, or whatever else it sends.
+ * Returns null if the peer closes the connection without sending anything.
+ */
 async function readGreeting(stream: ByteStream): Promise<Uint8Array | null> {
-  // More than a greeting: a connection that is closed with something unread loses the answer, too.
+  // Read more than a greeting: closing a connection with unread data would discard our reply too.
   const bytes = new Uint8Array(4096);
   let length = 0;
   do {
     const count = await stream.read(bytes.subarray(length));
     if (count === null) return length === 0 ? null : bytes.subarray(0, length);
     length += count;
-  } while (length < GREETING_BYTES && beginsSealed(bytes.subarray(0, length)));
+  } while (length < GREETING_BYTES && startsWithPrologue(bytes.subarray(0, length)));
   return bytes.subarray(0, length);
 }
 
-function beginsSealed(bytes: Uint8Array): boolean {
+function startsWithPrologue(bytes: Uint8Array): boolean {
   return bytes.subarray(0, PROLOGUE.length).every((byte, i) => byte === PROLOGUE[i]);
 }
 
-/** Why the other side refuses this one, as it says in a frame that isn't sealed. */
-function refusalIn(bytes: Uint8Array): string {
+/** Extracts the reason from the unencrypted frame with which the peer rejects us. */
+function parseRefusal(bytes: Uint8Array): string {
   try {
     const reader = new FrameReader();
     reader.push(bytes);
@@ -116,44 +120,48 @@ function refusalIn(bytes: Uint8Array): string {
 }
 
 interface SealedStreamOptions {
-  /** What has come behind the handshake. */
+  /** Bytes that were read along with the handshake. */
   readonly begun: Uint8Array;
-  /** Called when somebody else has written into the connection. */
+  /** Called when a third party has injected data. */
   readonly onChanged: () => void;
 }
 
-/** One end of a sealed connection. */
+/** One end of an encrypted connection. */
 class SealedStream implements ByteStream {
   readonly localAddr: Deno.NetAddr;
   readonly remoteAddr: Deno.NetAddr;
   readonly #stream: ByteStream;
   readonly #seal: RecordSeal;
-  /** What came and isn't opened yet is `#buffer[#start .. #end)`. */
+  /** The received ciphertext is `#buffer[#start .. #end)`. */
   #buffer = new Uint8Array(4096);
   #start = 0;
   #end = 0;
-  /** What is open and not read yet. */
-  #text = NOTHING;
-  readonly #onChanged: () => void;
+  /** Decrypted bytes that haven't been read yet. */
+  #text = EMPTY;
+  readonly #onTampered: () => void;
 
-  constructor(stream: ByteStream, keys: ConnectionKeys, { begun, onChanged }: SealedStreamOptions) {
-    this.#onChanged = onChanged;
-    this.#buffer.set(begun);
-    this.#end = begun.length;
+  constructor(
+    stream: ByteStream,
+    keys: ConnectionKeys,
+    { begun: initialBytes, onChanged: onTampered }: SealedStreamOptions,
+  ) {
+    this.#onTampered = onTampered;
+    this.#buffer.set(initialBytes);
+    this.#end = initialBytes.length;
     this.#stream = stream;
     this.#seal = new RecordSeal(keys);
     this.localAddr = stream.localAddr;
     this.remoteAddr = stream.remoteAddr;
   }
 
-  /** Writes as much as fits into one record, and returns how much that is. */
+  /** Writes as much as fits into one record, and returns that length. */
   async write(bytes: Uint8Array): Promise<number> {
     const text = bytes.subarray(0, MAX_RECORD_TEXT_BYTES);
     await writeAll(this.#stream, this.#seal.seal(text));
     return text.length;
   }
 
-  /** @throws {Error} if somebody else has written into the connection. */
+  /** @throws {Error} if a record fails authentication. */
   async read(target: Uint8Array): Promise<number | null> {
     while (this.#text.length === 0) {
       if (!this.#openNext() && !await this.#readMore()) return null;
@@ -184,8 +192,10 @@ class SealedStream implements ByteStream {
     this.#stream.setNoDelay(noDelay);
   }
 
-  /** Waits for the first record, which proves that the other side has the secret and is there now. Returns
-   * whether it comes. */
+  /**
+   * Waits for the first record, which proves that the peer has the secret and isn't a replay.
+   * Returns whether it arrives.
+   */
   async hasBegun(): Promise<boolean> {
     while (!this.#openNext()) {
       if (!await this.#readMore()) return false;
@@ -193,21 +203,21 @@ class SealedStream implements ByteStream {
     return true;
   }
 
-  /** Opens the next record, which may be empty, if all of it is here. */
+  /** Decrypts the next record, which may be empty. Returns false if it is incomplete. */
   #openNext(): boolean {
     const end = this.#start + RECORD_HEADER_BYTES + this.#nextLength();
     if (end > this.#end) return false;
     const text = this.#seal.open(this.#buffer.subarray(this.#start + RECORD_HEADER_BYTES, end));
     if (text === null) {
-      this.#onChanged();
-      throw new Error("somebody else has written into it");
+      this.#onTampered();
+      throw new Error("its data has been tampered with");
     }
     this.#start = end;
     this.#text = text;
     return true;
   }
 
-  /** Returns false if there is no more. */
+  /** Returns false at the end of the stream. */
   async #readMore(): Promise<boolean> {
     this.#makeRoom();
     const count = await this.#stream.read(this.#buffer.subarray(this.#end));
@@ -216,13 +226,13 @@ class SealedStream implements ByteStream {
     return count !== null;
   }
 
-  /** As far as it is known. */
+  /** Returns the next record's length, or the minimum if its header is incomplete. */
   #nextLength(): number {
     const isKnown = this.#end - this.#start >= RECORD_HEADER_BYTES;
     return isKnown ? recordLength(this.#buffer, this.#start) : TAG_BYTES;
   }
 
-  /** Lets the rest of the next record in, and more, if it isn't a small one. */
+  /** Compacts the buffer, and grows it if the next record doesn't fit. */
   #makeRoom(): void {
     const needed = RECORD_HEADER_BYTES + this.#nextLength();
     const rest = this.#buffer.subarray(this.#start, this.#end);
@@ -242,7 +252,7 @@ async function writeAll(stream: ByteStream, bytes: Uint8Array): Promise<void> {
   }
 }
 
-function joined(first: Uint8Array, second: Uint8Array): Uint8Array {
+function concat(first: Uint8Array, second: Uint8Array): Uint8Array {
   const all = new Uint8Array(first.length + second.length);
   all.set(first);
   all.set(second, first.length);

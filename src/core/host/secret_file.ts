@@ -1,8 +1,4 @@
-/**
- * The file with the secret of a closed group.
- *
- * @module
- */
+/** Reads and creates the secret file of a closed group. */
 
 import { fchmodSync, fstatSync } from "node:fs";
 import { readSecret, stretchPassphrase, writeSecret } from "../wire/sealing/secret.ts";
@@ -10,42 +6,44 @@ import type { Seal } from "./door.ts";
 import { readTextFile } from "./files.ts";
 import { sealWith } from "./sealed_stream.ts";
 
-/** The most that is read of a file. */
 const MAX_FILE_BYTES = 4096;
 
 /**
- * Reads the file of a secret.
+ * Reads a secret file.
  *
- * @throws {Error} if there is none in it; all messages are one line and name the file.
+ * @throws {Error} naming the file, if it contains no secret.
  */
 export async function readSecretFile(path: string): Promise<Seal> {
-  return sealWith(await secretIn(path));
+  return sealWith(await readSecretBytes(path));
 }
 
-/** Reads the same, and returns its line, for processes elsewhere. */
+/** Like {@linkcode readSecretFile}, but returns the secret as text, to pass to other processes. */
 export async function readSecretLine(path: string): Promise<string> {
-  return writeSecret(await secretIn(path));
+  return writeSecret(await readSecretBytes(path));
 }
 
-/** What a process does with the secret in a line of {@linkcode newSecret}. */
+/** Creates the encryption for a secret in the format of {@linkcode newSecret}. */
 export function sealOf(line: string): Seal {
   return sealWith(readSecret(line) as Uint8Array);
 }
 
-async function secretIn(path: string): Promise<Uint8Array> {
+async function readSecretBytes(path: string): Promise<Uint8Array> {
   const secret = readSecret(await readTextFile(path, MAX_FILE_BYTES));
   if (typeof secret !== "string") return secret;
   throw new SyntaxError(`${path}: ${secret}`);
 }
 
-/** Whether other users of this machine can read a file. On Windows, its mode doesn't tell. */
+/**
+ * Whether other users of this machine can read a file. Always false on Windows, where the mode
+ * doesn't show it.
+ */
 export async function isReadByOthers(path: string): Promise<boolean> {
   if (Deno.build.os === "windows") return false;
   const { isFile, mode } = await Deno.stat(path);
   return isFile && mode !== null && (mode & 0o077) !== 0;
 }
 
-/** The line of a new secret, which is drawn at random, or follows from a passphrase. */
+/** Returns a new secret as text. It is either random or derived from a passphrase. */
 export function newSecret(passphrase: string | null): string {
   const secret = passphrase === null
     ? crypto.getRandomValues(new Uint8Array(32))
@@ -53,11 +51,12 @@ export function newSecret(passphrase: string | null): string {
   return writeSecret(secret);
 }
 
-/** If stdout is a file, lets only its owner read it, whatever the shell has made. */
+/** If stdout is a file, makes it readable by its owner only, whatever mode the shell gave it. */
 export function keepOutputPrivate(): void {
   try {
     if (fstatSync(1).isFile()) fchmodSync(1, 0o600);
   } catch {
-    // It isn't ours, or its file system has no permissions. Whoever reads the secret is warned.
+    // We don't own the file, or its file system has no permissions. Commands that read the secret
+    // will warn.
   }
 }

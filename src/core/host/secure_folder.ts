@@ -1,20 +1,19 @@
 /**
- * The check that no other user can replace the code in a folder. It is shell code, since it runs
- * before mpcomm does: in the scripts that start it, and on hosts behind ssh.
- *
- * @module
+ * Checks that no other user can replace the code in a folder. This is shell code, because it runs
+ * before mpcomm does: in the launcher scripts, and on hosts reached by ssh.
  */
 
 /**
  * Defines the shell function `mpcomm_secure FOLDER [ENTRY...]`, to be called in a command
- * substitution. It prints the absolute path FOLDER without symbolic links, and returns 0, or 2 if
- * FOLDER doesn't exist yet: then check again after making it. Or it prints what is wrong, and
- * returns 1. It starts one process, `ls`.
+ * substitution. On success it prints the absolute path FOLDER with symbolic links resolved, and
+ * returns 0. It returns 2 if FOLDER doesn't exist yet; check again after creating it. On failure it
+ * prints the problem and returns 1. It starts one process, `ls`.
  *
- * FOLDER and its entries, as far as they exist, must belong to this user or to root. Their parents,
- * both as written and as resolved, may also belong to the owner of `/`, who is root as seen from a
- * user namespace. Nobody else may write to any of them, except to a sticky parent such as /tmp. A
- * group counts as its owner if it has the owner's name: many systems have such groups and umask 002.
+ * FOLDER and those of its entries that exist must belong to this user or to root. Their parents,
+ * both as written and as resolved, may also belong to the owner of `/`, which is how root appears
+ * in a user namespace. No other user may write to any of them, except to a sticky parent such as
+ * /tmp. A group with the owner's name counts as the owner, since many systems have such groups and
+ * umask 002.
  */
 export const SECURE_FOLDER: string = `# shellcheck disable=SC2046,SC2086,SC2254
 mpcomm_secure() {

@@ -1,11 +1,9 @@
 /**
- * How mpcomm starts copies of itself.
+ * Starts child processes that run mpcomm itself.
  *
- * `lab` runs every process of the group as a process of the operating system, and a copy must run
- * the same code as its parent, whether that came from the source tree, from the self-extracting
- * file or from a `deno compile` executable.
- *
- * @module
+ * `lab` runs every member of the group as an operating system process. Each must run the same code
+ * as its parent, whether that came from the source tree, the self-extracting file or a `deno
+ * compile` executable.
  */
 
 import { fileURLToPath } from "node:url";
@@ -13,9 +11,9 @@ import { copyVariables, type Variables } from "./environment.ts";
 import { startChild } from "./subprocess.ts";
 
 /**
- * Flags with which `deno run` starts the bundled program: it uses neither the network nor a stray
- * configuration file. A list of permissions would protect nothing, since mpcomm runs programs, and
- * Deno would refuse files in /dev, /proc and /sys.
+ * The flags with which `deno run` starts the bundle. They keep it from using the network or a stray
+ * configuration file. A list of permissions would protect nothing, since mpcomm runs other
+ * programs, and it would make Deno refuse files in /dev, /proc and /sys.
  */
 export const BUNDLE_FLAGS: readonly string[] = [
   "--quiet",
@@ -29,11 +27,10 @@ export const BUNDLE_FLAGS: readonly string[] = [
   "--allow-all",
 ];
 
-/** A command of the operating system. */
 export interface SelfCommand {
   /** The path of the executable. */
   readonly command: string;
-  /** Its arguments, given ones last. */
+  /** The caller's arguments come last. */
   readonly args: string[];
 }
 
@@ -53,10 +50,10 @@ export interface RunningForm {
 const SOURCE_PATH = "/src/core/host/self_command.ts";
 
 /**
- * Returns the command that starts mpcomm again with `args`, in the form in which it runs now.
+ * Returns the command that starts mpcomm with `args`, in the same form as the running process.
  *
- * The source tree starts its own `main.ts`, not the running program's main module, which differs in
- * a test. `form` is for tests; it defaults to the current form.
+ * The source tree starts its own `main.ts` rather than the running program's main module, which
+ * differs in a test. `form` is for tests.
  */
 export function selfCommand(args: readonly string[], form = runningForm()): SelfCommand {
   const { standalone, execPath, moduleUrl, mainUrl } = form;
@@ -72,18 +69,17 @@ export function selfCommand(args: readonly string[], form = runningForm()): Self
   };
 }
 
-/** Options for {@linkcode startCopy}. */
 export interface CopyOptions extends Omit<Deno.CommandOptions, "args"> {
-  /** Variables that the programs which the copy starts don't get. */
+  /** Variables for the child alone. Programs that it starts don't inherit them. */
   readonly ownEnv?: Variables;
-  /** A command that starts the copy, whose command line is appended. */
+  /** A command that launches the child, whose command line is appended to it. */
   readonly wrapper?: readonly string[];
 }
 
-/** Starts a copy of mpcomm. */
-export function startCopy(words: readonly string[], options: CopyOptions): Deno.ChildProcess {
+/** Starts a child mpcomm process. */
+export function startCopy(mpcommArgs: readonly string[], options: CopyOptions): Deno.ChildProcess {
   const { ownEnv, wrapper = [], env, ...rest } = options;
-  const self = selfCommand(words);
+  const self = selfCommand(mpcommArgs);
   const [command, ...args] = [...wrapper, self.command, ...self.args];
   return startChild(command!, { ...rest, args, env: { ...copyVariables(ownEnv), ...env } });
 }

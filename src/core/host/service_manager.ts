@@ -1,17 +1,18 @@
 /**
- * Tells systemd how this process is, if systemd wants to know: it sends datagrams to the socket that
- * `NOTIFY_SOCKET` names, as sd_notify(3) does.
- *
- * @module
+ * Notifies systemd of this process's state. Like sd_notify(3), it sends datagrams to the socket in
+ * `NOTIFY_SOCKET`.
  */
 
-/** A path, or after `@` a name without a file. Virtual machines may have others, for their hosts. */
+/**
+ * A path, or an abstract socket after `@`. Other address types, which virtual machines use to reach
+ * their hosts, are ignored.
+ */
 const ADDRESS = /^[/@]./;
 
 /**
- * Tells systemd a state, such as `READY=1`; does nothing without systemd.
+ * Sends a state such as `READY=1` to systemd. Does nothing without systemd.
  *
- * @throws {Error} if that fails.
+ * @throws {Error} if sending fails.
  */
 export async function tellServiceManager(
   state: string,
@@ -19,7 +20,7 @@ export async function tellServiceManager(
 ): Promise<void> {
   if (!ADDRESS.test(address)) return;
   const path = address.replace(/^@/, "\0");
-  // Deno sends only from a socket that has an address, and this one leaves no file.
+  // Deno sends only from a bound socket, and an abstract address leaves no file.
   const own = `\0mpcomm-${crypto.randomUUID()}`;
   const socket = Deno.listenDatagram({ transport: "unixpacket", path: own });
   try {
@@ -29,8 +30,10 @@ export async function tellServiceManager(
   }
 }
 
-/** While a process waits to become ready, systemd's start timeout is kept at least half this far
- * away. */
+/**
+ * Until the process is ready, systemd's start timeout is extended by this much, every half of this
+ * time.
+ */
 const EXTENSION_MS = 3_600_000;
 
 /** Reports a process's readiness to systemd: each change once, and in order. */
@@ -49,8 +52,10 @@ export class ServiceNotifier {
     this.#address = address;
   }
 
-  /** Sends `READY=1` the first time that the process is ready, and extends the start timeout until
-   * then. systemd has no way to take readiness back, so later changes only show in the status. */
+  /**
+   * Sends `READY=1` the first time that the process is ready, and extends the start timeout until
+   * then. systemd can't revoke readiness, so later changes show only in the status.
+   */
   report(isReady: boolean, status: string): void {
     if (!ADDRESS.test(this.#address)) return;
     if (status !== this.#status) this.#send(`STATUS=${status.replaceAll("\n", " ")}`);

@@ -1,5 +1,5 @@
 /**
- * Words and command lines for a POSIX shell.
+ * Quotes and splits command lines for a POSIX shell.
  *
  * ```ts
  * import { shellQuote } from "./shell_quote.ts";
@@ -11,18 +11,18 @@
  * @module
  */
 
-/** Quotes a word if a shell would interpret it as more than a word. */
+/** Quotes a word if a shell would otherwise split or interpret it. */
 export function shellQuote(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }
 
-/** A word in pieces: plain, in single quotes, in double quotes, or behind a backslash. */
+/** Matches whitespace or one piece of a word: plain, single-quoted, double-quoted or escaped. */
 const PIECE = /(\s+)|([^\s'"\\]+)|'([^']*)'|"((?:[^"\\]|\\[^])*)"|\\([^])/y;
 
 /**
- * The words of a command line, as a shell would take its quotes and backslashes. Nothing is expanded.
+ * Splits a command line, handling quotes and backslashes like a shell. Nothing is expanded.
  *
- * @throws {SyntaxError} If a quote isn't closed.
+ * @throws {SyntaxError} if a quote isn't closed.
  */
 export function shellWords(line: string): string[] {
   const words: string[] = [];
@@ -38,7 +38,7 @@ export function shellWords(line: string): string[] {
   return words;
 }
 
-/** Options with their values, as words; those without a value are left out. */
+/** Converts options to arguments, omitting those whose value is undefined. */
 export function optionWords(
   options: Readonly<Record<`--${string}`, string | number | undefined>>,
 ): string[] {
@@ -46,7 +46,7 @@ export function optionWords(
     .flatMap(([name, value]) => value === undefined ? [] : [name, String(value)]);
 }
 
-/** A command line that can be typed into a shell. */
-export function commandLine(words: readonly string[]): string {
-  return words.map(shellQuote).join(" ");
+/** Joins arguments into a command line that can be pasted into a shell. */
+export function commandLine(args: readonly string[]): string {
+  return args.map(shellQuote).join(" ");
 }

@@ -1,14 +1,11 @@
 /**
  * Takes SIGUSR1 away from Deno, which would open its debugger on port 9229.
  *
- * Deno has no flag against that, and a listener doesn't prevent it: half a second after the start,
- * Deno adds a listener of its own. But it installs a signal handler only for the first listener of a
- * signal. So mpcomm adds the first one, and then replaces the handler. No listener hears SIGUSR1
- * after that.
+ * Deno has no flag against that, and a listener doesn't prevent it: half a second after startup,
+ * Deno adds its own. But it installs a signal handler only for a signal's first listener. So mpcomm
+ * adds the first listener and then replaces the handler, after which no listener receives SIGUSR1.
  *
  * A signal handler can't be JavaScript, so functions of the C library serve as handlers.
- *
- * @module
  */
 
 import { libc, SIG_IGN } from "./libc.ts";
@@ -27,7 +24,9 @@ const POLL_MS = 25;
 
 let state: "deno" | "ignored" | "watched" = "deno";
 
-/** Ignores SIGUSR1 from now on, and closes the debugger if the signal came during a slow start. */
+/**
+ * Ignores SIGUSR1 from now on, and closes the debugger if the signal arrived during a slow start.
+ */
 export async function ignoreSigusr1(): Promise<void> {
   Deno.addSignalListener("SIGUSR1", () => {});
   libc("signal")(SIGUSR1, SIG_IGN);
@@ -40,16 +39,16 @@ export async function ignoreSigusr1(): Promise<void> {
 
 /** Whether a developer may have asked for the debugger. Only Linux shows Deno's own flags. */
 function mayHaveInspectFlag(): boolean {
-  const words = commandLineBytes();
-  if (words === null) return Deno.mainModule.endsWith(".ts");
-  const flags = words.slice(0, words.length - Deno.args.length);
+  const argv = commandLineBytes();
+  if (argv === null) return Deno.mainModule.endsWith(".ts");
+  const flags = argv.slice(0, argv.length - Deno.args.length);
   return flags.some((flag) => new TextDecoder().decode(flag).startsWith("--inspect"));
 }
 
 /**
- * Calls `spawn`, whose child starts with the default action for SIGUSR1. A child inherits an ignored
- * signal, but not a handler. Copies of mpcomm are spawned without this, so that they survive the
- * signal while they start.
+ * Calls `spawn` so that its child starts with the default action for SIGUSR1. A child inherits an
+ * ignored signal, but not a handler. Child mpcomm processes are spawned without this, so that they
+ * survive the signal during startup.
  */
 export function withDefaultSigusr1<Child>(spawn: () => Child): Child {
   if (state !== "ignored") return spawn();
@@ -62,10 +61,10 @@ export function withDefaultSigusr1<Child>(spawn: () => Child): Child {
 }
 
 /**
- * Calls `listener` shortly after each SIGUSR1, until the result is disposed of.
+ * Calls `listener` shortly after each SIGUSR1, until the result is disposed.
  *
- * The handler is sigignore(3), so the signal changes its own action to SIG_IGN. Installing the handler
- * again returns the previous action, which shows whether the signal came.
+ * The handler is sigignore(3), so the signal changes its own action to SIG_IGN. Reinstalling the
+ * handler returns the previous action, which shows whether the signal arrived.
  */
 export function watchSigusr1(listener: () => void): Disposable {
   const handler = Deno.UnsafePointer.value(libc("sigignore"));

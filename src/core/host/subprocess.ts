@@ -1,8 +1,6 @@
 /**
- * Starts all child processes, with the user's environment unless they are copies of mpcomm. As the
- * first process of a container, it also reaps orphans.
- *
- * @module
+ * Starts all child processes. Programs other than mpcomm get the user's environment. As PID 1 of a
+ * container, this process also reaps orphans.
  */
 
 import { hiddenVariables } from "./environment.ts";
@@ -63,7 +61,7 @@ const WNOWAIT = 0x1000000;
 const SIGINFO_WORDS = 32;
 const SI_PID = 4;
 
-/** When to look again if a child that Deno is about to reap hides the other zombies. */
+/** The retry delay when a child that Deno is about to reap hides the other zombies. */
 const RETRY_MS = 10;
 
 /** Makes this process reap the orphans that it inherits, if it is process 1 of a PID namespace. */
@@ -79,7 +77,7 @@ function reapOrphans(): void {
     libc("waitid")(P_ALL, 0, info, WEXITED | WNOHANG | WNOWAIT);
     const pid = info[SI_PID]!;
     if (pid === 0) return;
-    // Reaping one of these would take its exit code from Deno.
+    // Reaping one of these would steal its exit code from Deno.
     if (children.has(pid)) return Deno.unrefTimer(setTimeout(reapOrphans, RETRY_MS));
     libc("waitid")(P_PID, pid, info, WEXITED | WNOHANG);
   }

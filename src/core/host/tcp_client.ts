@@ -1,8 +1,4 @@
-/**
- * Connects to a server that speaks frames.
- *
- * @module
- */
+/** The client side of framed TCP connections. */
 
 import { type Address, isLoopback, unmapHost } from "../protocol/address.ts";
 import { isOwnHost, outwardHosts } from "./own_addresses.ts";
@@ -11,36 +7,40 @@ import type { Door } from "./door.ts";
 import { type ByteStream, type ConnectionOptions, TcpConnection } from "./tcp_connection.ts";
 import { connectError } from "./tcp_errors.ts";
 
-/** The variable with the host by which others know this machine. It may be unable to reach itself
- * there: behind NAT, many can't. */
+/**
+ * Holds the host by which others know this machine. Connections to that host use loopback, because
+ * many machines behind NAT can't reach their own external address.
+ */
 export const OWN_HOST_VARIABLE = "MPCOMM_OWN_HOST";
 
 /** How long an attempt may go unanswered before the next address is tried too (RFC 8305, section 5). */
 const ATTEMPT_DELAY_MS = 250;
 
-/** How long to look for the live one among the addresses of a name. */
+/** How long to probe a name's addresses for a live one. */
 const PROBE_TIMEOUT_MS = 2000;
 
-/** How to connect. */
 export interface ConnectOptions extends ConnectionOptions {
-  /** Gives up after this time. Otherwise the operating system tries for two minutes.
+  /**
+   * Without a timeout, the operating system tries for two minutes.
    *
-   * @default {5000} */
+   * @default {5000}
+   */
   readonly timeoutMs?: number;
-  /** Gives up when aborted. */
   readonly signal?: AbortSignal;
-  /** Seals the connection, if the group is closed. */
+  /** Encrypts the connection if the group is closed. */
   readonly door?: Door | undefined;
-  /** Whether people start the other side with `--listen`: the error says how.
+  /**
+   * Whether users start the peer with `--listen`, so that the error can suggest that option.
    *
-   * @default {false} */
+   * @default {false}
+   */
   readonly isServer?: boolean;
 }
 
 /**
- * Connects to `what` (a noun for the error message, such as "manager") at `address`.
+ * Connects to `address`. `what` names the peer in error messages, such as "manager".
  *
- * @throws {Error} in one line that names it, if nobody listens or the host is unknown.
+ * @throws {Error} if the connection fails or the host is unknown.
  */
 export async function connectTcp(
   what: string,
@@ -57,16 +57,16 @@ export async function openTcp(
   options: Pick<ConnectOptions, "timeoutMs" | "signal" | "isServer" | "door"> = {},
 ): Promise<ByteStream> {
   const { timeoutMs = 5000 } = options;
-  const isHere = address.host === Deno.env.get(OWN_HOST_VARIABLE);
-  const hostnames = isHere
+  const isLocal = address.host === Deno.env.get(OWN_HOST_VARIABLE);
+  const hostnames = isLocal
     ? [address.host.includes(":") ? "::1" : "127.0.0.1"]
     : await resolveAll(address.host, { timeoutMs });
-  const giveUp = new AbortController();
+  const timeout = new AbortController();
   const timer = setTimeout(
-    () => giveUp.abort(new DOMException(`no answer within ${timeoutMs} ms`, "TimeoutError")),
+    () => timeout.abort(new DOMException(`no answer within ${timeoutMs} ms`, "TimeoutError")),
     timeoutMs,
   );
-  const signal = AbortSignal.any([giveUp.signal, ...(options.signal ? [options.signal] : [])]);
+  const signal = AbortSignal.any([timeout.signal, ...(options.signal ? [options.signal] : [])]);
   try {
     const conn = await connectToAny(
       hostnames,
@@ -74,7 +74,7 @@ export async function openTcp(
       signal,
       Math.min(ATTEMPT_DELAY_MS, timeoutMs / hostnames.length),
     );
-    return options.door?.seal ? await sealed(conn, options.door, signal) : conn;
+    return options.door?.seal ? await handshake(conn, options.door, signal) : conn;
   } catch (error) {
     throw connectError(signal.aborted ? signal.reason : error, what, address, options.isServer);
   } finally {
@@ -82,8 +82,10 @@ export async function openTcp(
   }
 }
 
-/** Whether either end has changed its address since the connection to `address` was opened. Then a
- * silent connection is better replaced than waited for. */
+/**
+ * Whether either end has changed its address since the connection to `address` was opened. If so, a
+ * silent connection should be replaced rather than waited for.
+ */
 export async function isOutdated(
   { local, remote }: Pick<TcpConnection, "local" | "remote">,
   address: Address,
@@ -95,8 +97,8 @@ export async function isOutdated(
 }
 
 /**
- * One address of a host, for a caller that must settle on one: if its name has several, the first that
- * accepts a TCP connection at the port, or else the first.
+ * Picks one address of a host. If its name has several, returns the first that accepts a TCP
+ * connection on the port, or else the first.
  *
  * @throws {Error} naming the host, if it has no address of that family.
  */
@@ -112,15 +114,15 @@ export async function resolveReachable({ host, port }: Address, family: 4 | 6): 
     );
     return conn.remoteAddr.hostname;
   } catch {
-    return hostnames[0]!; // Only UDP may be open there.
+    return hostnames[0]!; // The host may be open only to UDP.
   }
 }
 
 /**
- * The first connection that any of the addresses accepts ("Happy Eyeballs", RFC 8305). The attempts
- * start in turn and overlap: the next starts after `delayMs`, or as soon as one fails.
+ * Returns the first connection that any of the addresses accepts ("Happy Eyeballs", RFC 8305).
+ * Attempts overlap: the next one starts after `delayMs`, or as soon as one fails.
  *
- * @throws the most telling error, once all attempts have failed.
+ * @throws The most informative error, once all attempts have failed.
  */
 export async function connectToAny<Connection extends { close(): void }>(
   hostnames: readonly string[],
@@ -149,7 +151,7 @@ export async function connectToAny<Connection extends { close(): void }>(
       result.resolve(connection);
     }, (error) => {
       if (isConnected) return;
-      if (errors.push(error) === hostnames.length) result.reject(mostTelling(errors));
+      if (errors.push(error) === hostnames.length) result.reject(pickError(errors));
       else startNext();
     });
   }
@@ -158,9 +160,11 @@ export async function connectToAny<Connection extends { close(): void }>(
   return await result.promise;
 }
 
-/** Callers read "connection refused" as "nobody listens there". That holds only if every address that
- * this machine has a route to refuses. */
-function mostTelling(errors: readonly unknown[]): unknown {
+/**
+ * Callers take "connection refused" to mean that no server is listening. That holds only if every
+ * routable address refuses.
+ */
+function pickError(errors: readonly unknown[]): unknown {
   const isRefused = (error: unknown) => error instanceof Deno.errors.ConnectionRefused;
   return errors.find((error) => !isRefused(error) && !isUnroutable(error)) ??
     errors.find(isRefused) ?? errors[0];
@@ -180,10 +184,10 @@ async function connect(hostname: string, port: number, signal: AbortSignal): Pro
   throw new Deno.errors.ConnectionRefused();
 }
 
-/** Shakes hands. */
-async function sealed(conn: Deno.TcpConn, door: Door, signal: AbortSignal): Promise<ByteStream> {
-  const giveUp = () => conn.close();
-  signal.addEventListener("abort", giveUp, { once: true });
+/** Runs the handshake and returns the encrypted stream. */
+async function handshake(conn: Deno.TcpConn, door: Door, signal: AbortSignal): Promise<ByteStream> {
+  const abort = () => conn.close();
+  signal.addEventListener("abort", abort, { once: true });
   try {
     const host = unmapHost(conn.remoteAddr.hostname);
     const stream = await door.seal!.connect(conn, () => void door.refuse(host, "changed"));
@@ -193,12 +197,15 @@ async function sealed(conn: Deno.TcpConn, door: Door, signal: AbortSignal): Prom
     if (!signal.aborted) conn.close();
     throw error;
   } finally {
-    signal.removeEventListener("abort", giveUp);
+    signal.removeEventListener("abort", abort);
   }
 }
 
-/** Whether the connection leads to itself. TCP allows that if nobody listens on a port that the
- * operating system then picks for our end; it would block the port for a returning server. */
+/**
+ * Whether the socket is connected to itself. TCP allows that if the operating system picks the
+ * target port, on which no server listens, for our end. Such a connection would keep a restarting
+ * server from binding the port.
+ */
 function isSelfConnection({ localAddr, remoteAddr }: Deno.TcpConn): boolean {
   return localAddr.port === remoteAddr.port && localAddr.hostname === remoteAddr.hostname;
 }

@@ -1,5 +1,5 @@
 /**
- * Messages over a TCP connection: frames out in order, decoded values in.
+ * A TCP connection that carries framed msgpack messages.
  *
  * ```ts
  * import { TcpServer } from "./tcp_server.ts";
@@ -33,78 +33,85 @@ import { briefly } from "./tcp_errors.ts";
 
 export type { ByteStream };
 
-/** Limits of a connection. */
 export interface ConnectionOptions {
-  /** The largest message in either direction, in bytes.
+  /**
+   * The largest message in either direction.
    *
-   * @default {1048576} */
+   * @default {1048576}
+   */
   readonly maxFrameBytes?: number;
-  /** How long the other side may take: to send its whole next message, from when we start waiting,
-   * and to accept what we send. Then the connection is closed, so a client that stalls, or sends a
-   * byte a minute, doesn't keep its place; lines of 64 kbit/s or more get the time they need.
-   * Infinity suits sessions where silence is normal; TCP's own keepalive detects a dead machine.
+  /**
+   * How long the peer may take to send its whole next message, counted from when we start waiting,
+   * and to accept what we send. After that the connection is closed, so a client that stalls or
+   * trickles bytes can't hold a slot. Links of 64 kbit/s or more get the time that they need.
+   * Infinity suits sessions where silence is normal; TCP keepalive then detects a dead machine.
    *
-   * @default {Infinity} */
+   * @default {Infinity}
+   */
   readonly deadlineMs?: number;
-  /** The same for the other side's first message.
+  /**
+   * The deadline for the peer's first message.
    *
-   * @default {deadlineMs} */
+   * @default {deadlineMs}
+   */
   readonly firstDeadlineMs?: number;
-  /** How much may be queued. A message beyond it closes the connection: the other side isn't
+  /**
+   * The limit of the send queue. Exceeding it closes the connection, because the peer isn't
    * reading. Callers that await each `send` never reach it.
    *
-   * @default {16777216} */
+   * @default {16777216}
+   */
   readonly maxQueuedBytes?: number;
 }
 
-/** The ending of a connection that the other side closed after a whole message. */
-const CLOSED_THERE = "closed by the other side";
+/** The close reason when the peer closes at a message boundary. */
+const CLOSED_BY_PEER = "closed by the other side";
 
-/** Everything that was queued while the previous batch was written. */
+/** The frames that were queued while the previous batch was being written. */
 interface Batch {
   readonly frames: Uint8Array[];
   bytes: number;
   readonly written: PromiseWithResolvers<boolean>;
 }
 
-/** A connection that receives more than the first at once gets the second. */
+/**
+ * A connection starts with a small read buffer, and switches to the large one once a read fills it.
+ */
 const FIRST_READ_BUFFER_BYTES = 4 * 1024;
 const READ_BUFFER_BYTES = 64 * 1024;
-/** To join frames of this average size costs more than to write each. */
+/** From this average size on, concatenating frames costs more than writing each separately. */
 const LARGE_FRAME_BYTES = 32 * 1024;
-/** How long `finish` waits for the other side to read what was sent. */
+/** How long `finish` waits for the peer to read the queued data. */
 const LINGER_MS = 2000;
 
 /**
  * One end of a connection that carries messages.
  *
- * Nothing the other side does makes a method throw: the connection ends, `receive` returns
- * undefined, `send` returns false, and {@linkcode ending} says why.
+ * Nothing that the peer does makes a method throw. Instead the connection closes, `receive` returns
+ * undefined, `send` returns false, and {@linkcode closeReason} gives the reason.
  */
 export class TcpConnection implements AsyncIterable<unknown>, Disposable {
-  /** The other end. */
   readonly remote: Address;
-  /** This end. */
   readonly local: Address;
   readonly #conn: ByteStream;
   readonly #maxFrameBytes: number;
   #deadlineMs: number;
-  /** For the next message. */
+  /** The deadline for the next message. */
   #messageDeadlineMs: number;
   readonly #maxQueuedBytes: number;
   readonly #reader: FrameReader;
   #readBuffer = new Uint8Array(FIRST_READ_BUFFER_BYTES);
   #receiving = false;
   #queue: Batch = newBatch();
-  /** Everything sent but not yet fully written. */
+  /** Bytes that were sent but not yet fully written. */
   #queuedBytes = 0;
   #writing: Promise<void> | undefined;
-  #ending: string | null = null;
-  #hasSpoken = false;
+  #closeReason: string | null = null;
+  #hasReceived = false;
   #malformed = false;
   #closed = false;
 
-  /** Takes over an open connection. */
+  /** Takes ownership of an open connection. */
   constructor(conn: ByteStream, options: ConnectionOptions = {}) {
     this.#conn = conn;
     this.#maxFrameBytes = options.maxFrameBytes ?? MAX_FRAME_BYTES;
@@ -118,43 +125,43 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
       conn.setKeepAlive(true);
       conn.setNoDelay(true);
     } catch {
-      // The other side has reset the connection; the first read will report it.
+      // The peer has reset the connection; the first read will report it.
     }
   }
 
-  /** Why no more will be received; null while it may. */
+  /** Why nothing more will be received; null while the connection is open. */
   get ending(): string | null {
-    return this.#ending;
+    return this.#closeReason;
   }
 
-  /** Whether the other side has closed it: it wasn't reset, and nothing else failed. */
+  /** Whether the peer closed the connection cleanly, without a reset or any other failure. */
   get isClosedThere(): boolean {
-    return this.#ending === CLOSED_THERE;
+    return this.#closeReason === CLOSED_BY_PEER;
   }
 
-  /** Whether a whole message has come. */
+  /** Whether a complete message has arrived. */
   get hasSpoken(): boolean {
-    return this.#hasSpoken;
+    return this.#hasReceived;
   }
 
-  /** Whether the other side has a secret, which this connection isn't sealed with. */
+  /** Whether the peer started an encryption handshake on this plain connection. */
   get isSealedThere(): boolean {
-    return !this.#hasSpoken && this.#reader.isSealed;
+    return !this.#hasReceived && this.#reader.isSealed;
   }
 
-  /** Whether the other side sent an invalid message. */
+  /** Whether the peer sent an invalid message. */
   get malformed(): boolean {
     return this.#malformed;
   }
 
   /**
-   * Sends a message after all earlier ones. Small messages that are sent in one turn of the event
-   * loop go out in one write.
+   * Queues a message. Small messages that are sent in one turn of the event loop go out in one
+   * write.
    *
-   * @returns a promise that never rejects: true once the operating system has the message, false if
-   *   the connection ended first.
+   * @returns A promise that never rejects: true once the operating system has the message, false if
+   * the connection closed first.
    * @throws {TypeError} if the message can't be encoded.
-   * @throws {RangeError} if it exceeds the largest frame.
+   * @throws {RangeError} if it exceeds the frame limit.
    */
   send(message: unknown): Promise<boolean> {
     if (this.#closed) return Promise.resolve(false);
@@ -165,7 +172,7 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
   sendFrame(frame: Uint8Array): Promise<boolean> {
     if (this.#closed) return Promise.resolve(false);
     if (this.#queuedBytes > 0 && this.#queuedBytes + frame.length > this.#maxQueuedBytes) {
-      this.#shut(`it left more than ${this.#maxQueuedBytes} bytes unread`);
+      this.#closeWith(`it left more than ${this.#maxQueuedBytes} bytes unread`);
       return Promise.resolve(false);
     }
     this.#queue.frames.push(frame);
@@ -177,8 +184,8 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
   }
 
   /**
-   * The next message, decoded, or undefined if there is none: {@linkcode ending} says why. Binaries
-   * in it are views on memory of this message alone.
+   * Returns the next decoded message, or undefined once the connection has closed. Binaries in it
+   * are views of memory that belongs to this message alone.
    *
    * @throws {Error} if a receive is already pending: a connection has one reader.
    */
@@ -192,59 +199,66 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
     return this.#next(false);
   }
 
-  /** Like {@linkcode receive}, but all whole frames that have arrived, at least one: undecoded, with
-   * their headers, in memory of their own. */
+  /**
+   * Like {@linkcode receive}, but returns a copy of all complete frames that have arrived, at least
+   * one, undecoded and with their headers.
+   */
   receiveFrames(): Promise<Uint8Array | undefined> {
     return this.#next(true);
   }
 
-  /** Decodes a message that came here. If that fails, the connection ends, and it is undefined. */
+  /**
+   * Decodes a message from this connection. If it is malformed, closes the connection and returns
+   * undefined.
+   */
   decode(body: Uint8Array): unknown {
     try {
       return decodeValue(body);
     } catch (error) {
-      this.#violate(error);
+      this.#failMalformed(error);
       return undefined;
     }
   }
 
   /**
-   * Passes every further message to `take`, undecoded, until the connection ends. The bytes are
-   * reused once `take` returns. Cheaper than `receive` for many small messages.
+   * Passes every further message to `onMessage`, undecoded, until the connection closes. The bytes
+   * are reused once `onMessage` returns. This is cheaper than `receive` for many small messages.
    *
-   * @throws {Error} as {@linkcode receive}.
+   * @throws {Error} like {@linkcode receive}.
    */
-  async receiveAll(take: (body: Uint8Array) => void): Promise<void> {
+  async receiveAll(onMessage: (body: Uint8Array) => void): Promise<void> {
     if (this.#receiving) throw new Error("The connection is already being read");
     this.#receiving = true;
     try {
-      this.#takeAll(take);
-      while (this.#ending === null) {
+      this.#dispatchAll(onMessage);
+      while (this.#closeReason === null) {
         // Inlined: a promise costs as much as a small message.
         const count = await this.#conn.read(this.#readBuffer);
-        if (count === null) this.#ended();
+        if (count === null) this.#handleEnd();
         else if (this.#reader.pendingBytes === 0 && this.#isOneFrame(count)) {
-          this.#hasSpoken = true;
-          take(this.#readBuffer.subarray(HEADER_BYTES, count));
+          this.#hasReceived = true;
+          onMessage(this.#readBuffer.subarray(HEADER_BYTES, count));
         } else {
           this.#reader.push(this.#readBuffer.subarray(0, count));
-          this.#takeAll(take);
+          this.#dispatchAll(onMessage);
         }
       }
     } catch (error) {
-      this.#shut(briefly(error));
+      this.#closeWith(briefly(error));
     } finally {
       this.#receiving = false;
     }
   }
 
-  /** Changes how long the other side may be silent, which `deadlineMs` set, for sessions in which
-   * it has promised signs of life. A `receive` that is already waiting keeps its limit. */
+  /**
+   * Replaces `deadlineMs`, for sessions in which the peer has promised heartbeats. A pending
+   * `receive` keeps its deadline.
+   */
   allowSilence(ms: number): void {
     this.#deadlineMs = this.#messageDeadlineMs = ms;
   }
 
-  /** All messages until the connection ends. Leaving the loop early doesn't close it. */
+  /** Yields messages until the connection closes. Leaving the loop early doesn't close it. */
   async *[Symbol.asyncIterator](): AsyncGenerator<unknown> {
     for (
       let message = await this.receive();
@@ -255,15 +269,17 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
     }
   }
 
-  /** Ends the connection because the other side sent an invalid or unexpected message. Anything
-   * queued for it, such as an error, is still sent. */
+  /**
+   * Closes the connection because the peer sent an invalid or unexpected message. Queued messages,
+   * such as an error, are still sent.
+   */
   async reject(reason: string): Promise<void> {
     this.#malformed = true;
-    this.#ending ??= reason;
+    this.#closeReason ??= reason;
     await this.finish();
   }
 
-  /** Sends what is queued, then closes; after two seconds even if the other side isn't reading. */
+  /** Flushes the queue and closes, waiting at most two seconds for the peer to read. */
   async finish(): Promise<void> {
     const timer = setTimeout(() => this.close(), Math.min(LINGER_MS, this.#deadlineMs));
     await this.#writing;
@@ -271,12 +287,11 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
     this.close();
   }
 
-  /** Closes the connection at once. What is queued is lost. */
+  /** Closes the connection immediately, discarding the queue. */
   close(): void {
-    this.#shut("closed here");
+    this.#closeWith("closed here");
   }
 
-  /** The same as {@linkcode close}. */
   [Symbol.dispose](): void {
     this.close();
   }
@@ -284,19 +299,19 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
   async #next(isAll: boolean): Promise<Uint8Array | undefined> {
     if (this.#receiving) throw new Error("The connection is already being read");
     let bytes = this.#nextFrame(isAll);
-    if (bytes === undefined && this.#ending === null) {
+    if (bytes === undefined && this.#closeReason === null) {
       const withinMs = this.#messageDeadlineMs;
       const deadline = this.#deadline(withinMs, "no message came");
       this.#receiving = true;
       try {
-        while (bytes === undefined && this.#ending === null) {
+        while (bytes === undefined && this.#closeReason === null) {
           const count = await this.#conn.read(this.#readBuffer);
-          this.#take(count);
+          this.#handleRead(count);
           deadline?.moved(count ?? 0);
           bytes = this.#nextFrame(isAll);
         }
       } catch (error) {
-        this.#shut(briefly(error));
+        this.#closeWith(briefly(error));
       }
       this.#receiving = false;
       deadline?.stop();
@@ -305,46 +320,51 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
     return bytes;
   }
 
-  #takeAll(take: (body: Uint8Array) => void): void {
-    for (let body = this.#nextFrame(); body !== undefined; body = this.#nextFrame()) take(body);
+  #dispatchAll(handleRead: (body: Uint8Array) => void): void {
+    for (let body = this.#nextFrame(); body !== undefined; body = this.#nextFrame()) {
+      handleRead(body);
+    }
   }
 
-  /** Whether the bytes read are exactly one frame, as is usual if each is written alone. */
+  /**
+   * Whether the bytes read are exactly one frame, which is common if frames are written one at a
+   * time.
+   */
   #isOneFrame(count: number): boolean {
     const length = count - HEADER_BYTES;
     return length > 0 && length <= this.#maxFrameBytes &&
       readFrameLength(this.#readBuffer) === length;
   }
 
-  /** A frame already received. None after {@linkcode reject} and {@linkcode close}. */
+  /** Returns a buffered frame. Always undefined after {@linkcode reject} or {@linkcode close}. */
   #nextFrame(isAll = false): Uint8Array | undefined {
     if (this.#closed || this.#malformed) return undefined;
     try {
       const body = isAll ? this.#reader.readAll() : this.#reader.read();
-      if (body !== undefined) this.#hasSpoken = true;
+      if (body !== undefined) this.#hasReceived = true;
       return body;
     } catch (error) {
-      this.#violate(error);
+      this.#failMalformed(error);
       return undefined;
     }
   }
 
-  /** Takes what a read has brought. */
-  #take(count: number | null): void {
-    if (count === null) return this.#ended();
+  /** Handles the result of a read. */
+  #handleRead(count: number | null): void {
+    if (count === null) return this.#handleEnd();
     this.#reader.push(this.#readBuffer.subarray(0, count));
     if (count === FIRST_READ_BUFFER_BYTES) this.#readBuffer = new Uint8Array(READ_BUFFER_BYTES);
   }
 
-  #ended(): void {
-    // Only this direction has ended: answers can still be sent.
-    if (this.#reader.pendingBytes === 0) this.#ending ??= CLOSED_THERE;
-    else this.#violate(new Error("it ended in the middle of a frame"));
+  #handleEnd(): void {
+    // The connection is only half closed, so replies can still be sent.
+    if (this.#reader.pendingBytes === 0) this.#closeReason ??= CLOSED_BY_PEER;
+    else this.#failMalformed(new Error("it ended in the middle of a frame"));
   }
 
-  #violate(error: unknown): void {
+  #failMalformed(error: unknown): void {
     this.#malformed = true;
-    this.#shut(`malformed: ${(error as Error).message}`);
+    this.#closeWith(`malformed: ${(error as Error).message}`);
   }
 
   /** Writes batches until nothing is queued. */
@@ -355,7 +375,7 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
       const batch = this.#queue;
       this.#queue = newBatch();
       let ok = true;
-      for (const chunk of chunksOf(batch)) ok &&= await this.#writeAll(chunk);
+      for (const chunk of coalesce(batch)) ok &&= await this.#writeAll(chunk);
       this.#queuedBytes -= batch.bytes;
       batch.written.resolve(ok);
     }
@@ -375,7 +395,7 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
       }
       return true;
     } catch (error) {
-      this.#shut(briefly(error));
+      this.#closeWith(briefly(error));
       return false;
     } finally {
       deadline?.stop();
@@ -384,11 +404,11 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
 
   #deadline(withinMs: number, failure: string): PacedDeadline | null {
     if (withinMs === Infinity) return null;
-    return new PacedDeadline(withinMs, () => this.#shut(`${failure} within ${withinMs} ms`));
+    return new PacedDeadline(withinMs, () => this.#closeWith(`${failure} within ${withinMs} ms`));
   }
 
-  #shut(reason: string): void {
-    this.#ending ??= reason;
+  #closeWith(reason: string): void {
+    this.#closeReason ??= reason;
     if (this.#closed) return;
     this.#closed = true;
     this.#conn.close();
@@ -399,8 +419,8 @@ function newBatch(): Batch {
   return { frames: [], bytes: 0, written: Promise.withResolvers() };
 }
 
-/** What to pass to each write: small frames are joined. */
-function chunksOf({ frames, bytes }: Batch): readonly Uint8Array[] {
+/** Returns the buffers to write, with small frames concatenated. */
+function coalesce({ frames, bytes }: Batch): readonly Uint8Array[] {
   if (frames.length === 1 || bytes >= LARGE_FRAME_BYTES * frames.length) return frames;
   const all = new Uint8Array(bytes);
   let offset = 0;

@@ -7,7 +7,7 @@
 import { NotLetIn } from "./door.ts";
 import { type Address, anyHostLike, formatAddress, isLoopback } from "../protocol/address.ts";
 
-/** Why listening on `address` failed. The original error is the cause. */
+/** Wraps a failure to listen on `address`. The original error is the cause. */
 export function listenError(error: unknown, address: Address): Error {
   return new Error(describeListenError(error, address), { cause: error });
 }
@@ -24,10 +24,12 @@ function describeListenError(error: unknown, address: Address): string {
   return `Can't listen on ${formatAddress(address)} (${briefly(error)})`;
 }
 
-/** Why connecting to `what` (such as "manager") at `address` failed, and what may help. The original
- * error is the cause.
+/**
+ * Wraps a failure to connect to `what`, such as "manager", and adds a hint. The original error is
+ * the cause.
  *
- * @param isServer Whether people start it with `--listen`. */
+ * @param isServer Whether users start the peer with `--listen`.
+ */
 export function connectError(
   error: unknown,
   what: string,
@@ -35,15 +37,17 @@ export function connectError(
   isServer = false,
 ): Error {
   if (error instanceof NotLetIn) {
-    const message = `The ${what} at ${formatAddress(address)} doesn't let us in: ${error.message}`;
+    const message = `The ${what} at ${
+      formatAddress(address)
+    } rejected the connection: ${error.message}`;
     return new Error(message, { cause: error });
   }
-  const reason = `${briefly(error)}${adviceOn(error, address, isServer)}`;
+  const reason = `${briefly(error)}${connectHint(error, address, isServer)}`;
   return new Error(`No ${what} at ${formatAddress(address)} (${reason})`, { cause: error });
 }
 
-/** Empty, or a colon and what to look at. */
-function adviceOn(error: unknown, { host, port }: Address, isServer: boolean): string {
+/** Returns a hint that starts with a colon, or "". */
+function connectHint(error: unknown, { host, port }: Address, isServer: boolean): string {
   if (error instanceof Deno.errors.ConnectionRefused) {
     if (isLoopback(host)) return ": is it running on this machine?";
     if (!isServer) return "";
@@ -53,14 +57,17 @@ function adviceOn(error: unknown, { host, port }: Address, isServer: boolean): s
   return isUnanswered(error) ? `: is the address right, and TCP port ${port} open there?` : "";
 }
 
-/** Whether there was no answer from the host itself, at most one from a router or a firewall. */
+/** Whether the host itself didn't answer, although a router or a firewall may have. */
 function isUnanswered(error: unknown): boolean {
   const { name, code } = error as Error & { readonly code?: string };
   return name === "TimeoutError" ||
     ["ETIMEDOUT", "EHOSTUNREACH", "ENETUNREACH"].includes(code ?? "");
 }
 
-/** The reason without the operating system's error number, in lower case to fit a sentence. */
+/**
+ * Returns an error's message without the operating system's error number, in lower case to fit into
+ * a sentence.
+ */
 export function briefly(error: unknown): string {
   if (error instanceof Deno.errors.ConnectionRefused) return "connection refused";
   const message = error instanceof Error ? error.message : String(error);

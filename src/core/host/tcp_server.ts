@@ -1,7 +1,5 @@
 /**
- * A TCP server that speaks frames: accepts, limits and counts connections, and survives any input.
- *
- * @module
+ * A server for framed TCP connections. It accepts, limits and counts them, and survives any input.
  */
 
 import { type Address, unmapHost } from "../protocol/address.ts";
@@ -13,27 +11,28 @@ import { type ByteStream, type ConnectionOptions, TcpConnection } from "./tcp_co
 /** Serves one connection, which is closed when the promise settles. */
 export type ConnectionHandler = (connection: TcpConnection) => Promise<void>;
 
-/** Limits of a server and of its connections. */
 export interface ServerOptions extends ConnectionOptions {
-  /** The most connections. One more takes the place of the oldest that hasn't said anything yet; if all
-   * have, it is closed as soon as it is accepted, so that they get served. Each needs a file descriptor,
-   * of which a process often has 1024, and 64 KiB.
+  /**
+   * At the limit, a new connection evicts the oldest one that hasn't sent anything yet. If all
+   * have, the new one is closed right after it is accepted, so that the others keep being served.
+   * Each connection needs 64 KiB and a file descriptor, of which a process often has 1024.
    *
-   * @default {256} */
+   * @default {256}
+   */
   readonly maxConnections?: number;
-  /** Lets connections in; open by default. */
+  /** Admits connections. The default admits all. */
   readonly door?: Door | undefined;
-  /** Called when a handler throws: a bug in the handler, which ends only its connection. */
+  /** Called when a handler throws. That is a bug, but it closes only the handler's connection. */
   readonly onError?: (error: unknown, remote: Address) => void;
 }
 
 /** Counts since the server started. */
 export interface ServerCounters {
-  /** Connections given a handler. */
+  /** Connections that were passed to the handler. */
   accepted: number;
-  /** Connections closed at once because there were too many. */
+  /** Connections closed immediately because there were too many. */
   turnedAway: number;
-  /** Connections that sent invalid or nonsensical messages. */
+  /** Connections that sent invalid or unexpected messages. */
   malformed: number;
   /** Handlers that threw. */
   failed: number;
@@ -41,41 +40,40 @@ export interface ServerCounters {
 
 /** The part of a listener that a server uses. */
 export interface Acceptor {
-  /** The listening address. */
   readonly addr: Deno.NetAddr;
-  /** The next connection. */
   accept(): Promise<Deno.TcpConn>;
   /** Makes a pending accept fail. */
   close(): void;
 }
 
-/** A connection from when it is accepted. */
-interface Visitor {
+/** An accepted connection, before and after its handshake. */
+interface Client {
   readonly conn: Deno.TcpConn;
-  /** Null until it is let in. */
+  /** Null until the client is admitted. */
   connection: TcpConnection | null;
 }
 
-/** How long a sealed connection may take to be let in. */
-const GREETING_MS = 10_000;
+/** The timeout of the encryption handshake. */
+const HANDSHAKE_TIMEOUT_MS = 10_000;
 
-/** How long to wait after a failed accept. Without free file descriptors, accept fails immediately
- * until a connection closes: waiting leaves the processor to open connections. */
+/**
+ * The delay after a failed accept. Without free file descriptors, accept fails immediately until a
+ * connection closes, so retrying without a delay would starve the open connections.
+ */
 const ACCEPT_RETRY_MS = 50;
 
 /** A listening socket and its connections. */
 export class TcpServer {
-  /** Where it listens, with the actual port. */
+  /** The bound address, with the actual port. */
   readonly address: Address;
-  /** What it has seen. */
   readonly counters: Readonly<ServerCounters>;
   readonly #counters: ServerCounters = { accepted: 0, turnedAway: 0, malformed: 0, failed: 0 };
   readonly #listener: Acceptor;
   readonly #handler: ConnectionHandler;
   readonly #options: ServerOptions;
   readonly #maxConnections: number;
-  /** The oldest first. */
-  readonly #visitors = new Set<Visitor>();
+  /** Oldest first. */
+  readonly #clients = new Set<Client>();
   readonly #handlers = new Set<Promise<void>>();
   readonly #door: Door;
   readonly #closing = new AbortController();
@@ -83,9 +81,9 @@ export class TcpServer {
   #closed = false;
 
   /**
-   * Listens on `address`, port 0 for any, and hands every connection to `handler`.
+   * Listens on `address` and passes every connection to `handler`. Port 0 means any free port.
    *
-   * @throws {Error} if that fails; the one-line message names the address.
+   * @throws {Error} naming the address, if binding fails.
    */
   static async listen(
     address: Address,
@@ -113,7 +111,7 @@ export class TcpServer {
 
   /** Number of open connections. */
   get connections(): number {
-    return this.#visitors.size;
+    return this.#clients.size;
   }
 
   /** Stops listening, closes all connections and waits for their handlers. */
@@ -122,7 +120,7 @@ export class TcpServer {
       this.#closed = true;
       this.#closing.abort();
       this.#listener.close();
-      for (const visitor of this.#visitors) dismiss(visitor);
+      for (const client of this.#clients) closeClient(client);
     }
     await this.#accepting;
     await Promise.all(this.#handlers);
@@ -141,40 +139,42 @@ export class TcpServer {
   }
 
   #admit(conn: Deno.TcpConn): void {
-    if (this.#closed || this.#visitors.size >= this.#maxConnections && !this.#makeRoom(conn)) {
+    if (this.#closed || this.#clients.size >= this.#maxConnections && !this.#evictSilent(conn)) {
       this.#counters.turnedAway++;
       conn.close();
       return;
     }
-    const visitor: Visitor = { conn, connection: null };
-    this.#visitors.add(visitor);
-    const handler = this.#serve(visitor).then(() => {
-      this.#visitors.delete(visitor);
+    const client: Client = { conn, connection: null };
+    this.#clients.add(client);
+    const handler = this.#serve(client).then(() => {
+      this.#clients.delete(client);
       this.#handlers.delete(handler);
     });
     this.#handlers.add(handler);
   }
 
-  /** Lets go of whoever has said nothing for longest, if possible on the newcomer's own host: a member that is
-   * far away needs its time, however many others come. */
-  #makeRoom(newcomer: Deno.TcpConn): boolean {
-    const isKnown = ({ connection }: Visitor) =>
+  /**
+   * Evicts the oldest silent client, preferring one from the new connection's own host. That way a
+   * flood from one host can't evict a distant member whose handshake is slow.
+   */
+  #evictSilent(incoming: Deno.TcpConn): boolean {
+    const isKnown = ({ connection }: Client) =>
       connection !== null && (this.#door.seal !== null || connection.hasSpoken);
-    const silent = [...this.#visitors].filter((visitor) => !isKnown(visitor));
-    const { hostname } = newcomer.remoteAddr;
-    const visitor = silent.find(({ conn }) => conn.remoteAddr.hostname === hostname) ?? silent[0];
-    if (visitor === undefined) return false;
-    this.#door.refuse(hostOf(visitor), "silent");
-    dismiss(visitor);
-    this.#visitors.delete(visitor);
+    const silent = [...this.#clients].filter((client) => !isKnown(client));
+    const { hostname } = incoming.remoteAddr;
+    const client = silent.find(({ conn }) => conn.remoteAddr.hostname === hostname) ?? silent[0];
+    if (client === undefined) return false;
+    this.#door.refuse(remoteHost(client), "silent");
+    closeClient(client);
+    this.#clients.delete(client);
     return true;
   }
 
-  async #serve(visitor: Visitor): Promise<void> {
-    const connection = await this.#letIn(visitor);
+  async #serve(client: Client): Promise<void> {
+    const connection = await this.#authenticate(client);
     if (connection !== null) {
       this.#counters.accepted++;
-      visitor.connection = connection;
+      client.connection = connection;
       try {
         await this.#handler(connection);
       } catch (error) {
@@ -187,25 +187,25 @@ export class TcpServer {
     }
   }
 
-  /** Null if it has no business here. */
-  async #letIn(visitor: Visitor): Promise<TcpConnection | null> {
+  /** Returns null if the client is rejected. */
+  async #authenticate(client: Client): Promise<TcpConnection | null> {
     const { seal } = this.#door;
-    const stream = seal === null ? visitor.conn : await this.#greet(visitor, seal);
+    const stream = seal === null ? client.conn : await this.#handshake(client, seal);
     if (stream !== null && typeof stream !== "string") {
       return new TcpConnection(stream, this.#options);
     }
-    await this.#sendAway(visitor, stream);
+    await this.#reject(client, stream);
     return null;
   }
 
-  /** Shakes hands with somebody who should have the secret. Null if the connection ends meanwhile. */
-  async #greet(visitor: Visitor, seal: Seal): Promise<ByteStream | Refusal | null> {
+  /** Runs the server's handshake. Returns null if the connection closes meanwhile. */
+  async #handshake(client: Client, seal: Seal): Promise<ByteStream | Refusal | null> {
     const timer = setTimeout(() => {
-      this.#door.refuse(hostOf(visitor), "silent");
-      dismiss(visitor);
-    }, GREETING_MS);
+      this.#door.refuse(remoteHost(client), "silent");
+      closeClient(client);
+    }, HANDSHAKE_TIMEOUT_MS);
     try {
-      return await seal.accept(visitor.conn, () => this.#door.refuse(hostOf(visitor), "changed"));
+      return await seal.accept(client.conn, () => this.#door.refuse(remoteHost(client), "changed"));
     } catch {
       return null;
     } finally {
@@ -213,27 +213,27 @@ export class TcpServer {
     }
   }
 
-  /** Tells people why, if it may be theirs. */
-  async #sendAway(visitor: Visitor, why: Refusal | null): Promise<void> {
-    if (why !== null) this.#door.refuse(hostOf(visitor), why);
-    const reason = why === null ? null : reasonThere(why);
-    if (reason === null) return dismiss(visitor);
-    const connection = visitor.connection = new TcpConnection(visitor.conn);
-    // Coordinators name the request that they refuse: here none has been read.
+  /** Closes the connection, and sends the reason first if it suggests a misconfiguration. */
+  async #reject(client: Client, refusal: Refusal | null): Promise<void> {
+    if (refusal !== null) this.#door.refuse(remoteHost(client), refusal);
+    const reason = refusal === null ? null : reasonThere(refusal);
+    if (reason === null) return closeClient(client);
+    const connection = client.connection = new TcpConnection(client.conn);
+    // A coordinator's errors name the rejected request, but none has been read yet.
     await connection.send({ type: "error", reason, request: "" });
     await connection.finish();
   }
 }
 
-function hostOf({ conn }: Visitor): string {
+function remoteHost({ conn }: Client): string {
   return unmapHost(conn.remoteAddr.hostname);
 }
 
-function dismiss({ conn, connection }: Visitor): void {
+function closeClient({ conn, connection }: Client): void {
   if (connection !== null) return connection.close();
   try {
     conn.close();
   } catch {
-    // It has been dismissed before.
+    // It is already closed.
   }
 }

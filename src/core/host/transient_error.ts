@@ -1,17 +1,12 @@
-/**
- * Tells failures that a retry may fix from those that need a change to the command or its files.
- *
- * @module
- */
+/** Distinguishes transient failures from those that need a change to the command or its files. */
 
-/** A failure that may pass without a change to the command or its files, and that has no errno to
- * show it, such as a lock that another process holds. */
+/** A transient failure that has no errno, such as a lock that another process holds. */
 export class TransientError extends Error {}
 
 /**
- * The errno values that blame the path or what is there. All others describe the state of the
- * machine or the network (ENOSPC, EDQUOT, EIO, EROFS, EMFILE, ENOMEM, EADDRINUSE, ESTALE, ...). An
- * unlisted one counts as transient, because a needless restart costs less than a missing one.
+ * The errno values that blame the path or the file. All others describe the state of the machine or
+ * the network (ENOSPC, EDQUOT, EIO, EROFS, EMFILE, ENOMEM, EADDRINUSE, ESTALE, ...). An unlisted
+ * value counts as transient, because a needless restart costs less than a missed one.
  */
 const PERMANENT_ERRNOS: ReadonlySet<string> = new Set([
   "EACCES",
@@ -30,17 +25,21 @@ const PERMANENT_ERRNOS: ReadonlySet<string> = new Set([
   "os error 29", // ESPIPE: a pipe, where a regular file is needed.
 ]);
 
-/** Whether a retry may succeed, judged by the error and its chain of causes. Code that rewords an
- * error must therefore keep the original as the `cause`. */
+/**
+ * Whether a retry may succeed, based on the error and its chain of causes. Code that rewords an
+ * error must therefore keep the original as the `cause`.
+ */
 export function isTransient(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   if (error instanceof TransientError) return true;
-  const errno = errnoOf(error);
+  const errno = findErrno(error);
   return errno === undefined ? isTransient(error.cause) : !PERMANENT_ERRNOS.has(errno);
 }
 
-/** A handler for `catch` where a missing or forbidden file stands for `fallback`. It rethrows a
- * transient error, which says nothing about the file. */
+/**
+ * Returns a `catch` handler that yields `fallback` for a missing or forbidden file. It rethrows a
+ * transient error, which reveals nothing about the file.
+ */
 export function unlessTransient<T>(fallback: T): (error: unknown) => T {
   return (error) => {
     if (isTransient(error)) throw error;
@@ -49,7 +48,7 @@ export function unlessTransient<T>(fallback: T): (error: unknown) => T {
 }
 
 /** The errno of a failed system call. Node's own codes, such as ERR_INVALID_URL, don't count. */
-function errnoOf(error: Error): string | undefined {
+function findErrno(error: Error): string | undefined {
   const { code } = error as { readonly code?: unknown };
   if (typeof code === "string" && /^E(?!RR_)[A-Z\d_]+$/.test(code)) return code;
   // Deno sets `code` only for the common values. EDQUOT and ESTALE are not among them.

@@ -8,18 +8,17 @@ import { setImmediate } from "node:timers";
 import type { Millis } from "../protocol/process.ts";
 
 /**
- * A timer that may fire early: the callback checks what is due and sets it for the rest. So it is
- * only reset for something earlier.
+ * A timer that may fire early: the callback checks what is due and sets the timer again. So it only
+ * needs resetting for an earlier deadline.
  *
- * It fires at the end of an event loop turn, after pending input: a process that was suspended must
- * not mistake unread messages for silence.
+ * It fires at the end of a turn of the event loop, after pending input, so that a process that was
+ * suspended doesn't mistake unread messages for silence.
  */
 export class WakeUpTimer {
   readonly #onWake: () => void;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #at: Millis = Infinity;
 
-  /** A timer that isn't set. */
   constructor(onWake: () => void) {
     this.#onWake = onWake;
   }
@@ -29,21 +28,21 @@ export class WakeUpTimer {
     return this.#at;
   }
 
-  /** Fires by then. Both times are of the same clock. */
+  /** Makes the timer fire no later than `at`. Both times must come from the same clock. */
   set(at: Millis, now: Millis): void {
     if (at >= this.#at) return;
     clearTimeout(this.#timer);
     this.#at = at;
-    this.#timer = setTimeout(this.#ring, Math.max(0, at - now));
+    this.#timer = setTimeout(this.#onTimeout, Math.max(0, at - now));
   }
 
-  /** Stops the timer for good. */
+  /** Stops the timer permanently. */
   stop(): void {
     clearTimeout(this.#timer);
     this.#at = -Infinity;
   }
 
-  readonly #ring = (): void => {
+  readonly #onTimeout = (): void => {
     this.#at = Infinity;
     setImmediate(this.#wake);
   };

@@ -1,9 +1,9 @@
 /**
- * The time of day for protocols and logs: it follows the machine's clock, and never runs backwards.
+ * Wall-clock time for protocols and logs. It follows the system clock, but never runs backwards.
  *
- * `performance.now()` stands still while the machine sleeps and doesn't see when somebody sets the
- * clock, so `performance.timeOrigin + performance.now()` would be behind from then on. `Date.now()`
- * sees both, but has whole milliseconds only, and may go back.
+ * `performance.now()` doesn't advance while the machine sleeps and ignores changes to the system
+ * clock, so `performance.timeOrigin + performance.now()` would fall behind. `Date.now()` sees both,
+ * but has only whole milliseconds and may go back.
  *
  * ```ts
  * import { WallClock } from "./wall_clock.ts";
@@ -19,17 +19,16 @@
 
 import type { Millis } from "../protocol/process.ts";
 
-/** What a wall clock is made of. */
+/** The system clocks that a wall clock reads. */
 export interface MachineClocks {
-  /** Never set and never backwards, and stands still while the machine sleeps. */
+  /** The monotonic clock. It doesn't advance while the machine sleeps. */
   steady(): Millis;
-  /** Milliseconds since the epoch, cheaply: whole ones. */
+  /** Whole milliseconds since the epoch; cheap. */
   millis(): Millis;
-  /** Milliseconds since the epoch, exactly. */
+  /** Fractional milliseconds since the epoch. */
   exact(): Millis;
 }
 
-/** This machine's. */
 const MACHINE: MachineClocks = {
   steady: () => performance.now(),
   millis: () => Date.now(),
@@ -40,36 +39,43 @@ const MACHINE: MachineClocks = {
  * Windows), they drift apart by less than 0.5 ms in that time. */
 const COMPARE_MS: Millis = 1000;
 
-/** `millis` may differ by this much without a reason to compare exactly. */
+/** `millis` may deviate by this much before an exact comparison is triggered. */
 const COARSE_MS: Millis = 2;
 
 /** Smaller corrections don't count as jumps. */
 const JUMP_MS: Millis = 10;
 
-/** Nor does drift: corrections below this share of the time since the last comparison. */
+/**
+ * Corrections below this fraction of the time since the last comparison count as drift, not as
+ * jumps.
+ */
 const DRIFT = 0.001;
 
-/** After the machine's clock was set back, this one loses a tenth of its pace until the other has
- * caught up: 10 s after a correction of 1 s, ten hours after one of an hour. So time goes on, and
- * what is measured in between is wrong by a tenth at most. */
+/**
+ * After the system clock is set back, this clock runs a tenth slower until the system clock has
+ * caught up: 10 s after a correction of 1 s, ten hours after one of an hour. Time keeps advancing,
+ * and intervals measured meanwhile are off by at most a tenth.
+ */
 const SLOWDOWN = 0.1;
 
 /** A slow comparison is inexact, so it is repeated, up to this many times. */
 const MAX_COMPARISONS = 10;
 const QUICK_MS: Millis = 0.002;
 
-/** A clock that starts at the machine's time. Clocks in several processes of one machine differ by
- * microseconds, unless the machine's was set back between their starts. */
+/**
+ * A clock that starts at the system time. Clocks in different processes of one machine agree to
+ * within microseconds, unless the system clock was set back between their starts.
+ */
 export class WallClock {
   readonly #machine: MachineClocks;
-  /** Add this to the steady clock to get the machine's time. */
+  /** The system time minus the monotonic time. */
   #offset: Millis;
-  /** How far this clock is ahead of the machine's, which was set back. */
+  /** How far this clock is ahead of the system clock, after that was set back. */
   #lead: Millis = 0;
-  /** When it was last read, on the steady clock. */
+  /** The monotonic time of the last reading. */
   #readAt: Millis;
-  /** What it showed then. Sums of such large numbers are rounded: that mustn't lead backwards. */
-  #shown: Millis = 0;
+  /** The last reading. Rounding in sums of such large numbers must not make the clock go back. */
+  #lastReading: Millis = 0;
   #comparedAt: Millis;
   #aheadMs: Millis = 0;
   #backMs: Millis = 0;
@@ -80,15 +86,16 @@ export class WallClock {
     this.#readAt = this.#comparedAt = machine.steady();
   }
 
-  /** How far the machine's clock has jumped ahead since this one was made, as noticed by `now` and
-   * `at`. Either somebody set it, or the machine slept, or it is a virtual one that was suspended:
-   * these look the same here. So whoever holds a lease must count a jump as elapsed time, and
-   * whoever has promised to support one must not. */
+  /**
+   * The total of the system clock's forward jumps since construction, as noticed by `now` and `at`.
+   * A clock change, a sleep and a suspended virtual machine all look the same. So a lease holder
+   * must count a jump as elapsed time, and a node that granted a lease must not.
+   */
   get aheadMs(): Millis {
     return this.#aheadMs;
   }
 
-  /** How far the machine's clock has been set back since this one was made. */
+  /** The total of the system clock's backward jumps since construction. */
   get backMs(): Millis {
     return this.#backMs;
   }
@@ -98,21 +105,21 @@ export class WallClock {
     return this.at(this.#machine.steady());
   }
 
-  /** The same for callers that have just read `performance.now()`. */
+  /** Like {@linkcode now}, for callers that have just read `performance.now()`. */
   at(steady: Millis): Millis {
     const readAt = Math.max(steady, this.#readAt);
     if (
       readAt - this.#comparedAt >= COMPARE_MS ||
       Math.abs(this.#machine.millis() - this.#offset - readAt) > COARSE_MS
-    ) this.#follow();
+    ) this.#resync();
     if (this.#lead > 0) {
       this.#lead = Math.max(0, this.#lead - (readAt - this.#readAt) * SLOWDOWN);
     }
     this.#readAt = readAt;
-    return this.#shown = Math.max(this.#shown, this.#offset + readAt + this.#lead);
+    return this.#lastReading = Math.max(this.#lastReading, this.#offset + readAt + this.#lead);
   }
 
-  #follow(): void {
+  #resync(): void {
     const { offset, uncertainty } = this.#compare();
     const comparedAt = this.#machine.steady();
     const sinceMs = comparedAt - this.#comparedAt;
@@ -126,7 +133,10 @@ export class WallClock {
     else this.#backMs -= jumpMs;
   }
 
-  /** The quickest of some comparisons: the process may be interrupted in the middle of one. */
+  /**
+   * Measures the offset several times and keeps the quickest, because the process may be preempted
+   * during a measurement.
+   */
   #compare(): { readonly offset: Millis; readonly uncertainty: Millis } {
     let offset = 0;
     let uncertainty = Infinity;

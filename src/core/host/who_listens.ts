@@ -1,11 +1,9 @@
 /**
- * Finds out what listens at a TCP port, for clients that didn't get the answer they expected: they can
- * then say what they found.
+ * Identifies the server at a TCP port, so that a client that got an unexpected answer can report
+ * what it found.
  *
- * It asks a question that no server of mpcomm knows. Each refuses it with the words that it does know,
- * and other servers refuse it in their own way.
- *
- * @module
+ * The probe is a message of an unknown type. Each mpcomm server rejects it with a list of the types
+ * that it knows, and other servers reject it in their own way.
  */
 
 import { type Address, formatAddress } from "../protocol/address.ts";
@@ -14,15 +12,15 @@ import { decodeValue } from "../wire/msgpack.ts";
 import { type Door, reasonThere } from "./door.ts";
 import { openTcp } from "./tcp_client.ts";
 
-/** How long it may take to connect, and again to answer. */
-const ANSWER_MS = 1000;
+/** The timeout for connecting, and again for the answer. */
+const PROBE_TIMEOUT_MS = 1000;
 
 /**
  * Substrings of the errors with which mpcomm's servers reject an unknown message type. These are wire
  * format, because released clients and servers rely on them. All but the last come from `messages` in
  * validation.ts, which lists a decoder's types in the order of their declaration.
  */
-const OWN: Readonly<Record<string, string>> = {
+const MPCOMM_SERVERS: Readonly<Record<string, string>> = {
   "register, renew": "a group manager",
   "register, reconnect": "a coordinator",
   "lock, alive": "a node of a token ring",
@@ -33,8 +31,8 @@ const OWN: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns what was found instead of `what` (a noun, such as "manager"), in an error whose message is one
- * line. If nothing tells, or it is there after all, this is the error that the client already has.
+ * Returns an error that names the server found instead of `what`, such as "manager". Returns the
+ * original error if the server can't be identified, or is the expected one after all.
  */
 export async function foundInstead(
   what: string,
@@ -47,12 +45,15 @@ export async function foundInstead(
   return new Error(`No ${what} at ${formatAddress(address)}, but ${found}`, { cause: error });
 }
 
-/** What listens there, such as "an HTTP server"; null if nothing does, or it doesn't tell. */
+/**
+ * Describes the server at an address, such as "an HTTP server". Returns null if none is listening
+ * or it can't be identified.
+ */
 export async function whoListens(address: Address, door?: Door): Promise<string | null> {
   let timer: ReturnType<typeof setTimeout> | undefined;
   try {
-    using connection = await openTcp("server", address, { timeoutMs: ANSWER_MS, door });
-    timer = setTimeout(() => connection.close(), ANSWER_MS);
+    using connection = await openTcp("server", address, { timeoutMs: PROBE_TIMEOUT_MS, door });
+    timer = setTimeout(() => connection.close(), PROBE_TIMEOUT_MS);
     await connection.write(encodeFrame({ type: "who" }));
     const answer = new Uint8Array(1024);
     const count = await connection.read(answer);
@@ -64,7 +65,7 @@ export async function whoListens(address: Address, door?: Door): Promise<string 
   }
 }
 
-/** Who gives this answer. */
+/** Identifies a server from its answer to the probe. */
 export function describeAnswer(bytes: Uint8Array): string | null {
   const text = new TextDecoder("latin1").decode(bytes);
   if (text.startsWith("SSH-")) return "an SSH server";
@@ -72,17 +73,17 @@ export function describeAnswer(bytes: Uint8Array): string | null {
   if (text.startsWith("\x15\x03")) return "a server that speaks TLS, such as HTTPS";
   const line = /^[\x20-\x7e]{3,}/.exec(text)?.[0];
   if (line !== undefined) return `a server that says ${JSON.stringify(line.slice(0, 60))}`;
-  return describeOwn(bytes);
+  return describeMpcommServer(bytes);
 }
 
-function describeOwn(bytes: Uint8Array): string | null {
+function describeMpcommServer(bytes: Uint8Array): string | null {
   try {
     const reader = new FrameReader();
     reader.push(bytes);
     const body = reader.read();
     const reason = body && (decodeValue(body) as { readonly reason?: unknown }).reason;
     if (typeof reason !== "string" || reason === reasonThere("open")) return null;
-    const known = Object.entries(OWN).find(([words]) => reason.includes(words));
+    const known = Object.entries(MPCOMM_SERVERS).find(([signature]) => reason.includes(signature));
     return known?.[1] ?? "another program of mpcomm";
   } catch {
     return null;

@@ -1,5 +1,5 @@
 /**
- * Where a process can be reached: a host and a port, as text.
+ * Network addresses as a host and a port.
  *
  * ```ts
  * import { formatAddress } from "./address.ts";
@@ -10,7 +10,7 @@
  * @module
  */
 
-/** An endpoint of UDP or TCP. The host is a name or an IP literal, IPv6 without brackets. */
+/** A UDP or TCP endpoint. The host is a name or an IP literal; IPv6 has no brackets. */
 export interface Address {
   readonly host: string;
   readonly port: number;
@@ -25,7 +25,7 @@ export function formatAddress({ host, port }: Address): string {
 const ADDRESS = /^(?:\[([0-9A-Fa-f:.]{2,45})\]|([A-Za-z0-9._-]{1,253})):([1-9]\d{0,4})$/;
 const MAX_PORT = 65_535;
 
-/** Reads what {@linkcode formatAddress} writes; null if nothing can be sent there. */
+/** The inverse of {@linkcode formatAddress}. Returns null if the text isn't a valid destination. */
 export function readAddress(text: string): Address | null {
   const [, ipv6, other, digits] = ADDRESS.exec(text) ?? [];
   const host = ipv6 ?? other;
@@ -33,20 +33,24 @@ export function readAddress(text: string): Address | null {
   return host === undefined || port > MAX_PORT ? null : { host, port };
 }
 
-/** Whether the host means "any address of this machine" (`0.0.0.0` or `::`, in any spelling): fine
- * to listen on, useless as a destination. */
+/**
+ * Whether the host is the wildcard address (`0.0.0.0` or `::`, in any notation), which is fine to
+ * listen on but useless as a destination.
+ */
 export function isUnspecified(host: string): boolean {
   return /^[0:.]+$/.test(host);
 }
 
-/** Where others reach a socket that listens at `listening`: the meaning of `--advertise` in every
- * command. Port 0 stands for the socket's port. */
+/**
+ * Returns the address at which others reach a socket bound to `listening`, given `--advertise`. An
+ * advertised port 0 stands for the socket's port.
+ */
 export function advertisedAddress(listening: Address, advertise: Address | undefined): Address {
   if (advertise === undefined) return listening;
   return { host: advertise.host, port: advertise.port || listening.port };
 }
 
-/** The host that means "any address of this machine", as a server for `host`'s family needs it. */
+/** Returns the wildcard address of `host`'s family. */
 export function anyHostLike(host: string): string {
   return host.includes(":") ? "::" : "0.0.0.0";
 }
@@ -56,8 +60,10 @@ export function isLoopback(host: string): boolean {
   return host.toLowerCase() === "localhost" || host === "::1" || host.startsWith("127.");
 }
 
-/** The IPv4 address inside an IPv4-mapped IPv6 one (`::ffff:192.0.2.1`), which is how a socket
- * listening on `::` reports IPv4 peers; any other host unchanged. */
+/**
+ * Unwraps an IPv4-mapped IPv6 address (`::ffff:192.0.2.1`), which is how a socket listening on `::`
+ * reports IPv4 peers. Other hosts are returned unchanged.
+ */
 export function unmapHost(host: string): string {
   const mapped = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i.exec(host);
   return mapped?.[1] ?? host;

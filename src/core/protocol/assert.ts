@@ -1,6 +1,6 @@
 /**
- * Invariants checked at run time. A broken one is our bug, never bad input: it crashes at once,
- * near its cause, instead of delivering in the wrong order later.
+ * Run-time assertions. A broken invariant is always our bug, never bad input. Crashing immediately,
+ * near the cause, is better than delivering in the wrong order later.
  *
  * ```ts
  * import { assert } from "./assert.ts";
@@ -21,8 +21,8 @@ export class BrokenInvariant extends Error {
 /**
  * Throws unless the condition holds.
  *
- * @param message What should hold, as a statement: "acknowledgements never go back".
- * @throws {BrokenInvariant} If it doesn't.
+ * @param message The invariant as a statement: "acknowledgements never go back".
+ * @throws {BrokenInvariant} if the condition is false.
  */
 export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new BrokenInvariant(message);

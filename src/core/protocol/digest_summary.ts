@@ -1,12 +1,8 @@
-/**
- * What a process reports of its deliveries if it has no journal.
- *
- * @module
- */
+/** The summary of its deliveries that a process reports if it keeps no journal. */
 
 import type { Millis, ProcessId } from "./process.ts";
 
-/** A delivery that a digest remembers. */
+/** A delivery that a digest records individually. */
 export interface DigestSighting {
   readonly sender: ProcessId;
   readonly seq: number;
@@ -16,33 +12,34 @@ export interface DigestSighting {
 
 /** The deliveries of one sender's messages. */
 export interface SenderSummary {
-  /** All deliveries. */
+  /** Includes duplicates. */
   readonly delivered: number;
   /** The highest sequence number delivered; 0 if none. */
   readonly highest: number;
-  /** Deliveries that skipped numbers never seen before: each broke FIFO order. */
+  /** Deliveries that skipped over undelivered numbers. Each violated FIFO order. */
   readonly skips: number;
-  /** Deliveries of messages already delivered. */
+  /** Duplicate deliveries. */
   readonly repeated: number;
-  /** Deliveries so far behind the highest that they may be late or repeated. */
+  /** Deliveries so far behind the highest that they may be either late or duplicates. */
   readonly unplaced: number;
 }
 
-/** A digest's summary, as sent. */
 export interface DigestSummary {
   /** How many messages the process multicast, numbered from 1. */
   readonly multicast: number;
-  /** By process number. */
+  /** Indexed by process number. */
   readonly senders: readonly SenderSummary[];
-  /** Of the deliveries in order, without repeats. */
+  /** The order-dependent hash of the deliveries, without duplicates. */
   readonly sequenceHash: string;
-  /** Of the same, in any order. */
+  /** The order-independent hash of the same deliveries. */
   readonly setHash: string;
   /** Times of the first and last delivery; null if none. */
   readonly firstAt: Millis | null;
   readonly lastAt: Millis | null;
-  /** The first delivery that skipped numbers, the first repeated one, and the first of an own
-   * message before its multicast; null if none. */
+  /**
+   * The first delivery that skipped numbers, the first duplicate, and the first delivery of an own
+   * message before it was multicast; null if none.
+   */
   readonly firstSkip: DigestSighting | null;
   readonly firstRepeat: DigestSighting | null;
   readonly firstEarly: DigestSighting | null;

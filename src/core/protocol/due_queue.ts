@@ -17,21 +17,20 @@ import { assert } from "./assert.ts";
 
 interface Entry<Item> {
   readonly due: number;
-  /** Breaks ties: a heap is not stable by itself. */
+  /** Breaks ties, because a heap is not stable. */
   readonly rank: number;
   readonly item: Item;
 }
 
 /**
- * A binary heap ordered by (due, rank). New items are usually due last, which makes `push` constant
- * time; `pop` takes the logarithm of the size.
+ * A binary heap ordered by (due, rank). `pop` takes logarithmic time. `push` usually takes constant
+ * time, because new items tend to be due last.
  */
 export class DueQueue<Item> {
-  // Invariant: no entry comes before its parent, at (index - 1) >> 1.
+  // Invariant: no entry precedes its parent, which is at (index - 1) >> 1.
   #heap: Entry<Item>[] = [];
-  #entered = 0;
+  #nextRank = 0;
 
-  /** The number of items. */
   get size(): number {
     return this.#heap.length;
   }
@@ -43,7 +42,7 @@ export class DueQueue<Item> {
 
   /** Adds an item. Among items due at the same time, the lowest rank comes first; by default, that
    * is the one added first. */
-  push(due: number, item: Item, rank = this.#entered++): void {
+  push(due: number, item: Item, rank = this.#nextRank++): void {
     assert(!Number.isNaN(due), "an item is due at a point in time");
     const entry = { due, rank, item };
     const heap = this.#heap;
@@ -64,17 +63,16 @@ export class DueQueue<Item> {
     const first = heap[0];
     const last = heap.pop();
     if (first === undefined || last === undefined) return undefined;
-    if (heap.length > 0) this.#sink(last);
+    if (heap.length > 0) this.#siftDown(last);
     return first.item;
   }
 
-  /** Removes all items. */
   clear(): void {
     this.#heap = [];
   }
 
-  /** Moves an entry down from the free root to where its rank belongs. */
-  #sink(entry: Entry<Item>): void {
+  /** Sifts an entry down from the vacant root. */
+  #siftDown(entry: Entry<Item>): void {
     const heap = this.#heap;
     let index = 0;
     for (;;) {

@@ -1,54 +1,52 @@
 /**
- * What befalls the processes of an experiment, and when: the same for simulated and real ones.
+ * The scheduled faults of an experiment, for both simulated and real runs.
  *
- * Times count from the beginning of the run. Processes have the numbers that they begin with: whoever
- * is started again in the place of process 2 is still meant by 2.
- *
- * @module
+ * Times count from the start of the run. Processes are identified by their initial numbers, so 2
+ * still refers to process 2 after it has been restarted.
  */
 
 import type { Millis, ProcessId } from "./process.ts";
 
-/** Something that happens to a process at once. */
+/** A fault at a point in time. */
 export interface PlannedMoment {
   readonly process: ProcessId;
   readonly atMs: Millis;
 }
 
-/** Something that a process suffers for a while. */
+/** A fault that lasts for an interval. */
 export interface PlannedSpell {
   readonly process: ProcessId;
   readonly fromMs: Millis;
   readonly untilMs: Millis;
 }
 
-/** Processes that can't reach each other for a while. */
+/** A network partition for an interval. */
 export interface PlannedCut {
-  /** At least two parts without a common process. Each is cut off from the others; who is in none of
-   * them reaches everybody. */
+  /**
+   * At least two disjoint sides, each cut off from the others. A process on no side can reach every
+   * process.
+   */
   readonly parts: readonly (readonly ProcessId[])[];
   readonly fromMs: Millis;
   readonly untilMs: Millis;
 }
 
-/** Any of these. */
 export type PlannedFault = PlannedMoment | PlannedSpell | PlannedCut;
 
-/** Everything that is planned, each kind in the order of its times. */
+/** Each list is sorted by time. */
 export interface FaultPlan {
-  /** Who is killed. */
   readonly crashes: readonly PlannedMoment[];
-  /** Who is started again after that, as a new process. */
+  /** A crashed process restarts as a new process. */
   readonly restarts: readonly PlannedMoment[];
-  /** Who stands still, as by SIGSTOP. */
+  /** Pauses, as by SIGSTOP. */
   readonly stops: readonly PlannedSpell[];
   readonly cuts: readonly PlannedCut[];
 }
 
-/** Nothing befalls anybody. */
+/** No faults. */
 export const NO_PLAN: FaultPlan = { crashes: [], restarts: [], stops: [], cuts: [] };
 
-/** The restart that ends a crash; undefined if that is for good. */
+/** Returns the restart that follows a crash, or undefined if the crash is permanent. */
 export function restartAfter(
   restarts: FaultPlan["restarts"],
   crash: PlannedMoment,
@@ -56,7 +54,7 @@ export function restartAfter(
   return restarts.find(({ process, atMs }) => process === crash.process && atMs >= crash.atMs);
 }
 
-/** Whether a cut lies between two processes. */
+/** Whether a partition separates two processes. */
 export function separates({ parts }: PlannedCut, one: ProcessId, other: ProcessId): boolean {
   const own = parts.find((part) => part.includes(one));
   const theirs = parts.find((part) => part.includes(other));

@@ -1,5 +1,5 @@
 /**
- * JSON values as text: to compare them, and to name them in a sentence.
+ * Formats JSON values for comparisons and for error messages.
  *
  * ```ts
  * import { briefText, sortedText } from "./json_text.ts";
@@ -11,22 +11,24 @@
  * @module
  */
 
-/** The same text for equal values, whatever the order of their fields. */
+/**
+ * Returns canonical JSON, which is the same for equal values whatever the order of their fields.
+ */
 export function sortedText(value: unknown): string {
   if (typeof value !== "object") return JSON.stringify(value) ?? "null";
   return JSON.stringify(value, (_, part) => {
-    // A number that is kept as it was written (`JSON.rawJSON`) has no prototype.
+    // A `JSON.rawJSON` number has no prototype.
     if (!(part instanceof Object) || Array.isArray(part)) return part;
     return Object.fromEntries(Object.entries(part).sort(([a], [b]) => a < b ? -1 : 1));
   });
 }
 
-/** A value in at most so many characters. */
+/** Formats a value as JSON, truncated to `length` characters. */
 export function briefText(value: unknown, length = 80): string {
   return shortened(JSON.stringify(value) ?? "nothing", length);
 }
 
-/** A text in at most so many characters, none of which is cut in two. */
+/** Truncates text to `length` characters, without splitting a surrogate pair. */
 export function shortened(text: string, length: number): string {
   if (text.length <= length) return text;
   return `${text.slice(0, length - 3).replace(/[\ud800-\udbff]$/, "")}...`;

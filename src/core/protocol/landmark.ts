@@ -1,8 +1,9 @@
 /**
- * Landmarks: places in a protocol that simulated campaigns must come to, such as the merge of a full
- * table. A campaign lists those that it never reached, because nothing was tested there.
+ * Coverage points mark branches of a protocol that simulation campaigns should reach, such as the
+ * merge of a full table. A campaign lists the points that it never hit, because those branches went
+ * untested.
  *
- * A landmark only counts. No protocol reads it, so it changes nothing.
+ * A coverage point is only a counter. No protocol reads it, so it can't affect behaviour.
  *
  * ```ts
  * import { Landmark } from "./landmark.ts";
@@ -15,23 +16,20 @@
  * @module
  */
 
-/** One of these places. */
 export class Landmark {
-  /** What happens there, in the past tense and without a full stop. */
+  /** Describes the event in the past tense, without a full stop. */
   readonly what: string;
-  #times = 0;
+  #hits = 0;
 
   constructor(what: string) {
     this.what = what;
   }
 
-  /** How often runs have come here. */
   get times(): number {
-    return this.#times;
+    return this.#hits;
   }
 
-  /** Notes that a run has come here. */
   pass(): void {
-    this.#times++;
+    this.#hits++;
   }
 }

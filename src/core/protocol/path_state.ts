@@ -1,40 +1,38 @@
-/**
- * What a process knows about its path to another one.
- *
- * @module
- */
+/** Measurements of the network path from one process to another. */
 
 import type { Millis, ProcessId } from "./process.ts";
 
-/** What keeps a stream from being faster: `sender`: it has nothing more to send, or its own machine is
- * busy; `start`: it ended before it knew how much the network takes; `path`: the network takes no more;
- * `receiver`: that process takes no more. */
+/**
+ * What limits a stream's throughput. `sender`: it has nothing more to send, or its machine is busy.
+ * `start`: the stream ended before it found the path's capacity. `path`: the network is saturated.
+ * `receiver`: the receiver can't keep up.
+ */
 export const PATH_LIMITS = ["sender", "start", "path", "receiver"] as const;
 
-/** One of {@linkcode PATH_LIMITS}. */
 export type PathLimit = (typeof PATH_LIMITS)[number];
 
-/** A path, as far as it is measured. */
 export interface PathState {
-  /** The smallest round trip; null if none is measured yet. */
+  /** The minimum round-trip time; null until one is measured. */
   readonly roundTripMs: Millis | null;
-  /** How much of this process's stream arrives there in a second, since it began. */
+  /** The average goodput of this process's stream since it started. */
   readonly bytesPerSecond: number;
-  /** The share of what is sent there that is lost, or seems to be. */
+  /** The estimated loss rate. */
   readonly lostRate: number;
-  /** The largest datagram that is sent there. */
+  /** The largest datagram size in use. */
   readonly datagramBytes: number;
   /** What has limited the stream for most of the time. */
   readonly limitedBy: PathLimit;
 }
 
-/** Does somebody have to wait for the path, or for whom it leads to? */
+/** Whether the path or the receiver limits the stream. */
 export function isHeldUp({ limitedBy }: PathState): boolean {
   return limitedBy === "path" || limitedBy === "receiver";
 }
 
-/** A process that has something to do for this share of the time hardly goes faster: three on two
- * processors that send as fast as they can come to 65 to 82 %, and wait for each other. */
+/**
+ * A process that is busy for this fraction of the time can hardly go faster. Three processes that
+ * send flat out on two cores reach 65 to 82 %, because they wait for each other.
+ */
 export const BUSY_RATE = 0.6;
 
 /** The path between two processes of a run. */
@@ -43,7 +41,7 @@ export interface RunPath extends PathState {
   readonly to: ProcessId;
 }
 
-/** A path without needless digits, for people and files. */
+/** Rounds a path's measurements for display and storage. */
 export function roundPath<P extends PathState>(path: P): P {
   const round = (value: number, parts: number) => Math.round(value * parts) / parts;
   return {
@@ -55,10 +53,10 @@ export function roundPath<P extends PathState>(path: P): P {
 }
 
 /**
- * Who keeps all others from going faster: a stream is the same for everyone, so one slow member is
- * enough. Its own paths may be slow, too.
+ * Finds the one member that limits all other senders. A stream goes to every member, so a single
+ * slow one is enough. Its own outgoing paths may be slow too.
  *
- * @returns null if it isn't one alone.
+ * @returns Null unless exactly one member fits.
  */
 export function slowestOf(paths: readonly RunPath[]): ProcessId | null {
   const slow = paths.filter(isHeldUp);

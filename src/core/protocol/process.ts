@@ -11,8 +11,10 @@ export type ProcessId = number;
  * processes times deliveries. */
 export const MAX_LOGGED_PROCESSES = 5000;
 
-/** A point in time or a duration in milliseconds, possibly fractional. Always passed as an
- * argument: a protocol owns no clock. */
+/**
+ * A point in time or a duration in milliseconds, possibly fractional. Time is always passed as an
+ * argument, because protocols have no clock.
+ */
 export type Millis = number;
 
 /** Names of the multicast orders on the command line and in logs. */

@@ -21,7 +21,7 @@ import { splitMix64, Xoshiro128 } from "./xoshiro128.ts";
 const TWO_32 = 2 ** 32;
 const TWO_MINUS_53 = 2 ** -53;
 
-/** Makes the generator of a stream from its seed words. */
+/** Creates a stream's generator from its seed words. */
 export type MakeGenerator = (words: readonly number[]) => Xoshiro128;
 
 /** A stream of random numbers fully determined by its seed words. Not for secrets. */
@@ -32,11 +32,11 @@ export class Random {
   readonly #generator: Xoshiro128;
 
   /**
-   * @param seed A safe integer, or several whose order matters, such as seed, sender, receiver.
-   *   Lists that differ in one word always give different streams.
-   * @param makeGenerator Makes the generators of this stream and its forks, for whoever notes or
-   *   repeats them.
-   * @throws {RangeError} If there is no word, or one is not a safe integer.
+   * @param seed A safe integer, or an ordered list of them, such as seed, sender, receiver. Lists
+   * that differ in one word always give different streams.
+   * @param makeGenerator Creates the generators of this stream and its forks, so that a caller can
+   * record or replay them.
+   * @throws {RangeError} if the list is empty, or a word is not a safe integer.
    */
   constructor(seed: number | readonly number[], makeGenerator = seededGenerator) {
     this.#words = typeof seed === "number" ? [seed] : [...seed];
@@ -57,10 +57,10 @@ export class Random {
   }
 
   /**
-   * An integer from 0 to `bound - 1`, uniformly distributed: numbers from the last, incomplete span
-   * of `bound` numbers below 2^32 are redrawn.
+   * Returns a uniformly distributed integer from 0 to `bound - 1`. Rejection sampling avoids modulo
+   * bias.
    *
-   * @throws {RangeError} If the bound is not an integer from 1 to 2^32.
+   * @throws {RangeError} if the bound is not an integer from 1 to 2^32.
    */
   below(bound: number): number {
     if (!(Number.isInteger(bound) && bound >= 1 && bound <= TWO_32)) {
@@ -84,7 +84,7 @@ export class Random {
       throw new RangeError(`Not a range of numbers: ${min} to ${max}`);
     }
     const result = min + width * this.float();
-    return result < max ? result : min; // rounding may reach max
+    return result < max ? result : min; // Rounding may reach `max`.
   }
 
   /**
@@ -144,8 +144,10 @@ export function seededGenerator(words: readonly number[]): Xoshiro128 {
   return Xoshiro128.seeded(mix(words));
 }
 
-/** One 64-bit seed for all words. A single word is its own seed; each further one is combined with
- * the scrambled rest, a bijection in every word. */
+/**
+ * Combines all words into one 64-bit seed. A single word is its own seed. Each further word is
+ * XORed with the scrambled seed so far, which is a bijection in every word.
+ */
 function mix(words: readonly number[]): bigint {
   let seed: bigint | undefined;
   for (const word of words) {

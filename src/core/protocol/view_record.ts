@@ -1,29 +1,29 @@
-/**
- * What a journal keeps of a view.
- *
- * @module
- */
+/** A view as a journal records it. */
 
 import type { Millis, ProcessId } from "./process.ts";
 
-/** A view, as a process saw it begin: who was in the group from there on. */
+/** A view that a process installed. */
 export interface ViewRecord {
-  /** How many events the journal had by then. */
+  /** The number of events in the journal at that time. */
   readonly after: number;
-  /** How many of the last ones are deliveries that this process missed, and got with the group's
-   * state. Their times are unknown. */
+  /**
+   * How many of the last of those events are deliveries that this process missed and received by
+   * state transfer. Their times are unknown.
+   */
   readonly restored: number;
-  /** Counts the views of the group from 1. */
+  /** The group's views are numbered from 1. */
   readonly number: number;
-  /** Their process numbers. */
   readonly members: readonly ProcessId[];
-  /** Who was in the last view and isn't in this one, and why. */
+  /** The members of the previous view that aren't in this one, with the reason. */
   readonly left: readonly { readonly process: ProcessId; readonly why: Departure }[];
-  /** Since when this process had stood still for the change, in milliseconds since the epoch. */
+  /** When the view change started to block this process, in milliseconds since the epoch. */
   readonly since: Millis;
-  /** When it began the view. */
+  /** When the process installed the view. */
   readonly at: Millis;
 }
 
-/** Why somebody is no longer in a group: it said so, its process ended, or nothing came from it. */
+/**
+ * Why a member is no longer in the group: it left gracefully, its process exited, or it fell
+ * silent.
+ */
 export type Departure = "left" | "ended" | "silent";

@@ -15,7 +15,6 @@ import { assert } from "./assert.ts";
 
 const GAMMA = 0x9e3779b97f4a7c15n;
 
-/** Four 32-bit words of state and the step to the next number. */
 export class Xoshiro128 {
   // Invariant: signed 32-bit integers, never all zero (zero would yield zeros forever).
   #a: number;
@@ -23,7 +22,7 @@ export class Xoshiro128 {
   #c: number;
   #d: number;
 
-  /** A generator in a given state; uses the low 32 bits of each word, which must not all be 0. */
+  /** Uses the low 32 bits of each word, which must not all be 0. */
   constructor(a: number, b: number, c: number, d: number) {
     this.#a = a | 0;
     this.#b = b | 0;
@@ -45,8 +44,9 @@ export class Xoshiro128 {
     );
   }
 
-  /** Four signed 32-bit integers, from which the constructor makes a generator that goes on from
-   * here. */
+  /**
+   * The state as four signed 32-bit integers. Passing them to the constructor resumes the sequence.
+   */
   get state(): [a: number, b: number, c: number, d: number] {
     return [this.#a, this.#b, this.#c, this.#d];
   }

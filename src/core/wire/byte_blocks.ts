@@ -1,19 +1,17 @@
 /**
- * Memory for datagrams: they lie one after another in large blocks, as a socket's do, because allocating
- * memory for each would cost more than most of what is done with it.
- *
- * @module
+ * A bump allocator for datagrams. Allocating each one separately would cost more than most of its
+ * processing.
  */
 
-/** From about this size on, a block costs so little that it doesn't count beside what fills it. */
+/** From about this size on, the cost of allocating a block is negligible. */
 const BLOCK_BYTES = 256 * 1024;
 
-/** Gives out memory that is never reused. A block is freed with the last of its pieces. */
+/** Hands out memory that is never reused. A block is freed with its last slice. */
 export class ByteBlocks {
   #block = new Uint8Array(0);
   #used = 0;
 
-  /** So many zeros. */
+  /** Returns `length` zeroed bytes. */
   take(length: number): Uint8Array {
     if (this.#used + length > this.#block.length) {
       this.#block = new Uint8Array(Math.max(BLOCK_BYTES, length));
@@ -24,7 +22,7 @@ export class ByteBlocks {
     return piece;
   }
 
-  /** A lasting copy. */
+  /** Returns a copy that is never overwritten. */
   copy(bytes: Uint8Array): Uint8Array {
     const copy = this.take(bytes.length);
     copy.set(bytes);

@@ -1,6 +1,6 @@
 /**
- * Messages on a byte stream: a four-byte length, most significant byte first, then that many bytes
- * of msgpack.
+ * Length-prefixed framing for byte streams: a four-byte big-endian length, then that many bytes of
+ * msgpack.
  *
  * ```ts
  * import { encodeFrame, FrameReader } from "./framing.ts";
@@ -20,18 +20,23 @@
 import { encodeValue } from "./msgpack.ts";
 import { SEALED_PROLOGUE } from "./sealing/envelope.ts";
 
-/** The largest message in bytes, excluding its length field, unless a connection sets another
- * limit. Reading needs twice a message's size in memory, so this bounds what a stranger can make a
- * process hold; larger contents are split into several messages. */
+/**
+ * The default limit on a message, excluding its length field. Reading needs twice a message's size
+ * in memory, so this bounds what an attacker can make a process allocate. Larger contents are split
+ * into several messages.
+ */
 export const MAX_FRAME_BYTES = 1024 * 1024;
 
 /** Size of the length field. */
 export const HEADER_BYTES = 4;
 
-/** What the beginning of a sealed connection says if it is read as a length. */
+/** The prologue of an encrypted connection, read as a frame length. */
 const SEALED_LENGTH = readFrameLength(new TextEncoder().encode(SEALED_PROLOGUE));
 
-/** Capacity that an idle reader keeps: what a steady stream needs. A larger buffer is freed. */
+/**
+ * The capacity that an idle reader keeps, which is enough for a steady stream. A larger buffer is
+ * freed.
+ */
 const IDLE_CAPACITY_BYTES = 256 * 1024;
 
 /**
@@ -45,9 +50,11 @@ export function encodeFrame(value: unknown, maxFrameBytes = MAX_FRAME_BYTES): Ui
   return frameOf(encodeBody(value, maxFrameBytes));
 }
 
-/** Encodes many messages as frames in one piece of memory, which costs much less than one for each.
+/**
+ * Encodes many messages into one buffer, which costs much less than a buffer each.
  *
- * @throws As {@linkcode encodeFrame}. */
+ * @throws Like {@linkcode encodeFrame}.
+ */
 export function encodeFrames(values: readonly unknown[]): Uint8Array {
   let frames = new Uint8Array(0);
   let length = 0;
@@ -94,7 +101,7 @@ export function readFrameLength(bytes: Uint8Array, at = 0): number {
   return word >>> 0;
 }
 
-/** The messages in whole frames, as views. */
+/** Splits complete frames into views of their messages. */
 export function bodiesOf(frames: Uint8Array): Uint8Array[] {
   const bodies: Uint8Array[] = [];
   for (let at = 0; at < frames.length; at += HEADER_BYTES + bodies.at(-1)!.length) {
@@ -127,12 +134,12 @@ export class FrameReader {
     return this.#end - this.#start;
   }
 
-  /** Whether what comes next isn't a frame, but the beginning of a sealed connection. */
+  /** Whether the next bytes are the prologue of an encrypted connection rather than a frame. */
   get isSealed(): boolean {
     return this.pendingBytes >= HEADER_BYTES && this.#announcedLength() === SEALED_LENGTH;
   }
 
-  /** Takes the next bytes of the stream. They are copied, so the caller may reuse its buffer. */
+  /** Appends a chunk of the stream. It is copied, so the caller may reuse its buffer. */
   push(chunk: Uint8Array): void {
     if (this.#end + chunk.length > this.#buffer.length) this.#makeRoom(chunk.length);
     this.#buffer.set(chunk, this.#end);
@@ -140,10 +147,10 @@ export class FrameReader {
   }
 
   /**
-   * The next whole message, undecoded and in its own memory, or undefined if more bytes are needed.
+   * Returns a copy of the next complete message, undecoded, or undefined if more bytes are needed.
    *
-   * @throws {RangeError} if a frame announces a length of 0 or beyond the maximum. The next frame
-   *   can't be found then, so every later call throws the same.
+   * @throws {RangeError} if a frame announces a length of 0 or beyond the maximum. The stream can't
+   * be resynchronized, so every later call throws too.
    */
   read(): Uint8Array | undefined {
     if (!this.#hasFrame()) return undefined;
@@ -151,14 +158,14 @@ export class FrameReader {
     return this.#take(from, from + this.#announcedLength());
   }
 
-  /** Like {@linkcode read}, but all whole frames that are there, with their headers. */
+  /** Like {@linkcode read}, but returns all complete frames, with their headers. */
   readAll(): Uint8Array | undefined {
     if (!this.#hasFrame()) return undefined;
     let end = this.#start;
     while (end + HEADER_BYTES <= this.#end) {
       const length = readFrameLength(this.#buffer, end);
-      const isWhole = end + HEADER_BYTES + length <= this.#end;
-      if (length === 0 || length > this.#maxFrameBytes || !isWhole) break;
+      const isComplete = end + HEADER_BYTES + length <= this.#end;
+      if (length === 0 || length > this.#maxFrameBytes || !isComplete) break;
       end += HEADER_BYTES + length;
     }
     return this.#take(this.#start, end);

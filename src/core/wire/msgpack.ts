@@ -1,13 +1,11 @@
 /**
- * The values inside frames: standard msgpack, but only null, booleans, numbers, strings, binaries,
- * arrays and maps with string keys.
+ * The msgpack codec, restricted to null, booleans, numbers, strings, binaries, arrays and maps with
+ * string keys.
  *
  * The decoder of `msgpackr` supports much more (records, dates, regular expressions, references to
- * earlier values) and some of it lets a stranger's bytes do harm: with references, a small message
- * can take forever to traverse. So every message is inspected before it is decoded, and anything
- * but plain values is refused. Inspecting outgoing messages finds our own mistakes.
- *
- * @module
+ * earlier values), and an attacker could abuse some of it: with references, a small message can
+ * take forever to traverse. So every message is scanned before it is decoded, and anything but
+ * plain values is rejected. Scanning outgoing messages catches our own bugs.
  */
 
 // The entry point without eval and without the native addon, which a single executable can't carry.
@@ -17,11 +15,13 @@ import { Packr } from "msgpackr/index-no-eval";
 /** How deeply arrays and maps may be nested by default. Our own messages need 4. */
 const MAX_DEPTH = 16;
 
-/** What a value is. */
 const Kind = { Refused: 0, Scalar: 1, String: 2, Array: 3, Map: 4 } as const;
 
-/** The specification's table of formats, by a value's first byte: its kind, and its size or how many
- * bytes say that. The size of an array or a map counts elements, any other the bytes that follow. */
+/**
+ * The specification's table of formats, indexed by a value's first byte: its kind, and either its
+ * size or the width of its size field. The size counts elements for an array or a map, and bytes
+ * otherwise.
+ */
 const KINDS = new Uint8Array(256).fill(Kind.Scalar, 0, 0x80).fill(Kind.Scalar, 0xe0);
 const SIZES = new Uint8Array(256);
 const SIZE_BYTES = new Uint8Array(256);
@@ -51,11 +51,11 @@ const packr = new Packr({
 });
 
 /**
- * Encodes a value; undefined is written as null. The result is valid until the next call: it is a
- * view on a reused buffer.
+ * Encodes a value; undefined is written as null. The result is a view of a reused buffer, valid
+ * until the next call.
  *
- * @throws {TypeError} if {@linkcode decodeValue} would refuse the result, as with a date, a symbol
- *   or an integer beyond 2^53 - 1.
+ * @throws {TypeError} if {@linkcode decodeValue} would reject the result, as with a date, a symbol
+ * or an integer beyond 2^53 - 1.
  */
 export function encodeValue(value: unknown, maxDepth = MAX_DEPTH): Uint8Array {
   try {
@@ -82,26 +82,26 @@ export function decodeValue(bytes: Uint8Array, maxDepth = MAX_DEPTH): unknown {
 
 function assertPlain(bytes: Uint8Array, maxDepth: number): void {
   const { length } = bytes;
-  // Of the innermost array or map: values still to come, where a map's keys count too, so that a key
-  // is next when it is even. Those around it wait on the stack.
+  // The number of values left in the innermost array or map. Keys count too, so a key is next when
+  // it is even. The enclosing containers are on the `outer` stack.
   let remaining = 1;
   let isMap = false;
   const outer: number[] = [];
   let offset = 0;
   while (remaining > 0) {
-    if (offset >= length) throw endsEarly(length);
+    if (offset >= length) throw truncatedError(length);
     const token = bytes[offset]!;
     const kind = KINDS[token]!;
     if (kind === Kind.Refused) {
-      const why = token === 0xc1 ? "0xc1 is never used" : "extension types are refused";
-      throw new SyntaxError(`Byte ${offset}: ${why}`);
+      const reason = token === 0xc1 ? "0xc1 is never used" : "extension types are refused";
+      throw new SyntaxError(`Byte ${offset}: ${reason}`);
     }
     let end = offset + 1 + SIZE_BYTES[token]!;
     let size = SIZES[token]!;
     for (let at = offset + 1; at < end; at++) size = 256 * size + (bytes[at] ?? 0);
     const isContainer = kind === Kind.Array || kind === Kind.Map;
     if (!isContainer) end += size;
-    if (end > length) throw endsEarly(length);
+    if (end > length) throw truncatedError(length);
     if (token === 0xcf || token === 0xd3) assertSafe(bytes, offset);
     if (isMap && remaining % 2 === 0 && kind !== Kind.String) {
       throw new SyntaxError(`Byte ${offset}: a map's key must be a string`);
@@ -109,8 +109,8 @@ function assertPlain(bytes: Uint8Array, maxDepth: number): void {
     remaining--;
     if (isContainer) {
       const values = kind === Kind.Map ? 2 * size : size;
-      // Each value takes at least a byte: detect larger counts before they cost memory.
-      if (values > length - end) throw endsEarly(length);
+      // Each value takes at least one byte, so reject larger counts before they cost memory.
+      if (values > length - end) throw truncatedError(length);
       if (outer.length === 2 * maxDepth) {
         throw new SyntaxError(`Byte ${offset}: nested more than ${maxDepth} deep`);
       }
@@ -129,11 +129,11 @@ function assertPlain(bytes: Uint8Array, maxDepth: number): void {
   }
 }
 
-function endsEarly(length: number): SyntaxError {
+function truncatedError(length: number): SyntaxError {
   return new SyntaxError(`The value is cut off after byte ${length - 1}`);
 }
 
-/** For an integer of 64 bits. */
+/** Checks that a 64-bit integer is a safe JavaScript integer. */
 function assertSafe(bytes: Uint8Array, offset: number): void {
   const view = new DataView(bytes.buffer, bytes.byteOffset + offset + 1, 8);
   const value = bytes[offset] === 0xcf ? view.getBigUint64(0) : view.getBigInt64(0);

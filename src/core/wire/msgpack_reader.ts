@@ -1,27 +1,29 @@
 /**
- * Reads msgpack value by value, for hot paths that expect a certain shape.
+ * A msgpack cursor for hot paths that expect a fixed shape.
  *
- * It knows only the usual forms. Anything else, and anything cut off, spoils the reading: then
- * `isDone` never holds, and the caller gives the bytes to the library.
- *
- * @module
+ * It supports only the common formats. An unexpected or truncated value makes the cursor fail, and
+ * the failure is sticky, so a caller can read a whole message and check `isDone` once. It then
+ * drops the message or falls back to the library.
  */
 
 const FLOAT = new DataView(new ArrayBuffer(8));
 
-/** Reads one message after the other. */
+/** A reusable cursor; see {@linkcode MsgpackReader.begin}. */
 export class MsgpackReader {
   #bytes: Uint8Array = new Uint8Array();
-  /** Of `#bytes`: to ask for them each time would cost more than all else. */
+  /** The buffer and offset of `#bytes`, cached on first use because their getters are slow. */
   #buffer: ArrayBufferLike | null = null;
   #offset = 0;
-  /** Beyond the end once the reading is spoilt. Bytes there may be read, but never count. */
+  /**
+   * Beyond `#end` after a failure. Later reads may touch bytes there, but their results don't
+   * count.
+   */
   #at = 0;
   #end = 0;
-  /** For each length, room for the characters of a string. */
+  /** A scratch array of character codes for each string length. */
   readonly #codes: number[][] = [];
 
-  /** Begins to read the message from `begin` to `end`. */
+  /** Starts reading the message from `begin` to `end`. */
   begin(bytes: Uint8Array, begin: number, end: number): this {
     if (bytes !== this.#bytes) {
       this.#bytes = bytes;
@@ -32,7 +34,7 @@ export class MsgpackReader {
     return this;
   }
 
-  /** Whether all was as expected, and nothing is left. */
+  /** Whether every read has succeeded and the whole message is consumed. */
   get isDone(): boolean {
     return this.#at === this.#end;
   }
@@ -58,7 +60,7 @@ export class MsgpackReader {
     if (this.isOk) this.#at = this.#end;
   }
 
-  /** How many entries a map of fewer than 16 has. */
+  /** Reads the header of a map with fewer than 16 entries, and returns their number. */
   map(): number {
     const token = this.#bytes[this.#at++]!;
     return token >> 4 === 0x8 ? token & 0x0f : this.fail();
@@ -72,7 +74,7 @@ export class MsgpackReader {
     return token === 0xdd ? this.#unsigned(4) : this.fail();
   }
 
-  /** Goes past this string of fewer than 32 bytes if it comes next. Returns whether it does. */
+  /** Consumes the given string of fewer than 32 bytes if it is next, and returns whether it was. */
   skip(utf8: Uint8Array): boolean {
     const bytes = this.#bytes;
     const at = this.#at + 1;
@@ -83,33 +85,35 @@ export class MsgpackReader {
     return true;
   }
 
-  /** A string of fewer than 256 printable ASCII characters; null for anything else.
+  /**
+   * Reads a string of fewer than 256 printable ASCII characters, or returns null.
    *
-   * @param likely Returned itself if the string is equal to it, which saves making one. */
+   * @param likely Returned if it equals the string, which saves an allocation.
+   */
   ascii(likely: string | null = null): string | null {
     const bytes = this.#bytes;
     const token = bytes[this.#at++]!;
     const length = token >> 5 === 0x5 ? token & 0x1f : token === 0xd9 ? this.#unsigned(1) : -1;
     const at = this.#at;
-    if (length < 0 || at + length > this.#end) return this.#nothing();
+    if (length < 0 || at + length > this.#end) return this.#failWithNull();
     this.#at += length;
     const codes = this.#codes[length] ??= new Array(length).fill(0);
     let isLikely = likely?.length === length;
     for (let i = 0; i < length; i++) {
       const code = codes[i] = bytes[at + i]!;
-      if (code < 0x20 || code > 0x7e) return this.#nothing();
+      if (code < 0x20 || code > 0x7e) return this.#failWithNull();
       isLikely &&= likely!.charCodeAt(i) === code;
     }
     return isLikely ? likely : String.fromCharCode.apply(null, codes);
   }
 
-  /** A binary, as a view; null for anything else. */
+  /** Reads a binary as a view, or returns null. */
   binary(): Uint8Array | null {
     const token = this.#bytes[this.#at++]!;
-    if (!(token >= 0xc4 && token <= 0xc6)) return this.#nothing();
+    if (!(token >= 0xc4 && token <= 0xc6)) return this.#failWithNull();
     const length = this.#unsigned(1 << token - 0xc4);
     const at = this.#at;
-    if (at + length > this.#end) return this.#nothing();
+    if (at + length > this.#end) return this.#failWithNull();
     this.#at += length;
     if (this.#buffer === null) {
       this.#buffer = this.#bytes.buffer;
@@ -118,7 +122,10 @@ export class MsgpackReader {
     return new Uint8Array(this.#buffer, this.#offset + at, length);
   }
 
-  /** A whole number from 0 to 2^53 - 1, written as an integer of up to 32 bits or as a float. */
+  /**
+   * Reads a non-negative safe integer as the library writes it: as an integer of up to 32 bits, or
+   * as a float.
+   */
   count(): number {
     const token = this.#bytes[this.#at++]!;
     if (token < 0x80) return token;
@@ -160,7 +167,7 @@ export class MsgpackReader {
     return uint32(bytes, at) * 2 ** 32 + uint32(bytes, at + 4);
   }
 
-  #nothing(): null {
+  #failWithNull(): null {
     this.fail();
     return null;
   }

@@ -1,30 +1,30 @@
 /**
- * Writes msgpack value by value, for hot paths: a library would first need an object that holds all
- * of them.
- *
- * @module
+ * Writes msgpack value by value, for hot paths. The library would first need an object that holds
+ * all values.
  */
 
-/** Up to this length, a loop copies bytes faster than the call that does it. */
+/** Up to this length, a loop copies bytes faster than `set`. */
 const LOOP_BYTES = 16;
 
 const encoder = new TextEncoder();
 
-/** A buffer that is written from its beginning on, again and again. */
+/** A fixed, reusable buffer. Set `length` to 0 to start over. */
 export class MsgpackWriter {
   readonly buffer: Uint8Array<ArrayBuffer>;
   readonly view: DataView;
-  /** How many bytes have been written: the next one's position. */
+  /** The number of bytes written. */
   length = 0;
 
-  /** The buffer never grows: binaries and strings that don't fit throw a `RangeError`, so whoever
-   * writes leaves room for the numbers. */
+  /**
+   * The buffer never grows. Binaries and strings that don't fit throw a `RangeError`, but the
+   * caller must leave room for numbers.
+   */
   constructor(size: number) {
     this.buffer = new Uint8Array(size);
     this.view = new DataView(this.buffer.buffer);
   }
 
-  /** Begins an array. */
+  /** Writes an array header. */
   array(length: number): void {
     if (length < 16) {
       this.buffer[this.length++] = 0x90 | length;
@@ -39,12 +39,12 @@ export class MsgpackWriter {
     }
   }
 
-  /** Begins a map of fewer than 16 entries. */
+  /** Writes the header of a map with fewer than 16 entries. */
   map(length: number): void {
     this.buffer[this.length++] = 0x80 | length;
   }
 
-  /** A whole number from 0, as the library writes it: beyond 32 bits as a float of equal value. */
+  /** Writes a non-negative integer as the library does: as a float if it exceeds 32 bits. */
   number(value: number): void {
     if (value > 0xffff_ffff) this.float(value);
     else this.uint(value);
@@ -100,7 +100,7 @@ export class MsgpackWriter {
     this.raw(bytes);
   }
 
-  /** A string of fewer than 2^16 bytes, which are given as UTF-8. */
+  /** Writes a UTF-8 string of fewer than 2^16 bytes. */
   string(utf8: Uint8Array): void {
     const { length } = utf8;
     if (length < 32) {
@@ -117,7 +117,7 @@ export class MsgpackWriter {
     this.raw(utf8);
   }
 
-  /** A string of fewer than 2^16 bytes. */
+  /** Encodes and writes a string of fewer than 2^16 bytes. */
   text(text: string): void {
     const { length } = text;
     if (length > 0xff) return this.string(encoder.encode(text));
@@ -133,7 +133,7 @@ export class MsgpackWriter {
     this.length = at + length;
   }
 
-  /** Copies bytes as they are. */
+  /** Appends bytes verbatim. */
   raw(bytes: Uint8Array): void {
     const { buffer, length: at } = this;
     if (bytes.length > LOOP_BYTES || at + bytes.length > buffer.length) buffer.set(bytes, at);

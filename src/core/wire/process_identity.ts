@@ -6,17 +6,18 @@
 
 import { type Check, integer, record, text } from "./validation.ts";
 
-/** Identifies one process among those of all machines; see host/process_identity.ts. */
+/** Identifies one process across all machines; see `ownIdentity`. */
 export interface ProcessIdentity {
-  /** Equal for two processes only if they run under the same boot of one kernel, and see the same
-   * process IDs and start times. Opaque. */
+  /**
+   * An opaque string. It is equal for two processes only if they run under the same boot of one
+   * kernel, and see the same process IDs and start times.
+   */
   readonly scope: string;
   readonly pid: number;
   /** Its start time in clock ticks since boot; 0 if unknown. */
   readonly startTicks: number;
 }
 
-/** Checks a {@linkcode ProcessIdentity}. */
 export const processIdentity: Check<ProcessIdentity> = record<ProcessIdentity>({
   scope: text(1, 128),
   pid: integer(1, 2 ** 31 - 1),

@@ -1,39 +1,40 @@
-/**
- * What a process doesn't let in, and why.
- *
- * @module
- */
+/** The reasons for rejecting traffic. */
 
 import { type Check, integer, optional, record } from "./validation.ts";
 
-/** The reasons, and how many connections and datagrams were refused for each. One without any is left out. */
+/**
+ * The number of rejected connections and datagrams for each reason. Reasons with a count of 0 are
+ * omitted.
+ */
 export interface Refusals {
-  /** It isn't sealed, and this group is closed. */
+  /** Unencrypted traffic in a closed group. */
   readonly open?: number | undefined;
-  /** It is sealed, and this group is open. */
+  /** Encrypted traffic in an open group. */
   readonly sealed?: number | undefined;
-  /** It comes from somebody unknown, and this secret doesn't open it. */
+  /** Traffic from an unknown sender that our secret doesn't decrypt. */
   readonly foreign?: number | undefined;
-  /** It isn't what its sender sealed. */
+  /** Traffic that was modified in transit. */
   readonly changed?: number | undefined;
-  /** It has come before. */
+  /** A replay. */
   readonly repeated?: number | undefined;
-  /** It is old, unless its sender or this socket has just started: they ask each other. */
+  /**
+   * A datagram from a session that hasn't proved its freshness. It is stale, unless either side has
+   * just started; a handshake follows.
+   */
   readonly unmet?: number | undefined;
-  /** It was sent by this socket. */
+  /** One of this socket's own datagrams, reflected. */
   readonly returned?: number | undefined;
-  /** Too many come from strangers. */
+  /** Over the rate limit for unknown senders. */
   readonly flood?: number | undefined;
-  /** It has connected, and says nothing while others want its place. */
+  /** A connection that stayed silent and was evicted. */
   readonly silent?: number | undefined;
 }
 
-/** Why something isn't let in. */
 export type Refusal = keyof Refusals;
 
 const count = optional(integer(0, Number.MAX_SAFE_INTEGER));
 
-/** Types such counts in a status. Earlier versions have none. */
+/** Validates the counts in a status message. Earlier versions don't send them. */
 export const refusals: Check<Refusals | undefined> = optional(record<Refusals>({
   open: count,
   sealed: count,

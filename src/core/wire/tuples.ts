@@ -1,5 +1,5 @@
 /**
- * Messages as arrays, in which each field has its place and names are omitted: the datagram format.
+ * The datagram encoding: messages as positional arrays, without field names.
  *
  * ```ts
  * import { Tuple } from "./tuples.ts";
@@ -18,24 +18,23 @@ import { type Check, integer, wrong } from "./validation.ts";
 /** The first element of every datagram. */
 export const DATAGRAM_VERSION = 1;
 
-/** The largest payload of a UDP datagram over IPv4, in bytes. */
+/** The largest payload of a UDP datagram over IPv4. */
 export const MAX_DATAGRAM_BYTES = 65_507;
 
-/** Converts a value for transport. */
+/** Converts a value to and from its wire form. */
 export interface Codec<T> {
   write(value: T): unknown;
   /** @throws {TypeError} naming the field and what it must be. */
   read(value: unknown, field: string): T;
 }
 
-/** How a field is encoded: unchanged if there is only a check; a tuple takes a place for each of
- * its fields. */
+/** How a field is encoded. With a check it is sent unchanged, and a nested tuple is flattened. */
 export type Field<T> = Check<T> | Codec<T> | (T extends object ? Tuple<T> : never);
 
-/** The fields of T, in the order of transport. */
+/** The fields of T, in wire order. */
 export type Fields<T> = { readonly [Key in keyof T]-?: Field<T[Key]> };
 
-/** A sequence of fields. */
+/** Encodes an object as consecutive array elements. */
 export class Tuple<T extends object> {
   /** The number of elements. */
   readonly length: number;
@@ -49,7 +48,7 @@ export class Tuple<T extends object> {
     );
   }
 
-  /** Appends a value's elements to `elements`, and returns that. */
+  /** Appends a value's elements to `elements` and returns that array. */
   write(value: T, elements: unknown[] = []): unknown[] {
     for (const [key, field] of this.#fields) {
       const part = (value as Record<string, object>)[key]!;
@@ -59,9 +58,11 @@ export class Tuple<T extends object> {
     return elements;
   }
 
-  /** Reads a value from the elements at `from`; there must be enough of them.
+  /**
+   * Reads a value from the elements at `from`. The caller must check that there are enough.
    *
-   * @throws {TypeError} naming the field that is wrong. */
+   * @throws {TypeError} naming the invalid field.
+   */
   read(elements: readonly unknown[], from = 0): T {
     const value: Record<string, unknown> = {};
     let at = from;
@@ -78,7 +79,7 @@ export class Tuple<T extends object> {
   }
 }
 
-/** At most `max` tuples as one array of consecutive elements. */
+/** A codec for at most `max` tuples, flattened into one array. */
 export function table<T extends object>(row: Tuple<T>, max: number): Codec<readonly T[]> {
   const { length } = row;
   return {
@@ -96,12 +97,12 @@ export function table<T extends object>(row: Tuple<T>, max: number): Codec<reado
   };
 }
 
-/** One of the given words, encoded as its index. */
-export function numbered<const Word extends string>(words: readonly Word[]): Codec<Word> {
-  const place = integer(0, words.length - 1);
+/** A codec for one of the given strings, encoded as its index. */
+export function numbered<const Value extends string>(values: readonly Value[]): Codec<Value> {
+  const index = integer(0, values.length - 1);
   return {
-    write: (word) => words.indexOf(word),
-    read: (value, field) => words[place(value, field)]!,
+    write: (value) => values.indexOf(value),
+    read: (value, field) => values[index(value, field)]!,
   };
 }
 
@@ -122,7 +123,7 @@ export class MessageTuples<M extends { readonly type: string }> {
     }
   }
 
-  /** Appends a message's elements, without its kind, to `elements`, and returns that. */
+  /** Appends a message's elements, without its kind, to `elements` and returns that array. */
   write(message: M, elements: unknown[] = []): unknown[] {
     return this.#byType.get(message.type)!.write(message, elements);
   }
@@ -132,9 +133,11 @@ export class MessageTuples<M extends { readonly type: string }> {
     return this.#byType.get(this.#typeOf.get(kind) ?? "")?.length === elements;
   }
 
-  /** Reads a message of this kind from the elements at `from` to the end.
+  /**
+   * Reads a message of this kind from the elements at `from` to the end.
    *
-   * @throws {TypeError} naming what is wrong. */
+   * @throws {TypeError} if the kind, the length or a field is invalid.
+   */
   read(kind: unknown, elements: readonly unknown[], from: number): M {
     const type = this.#typeOf.get(kind);
     if (type === undefined) throw wrong("kind", "a known one");

@@ -1,5 +1,6 @@
 /**
- * Turns decoded values of unknown shape into typed messages, or errors naming the wrong field.
+ * Validates decoded values and turns them into typed messages. Errors name the invalid field, and
+ * their texts are wire format.
  *
  * ```ts
  * import { integer, messages, text } from "./validation.ts";
@@ -19,9 +20,11 @@
 
 import type { Address } from "../protocol/address.ts";
 
-/** Checks a value and returns it typed. `field` says where it was found.
+/**
+ * Checks a value and returns it typed. `field` is its path, for error messages.
  *
- * @throws {TypeError} naming the field and what it must be. */
+ * @throws {TypeError} naming the field and what it must be.
+ */
 export type Check<T> = (value: unknown, field: string) => T;
 
 /** A check for each field of T. */
@@ -32,8 +35,10 @@ export type MessageShapes<M extends { readonly type: string }> = {
   readonly [Type in M["type"]]: Shape<Omit<Extract<M, { readonly type: Type }>, "type">>;
 };
 
-/** A string of `min` to `max` UTF-16 units on one line: without control characters, which could
- * rewrite the terminal that shows it. */
+/**
+ * A string of `min` to `max` UTF-16 code units. Control characters and line breaks are rejected,
+ * because they could manipulate a terminal.
+ */
 export function text(min: number, max: number): Check<string> {
   return (value, field) => {
     if (typeof value !== "string" || value.length < min || value.length > max) {
@@ -44,8 +49,10 @@ export function text(min: number, max: number): Check<string> {
   };
 }
 
-/** A name that `check` accepts, if it came in valid UTF-8. In place of bytes that aren't, the decoder
- * puts U+FFFD, which would make one name of two. */
+/**
+ * Also requires that a name arrived as valid UTF-8. The decoder replaces invalid bytes with U+FFFD,
+ * which could make two names equal.
+ */
 export function inUtf8(check: Check<string>): Check<string> {
   return (value, field) => {
     const name = check(value, field);
@@ -75,7 +82,6 @@ export function number(min: number, max: number): Check<number> {
   };
 }
 
-/** True or false. */
 export const boolean: Check<boolean> = (value, field) => {
   if (typeof value !== "boolean") throw wrong(field, "true or false");
   return value;
@@ -99,12 +105,12 @@ export function oneOf<const T extends string>(values: readonly T[]): Check<T> {
   };
 }
 
-/** What `check` accepts, or null, also if the field is missing. */
+/** Accepts null too. A missing field becomes null. */
 export function nullable<T>(check: Check<T>): Check<T | null> {
   return (value, field) => value === undefined || value === null ? null : check(value, field);
 }
 
-/** What `check` accepts, or no field: the result omits it if it is null or missing. */
+/** Accepts a null or missing field, which the result omits. */
 export function optional<T>(check: Check<T>): Check<T | undefined> {
   return (value, field) => value === undefined || value === null ? undefined : check(value, field);
 }
@@ -128,9 +134,8 @@ export function record<T extends object>(shape: Shape<T>): Check<T> {
 }
 
 /**
- * A decoder for a union of messages that differ in their field `type`.
- *
- * @returns a function that throws a TypeError naming the message and the field that is wrong.
+ * Creates a decoder for a union of messages that differ in their field `type`. The decoder throws a
+ * TypeError that names the message and the invalid field.
  */
 export function messages<M extends { readonly type: string }>(
   shapes: MessageShapes<M>,
@@ -141,8 +146,8 @@ export function messages<M extends { readonly type: string }>(
     if (!isMap(value)) throw new TypeError("A message must be a map");
     const type = own(value, "type");
     const shape = byType.get(type);
-    // Wire format: servers send this text, and released clients identify a server by it, including the
-    // order of the types (see `whoListens`). Add new message types at the end.
+    // Wire format: servers send this text, and released clients identify a server by it, including
+    // the order of the types (see `identifyServer`). Add new message types at the end.
     if (shape === undefined) throw new TypeError(`Field type must be one of ${types}`);
     try {
       return pick<object>(value, shape, "", { type }) as unknown as M;
@@ -164,7 +169,7 @@ export const address: Check<Address> = record<Address>({
   port: integer(1, 65535),
 });
 
-/** What a check throws. */
+/** Returns the error for a failed check. */
 export function wrong(field: string, expected: string): TypeError {
   return new TypeError(`Field ${field} must be ${expected}`);
 }

@@ -1,8 +1,6 @@
 /**
- * Datagrams to frames. Everything from the wire is fully checked here, before a protocol sees any
- * of it.
- *
- * @module
+ * Decodes datagrams into frames. All input from the network is fully validated here before a
+ * protocol sees it.
  */
 
 import {
@@ -24,12 +22,12 @@ import { decodeNotice } from "./notice_datagram.ts";
 import { ParityUser } from "./parity.ts";
 import { decodeSizeAnswer, PROBE_BEGINS } from "./probe_datagram.ts";
 
-/** The most segments in a datagram: each takes four bytes or more. */
+/** The most segments in a datagram. Each takes at least four bytes. */
 const MAX_COUNT = 2 ** 14;
 
 const ALL_FLAGS = FrameFlag.replyWanted | FrameFlag.done;
 
-/** What {@linkcode DatagramReader.read} found. */
+/** The result of {@linkcode DatagramReader.read}. */
 export type Reading = "frame" | "other run" | "malformed";
 
 /** Reads the datagrams of one run. */
@@ -39,11 +37,10 @@ export class DatagramReader {
   readonly #size: number;
   readonly #highestKind: number;
   readonly #reader = new MsgpackReader();
-  /** By sender. */
+  /** The FEC decoder for each sender. */
   readonly #parity: readonly ParityUser[];
 
-  /** For process `self` of a group of `size` processes, whose order has segment kinds up to
-   * `highestKind`. */
+  /** @param highestKind The highest segment kind that the group's order uses. */
   constructor(run: number, self: ProcessId, size: number, highestKind: number = SegmentKind.stop) {
     this.#run = run;
     this.#self = self;
@@ -52,8 +49,10 @@ export class DatagramReader {
     this.#parity = Array.from({ length: size }, () => new ParityUser());
   }
 
-  /** Fills in `frame` from a datagram. Its payloads are views of `bytes`, which must not be
-   * reused. Unless the answer is "frame", the contents of `frame` are meaningless. */
+  /**
+   * Decodes a datagram into `frame`. Its payloads are views of `bytes`, which must not be reused.
+   * Unless the result is "frame", the contents of `frame` are undefined.
+   */
   read(bytes: Uint8Array, frame: Frame): Reading {
     frame.clear();
     if (bytes[0] === PROBE_BEGINS) return this.#readText(bytes, frame);
@@ -69,13 +68,16 @@ export class DatagramReader {
     if (frame.from === this.#self) return "malformed";
     if (frame.kind === FrameKind.data && elements === 11) this.#readData(frame, bytes);
     else if (frame.kind === FrameKind.hello && elements === 7) this.#readHello(frame);
-    else if (frame.kind === FrameKind.loose && elements === 9) this.#readLoose(frame);
+    else if (frame.kind === FrameKind.loose && elements === 9) this.#readBestEffort(frame);
     else if (frame.kind === FrameKind.parity && elements === 10) this.#readParity(frame);
     else return "malformed";
     return reader.isDone ? "frame" : "malformed";
   }
 
-  /** Reads text: whatever it doesn't know is for somebody else. */
+  /**
+   * Reads a text datagram: a notice, or the answer to a size probe. Any other text is meant for
+   * another reader.
+   */
   #readText(bytes: Uint8Array, frame: Frame): Reading {
     const notice = decodeNotice(bytes);
     const answer = notice === null ? decodeSizeAnswer(bytes, this.#run) : null;
@@ -95,7 +97,7 @@ export class DatagramReader {
     frame.echo = reader.float();
   }
 
-  #readLoose(frame: Frame): void {
+  #readBestEffort(frame: Frame): void {
     const reader = this.#reader;
     frame.looseSeq = reader.uint(MAX_SEQ);
     frame.fragment = reader.uint(MAX_FRAGMENTS);
@@ -124,7 +126,7 @@ export class DatagramReader {
     }
   }
 
-  /** Reads a parity, and the segments that it restores. */
+  /** Reads a parity datagram, and the segments that it recovers. */
   #readParity(frame: Frame): void {
     const reader = this.#reader;
     frame.clock = reader.uint(MAX_TIME);

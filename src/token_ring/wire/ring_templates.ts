@@ -1,11 +1,9 @@
 /**
- * The tokens of a token ring, encoded and decoded by hand, because each hop takes one.
+ * A fast path for encoding and decoding the ring's token, which is sent on every hop.
  *
- * A token differs from the previous one in three numbers; its view hardly ever changes. So the rest
- * is kept as bytes, to be copied when writing and compared when reading. Anything else goes to the
- * library, which checks it in full; so nothing is accepted here that wasn't checked there before.
- *
- * @module
+ * A token differs from the previous one in three numbers, and its view hardly ever changes. So the
+ * other bytes are kept as a template, to be copied when writing and compared when reading. Anything
+ * else goes through the library and full validation, and only validated datagrams become templates.
  */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
@@ -19,41 +17,41 @@ import {
   type TokenMessage,
 } from "../protocol/messages.ts";
 
-/** What a datagram says, and who sent it. */
+/** A decoded datagram and its sender. */
 export interface RingDatagram {
   readonly from: ProcessId;
   readonly message: RingMessage;
 }
 
-/** Numbers in a token that no template contains. */
+/** The fields that vary between tokens: epoch, sequence and grants. */
 const TOKEN_NUMBERS = 3;
 
-/** The longest number handled here: one beyond 2^32 is left to the library. */
+/** The fast path handles 32-bit numbers and leaves larger ones to the library. */
 const MAX_NUMBER_BYTES = 5;
 const MAX_NUMBER = 0xffff_ffff;
 
 /** Elements before `to` in a token: format, kind, ring and sender. */
 const HEADER_ELEMENTS = 4;
 
-/** The bytes around the numbers of a token. */
+/** The constant bytes around a token's numbers. */
 interface TokenTemplate {
   readonly from: ProcessId;
   readonly to: number;
   readonly view: RingView;
   /** Up to and including `to`. */
   readonly head: Uint8Array;
-  /** From `waiting` on, if empty. */
+  /** From `waiting`, which is empty, to the end. */
   readonly tail: Uint8Array;
 }
 
-/** Templates of the tokens that a node sends and gets. */
+/** Templates of the tokens that a node sends and receives. */
 export class RingTemplates {
   readonly #write: (message: TokenMessage) => Uint8Array;
   readonly #reader = new MsgpackReader();
   #written: TokenTemplate | null = null;
   #read: TokenTemplate | null = null;
 
-  /** @param write Writes a whole datagram when there is no template. */
+  /** @param write Encodes a whole datagram when no template applies. */
   constructor(write: (message: TokenMessage) => Uint8Array) {
     this.#write = write;
   }
@@ -83,14 +81,14 @@ export class RingTemplates {
     return at + tail.length;
   }
 
-  /** Keeps a fully checked datagram as a template. */
+  /** Keeps a validated datagram as the template for reading. */
   learn(bytes: Uint8Array, { from, message }: RingDatagram): void {
     if (message.type === "token" && message.token.waiting.length === 0) {
       this.#read = tokenTemplate(bytes, from, message);
     }
   }
 
-  /** Reads a token that differs from a known one only in its numbers; null for anything else. */
+  /** Reads a token that differs from the template only in its numbers, or returns null. */
   read(bytes: Uint8Array): RingDatagram | null {
     const template = this.#read;
     if (template === null || !startsWith(bytes, template.head, 0)) return null;
@@ -131,7 +129,7 @@ function numberBytes(value: number): number {
   return value < 0x80 ? 1 : value <= 0xff ? 2 : value <= 0xffff ? 3 : MAX_NUMBER_BYTES;
 }
 
-/** Returns the offset after it. */
+/** Returns the offset after the number. */
 function writeNumber(bytes: Uint8Array, at: number, value: number): number {
   const length = numberBytes(value);
   if (length === 1) {

@@ -10,7 +10,7 @@ import type { DatagramSocket } from "../datagram_socket.ts";
 import { LinkEmulator } from "./link_emulator.ts";
 import { combineLinks, isPerfect, type LinkSpec, PERFECT_LINK } from "./link_spec.ts";
 
-/** The way out of one socket. */
+/** The sending side of one socket. */
 export class EmulatedSender {
   readonly #book: AddressBook;
   readonly #socket: Pick<DatagramSocket, "send">;
@@ -19,7 +19,7 @@ export class EmulatedSender {
   /** Indexed by the emulator's destination numbers. */
   readonly #destinations: Destination[] = [];
 
-  /** @param seed Decides what the links do. */
+  /** @param seed Determines the links' random decisions. */
   constructor(
     socket: Pick<DatagramSocket, "address" | "send" | "onHeard">,
     link: Partial<LinkSpec>,
@@ -37,15 +37,17 @@ export class EmulatedSender {
     });
   }
 
-  /** Sends a datagram, whose bytes don't change afterwards. Returns false if it is lost because its
-   * address isn't known yet.
+  /**
+   * Sends a datagram, whose bytes must not change afterwards. Returns false if it is dropped
+   * because the address isn't resolved yet.
    *
-   * @param isForAll See {@linkcode DatagramSocket.send}. */
-  send(to: Address, datagram: Uint8Array, isForAll = false): boolean {
+   * @param isBroadcast See {@linkcode DatagramSocket.send}.
+   */
+  send(to: Address, datagram: Uint8Array, isBroadcast = false): boolean {
     const destination = this.#book.find(to);
     if (destination.addresses.length === 0) return false;
     if (this.#isPerfect) {
-      this.#transmit(destination, datagram, isForAll);
+      this.#transmit(destination, datagram, isBroadcast);
       return true;
     }
     this.#destinations[destination.index] = destination;
@@ -53,17 +55,16 @@ export class EmulatedSender {
     return true;
   }
 
-  /** Resolves when everything sent is on the real network. */
+  /** Resolves when all delayed datagrams have been transmitted. */
   drained(): Promise<void> {
     return this.#emulator.drained();
   }
 
-  /** Stops sending. */
   close(): void {
     this.#emulator.close();
   }
 
-  #transmit({ addresses }: Destination, datagram: Uint8Array, isForAll: boolean): void {
-    for (const address of addresses) this.#socket.send(datagram, address, isForAll);
+  #transmit({ addresses }: Destination, datagram: Uint8Array, isBroadcast: boolean): void {
+    for (const address of addresses) this.#socket.send(datagram, address, isBroadcast);
   }
 }

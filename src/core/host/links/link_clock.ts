@@ -9,19 +9,17 @@ import { clearTimeout, setImmediate, setTimeout } from "node:timers";
 
 import type { Millis } from "../../protocol/process.ts";
 
-/** Tells the time and calls back, but never from inside one of its own methods. */
+/** A clock with timers. Its methods never invoke a callback synchronously. */
 export interface LinkClock {
-  /** Milliseconds since some point; never goes back. */
+  /** Monotonic time in milliseconds. */
   now(): Millis;
   /** Calls back once, about `afterMs` from now: host timers are off by up to a millisecond. */
   startTimer(callback: () => void, afterMs: Millis): LinkTimer;
-  /** Calls back once, in the next turn of the event loop: far sooner than any timer. */
+  /** Calls back once in the next turn of the event loop, which is far sooner than any timer. */
   nextTurn(callback: () => void): void;
 }
 
-/** A timer that has been started. */
 export interface LinkTimer {
-  /** Prevents the callback. */
   stop(): void;
 }
 
@@ -32,7 +30,7 @@ export interface LinkTimer {
  */
 const TIMER_LATE_MS = 0.6;
 
-/** The longest delay of a JavaScript timer; beyond it, it fires at once. */
+/** The longest delay of a JavaScript timer. With a longer one, it fires immediately. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /** This machine's clock. A running timer keeps the program alive. */

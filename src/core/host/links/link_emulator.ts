@@ -2,9 +2,9 @@
  * An emulated network on one machine: sits between the datagram host and its socket, on the sending
  * side, and drops, duplicates, delays and reorders datagrams.
  *
- * {@linkcode LinkFate} decides what happens to a datagram from the seed, the sender, the receiver
- * and the datagram's position among those of this pair. So the decisions for a pair repeat from run
- * to run whatever the other pairs do. Actual times depend on the machine and don't.
+ * {@linkcode LinkModel} derives each datagram's outcome from the seed, the sender, the receiver and
+ * the datagram's position among those of this pair. So the decisions for a pair repeat from run to
+ * run, whatever the other pairs do. The actual timing depends on the machine and doesn't repeat.
  *
  * **Accuracy.** Timers are accurate to about a millisecond, which is fine for a wide-area network
  * but ten times a local one's 0.1 ms. So delays below {@linkcode POLL_MS} are awaited by polling
@@ -38,27 +38,34 @@ import { LinkFate } from "./link_fate.ts";
 import { isPerfect, type LinkSpec } from "./link_spec.ts";
 
 /**
- * From this delay on, in milliseconds, a timer is accurate enough.
+ * A timer is accurate enough for delays of at least this.
  *
- * Trade-off: polling keeps a core busy while anything is in transit. A process that sends every
- * millisecond takes a tenth of a core with delays of 0.1 ms, and a whole one with 1 ms: then
- * processes on one machine would take from each other the time that polling should gain.
+ * Trade-off: polling keeps a core busy while anything is in flight. A process that sends every
+ * millisecond takes a tenth of a core with delays of 0.1 ms, and a whole core with 1 ms. At that
+ * point, processes on one machine would lose more accuracy by competing for cores than polling
+ * gains.
  */
 export const POLL_MS: Millis = 1;
 
-/** Longer delays may end this much too early, in milliseconds: waiting for another timer would make
- * them up to 2 ms late. */
+/**
+ * Timed delays may end early by this much, because waiting for another timer would make them up to
+ * 2 ms late.
+ */
 export const EARLY_MS: Millis = 0.5;
 
-/** The most bytes in transit from one process, including {@linkcode OVERHEAD_BYTES} for each
- * datagram. Anything beyond is lost, as in a router's queue. */
+/**
+ * The most bytes in flight from one process, including {@linkcode OVERHEAD_BYTES} per datagram.
+ * Anything beyond is dropped, as by a router's queue.
+ */
 export const UNDER_WAY_LIMIT_BYTES: number = 64 * 2 ** 20;
 
-/** Overhead of a datagram in transit, so that the limit holds for small ones. */
+/** A fixed cost per datagram, so that the limit also bounds the memory for small ones. */
 export const OVERHEAD_BYTES = 256;
 
-/** The random stream of link emulation, so that other uses of the same seed don't repeat its
- * numbers. */
+/**
+ * Identifies link emulation's random stream, so that other uses of the same seed get different
+ * numbers.
+ */
 const RANDOM_STREAM = 0x6c696e6b;
 
 /** What happened to a process's datagrams. */
@@ -69,32 +76,35 @@ export interface LinkCounts {
   duplicated: number;
   /** Copies held back so that later ones overtake them. Excludes the effect of jitter. */
   reordered: number;
-  /** Copies not transmitted at once, including those held back. */
+  /** Copies that weren't transmitted immediately, including those held back. */
   delayed: number;
   /** Datagrams dropped because the queue was full. */
   overflowed: number;
 }
 
-/** Options of an emulator. */
 export interface LinkEmulatorOptions {
-  /** Determines every decision, together with the two processes. A safe integer. */
+  /** A safe integer. Together with the pair of processes, it determines every decision. */
   readonly seed: number;
   /** The sending process. */
   readonly process: ProcessId;
-  /** The link to a process; called once for each, at the first datagram to it. */
+  /** Returns the link to a process. Called once per process, on the first datagram to it. */
   readonly links: (to: ProcessId) => LinkSpec;
-  /** Puts a datagram on the real network. It must not throw, and must be done with the bytes, or
-   * have copied them, when it returns. */
+  /**
+   * Sends a datagram on the real network. It must not throw, and must not keep the bytes after it
+   * returns.
+   */
   readonly transmit: (to: ProcessId, datagram: Uint8Array) => void;
-  /** Whether the bytes of a datagram never change, so that they needn't be copied.
+  /**
+   * Set if the bytes of a datagram never change, so that they needn't be copied.
    *
-   * @default {false} */
+   * @default {false}
+   */
   readonly areConstant?: boolean;
   /** The machine's clock by default. */
   readonly clock?: LinkClock;
 }
 
-interface UnderWay {
+interface InFlight {
   readonly to: ProcessId;
   readonly datagram: Uint8Array;
   readonly isPolled: boolean;
@@ -102,21 +112,20 @@ interface UnderWay {
 
 /** The sending side of all of a process's links. */
 export class LinkEmulator {
-  /** Counts so far. */
   readonly counts: Readonly<LinkCounts>;
   readonly #counts: LinkCounts;
   readonly #options: LinkEmulatorOptions;
   readonly #clock: LinkClock;
   /** Null if the link is perfect. */
-  readonly #fates = new Map<ProcessId, LinkFate | null>();
-  readonly #queue = new DueQueue<UnderWay>();
-  #underWayBytes = 0; // Invariant: the sum of costOf over #queue, at most UNDER_WAY_LIMIT_BYTES
-  #polled = 0; // Invariant: how many in #queue are polled
+  readonly #models = new Map<ProcessId, LinkFate | null>();
+  readonly #queue = new DueQueue<InFlight>();
+  #inFlightBytes = 0; // Invariant: the total cost of #queue, at most the limit.
+  #polled = 0; // Invariant: the number of polled entries in #queue.
   #isTurnAwaited = false;
   #timer: LinkTimer | undefined;
-  #timerDue: Millis = Infinity; // Invariant: Infinity exactly if there is no #timer
+  #timerDue: Millis = Infinity; // Invariant: Infinity exactly if #timer is unset.
   #isClosed = false;
-  /** Resolved when nothing is in transit. */
+  /** Resolved when nothing is in flight. */
   #drained = Promise.withResolvers<void>();
 
   constructor(options: LinkEmulatorOptions) {
@@ -126,56 +135,58 @@ export class LinkEmulator {
     this.counts = this.#counts;
   }
 
-  /** Copies in transit. */
+  /** The number of copies in flight. */
   get underWay(): number {
     return this.#queue.size;
   }
 
   /**
-   * Sends a datagram over the link to a process. The bytes may be reused when this returns, unless
-   * they are said to be constant. Does nothing after {@linkcode close}.
+   * Sends a datagram over the link to a process. Unless `areConstant` is set, the bytes may be
+   * reused when this returns. Does nothing after {@linkcode close}.
    *
-   * @throws {RangeError} If the link's specification is invalid, at the first datagram to `to`.
+   * @throws {RangeError} on the first datagram to `to`, if the link's specification is invalid.
    */
   send(to: ProcessId, datagram: Uint8Array): void {
     if (this.#isClosed) return;
-    const fate = this.#fates.getOrInsertComputed(to, this.#fateOf);
-    if (fate === null) {
+    const model = this.#models.getOrInsertComputed(to, this.#createModel);
+    if (model === null) {
       this.#options.transmit(to, datagram);
       return;
     }
-    const delays = fate.next();
+    const delays = model.next();
     if (delays.length === 0) {
       this.#counts.lost++;
       return;
     }
-    if (this.#underWayBytes + delays.length * costOf(datagram) > UNDER_WAY_LIMIT_BYTES) {
+    if (this.#inFlightBytes + delays.length * queuedCost(datagram) > UNDER_WAY_LIMIT_BYTES) {
       this.#counts.lost++;
       this.#counts.overflowed++;
       return;
     }
     if (delays.length === 2) this.#counts.duplicated++;
-    this.#counts.reordered += fate.heldBack;
+    this.#counts.reordered += model.heldBack;
     this.#dispatch(to, datagram, delays);
   }
 
-  /** Resolves when nothing is in transit. Ending a process earlier loses what a real network would
-   * still deliver. */
+  /**
+   * Resolves when nothing is in flight. A process that exits earlier loses datagrams that a real
+   * network would still deliver.
+   */
   async drained(): Promise<void> {
     if (this.#queue.size > 0) await this.#drained.promise;
   }
 
-  /** Drops everything in transit and stops transmitting. */
+  /** Drops everything in flight and stops transmitting. */
   close(): void {
     this.#isClosed = true;
     this.#queue.clear();
-    this.#underWayBytes = 0;
+    this.#inFlightBytes = 0;
     this.#polled = 0;
     this.#stopTimer();
     this.#drained.resolve();
   }
 
-  readonly #fateOf = (to: ProcessId): LinkFate | null => {
+  readonly #createModel = (to: ProcessId): LinkFate | null => {
     const { seed, process, links } = this.#options;
     const spec = links(to);
     return isPerfect(spec)
@@ -185,18 +196,18 @@ export class LinkEmulator {
 
   #dispatch(to: ProcessId, datagram: Uint8Array, delays: readonly Millis[]): void {
     const now = this.#clock.now();
-    let kept: Uint8Array | undefined; // one copy serves a duplicate too
+    let kept: Uint8Array | undefined; // A duplicate shares this copy.
     let immediate = 0;
     for (const delayMs of delays) {
       if (delayMs === 0) {
         immediate++;
         continue;
       }
-      // Not slice: that of a Node.js Buffer is a view.
+      // Don't use `slice`: on a Node.js Buffer it returns a view.
       kept ??= this.#options.areConstant ? datagram : new Uint8Array(datagram);
       const isPolled = delayMs < POLL_MS;
       this.#queue.push(now + delayMs, { to, datagram: kept, isPolled });
-      this.#underWayBytes += costOf(kept);
+      this.#inFlightBytes += queuedCost(kept);
       if (isPolled) this.#polled++;
       this.#counts.delayed++;
     }
@@ -234,7 +245,7 @@ export class LinkEmulator {
     const now = this.#clock.now();
     while (this.#queue.nextDue <= now + (this.#polled > 0 ? 0 : EARLY_MS)) {
       const { to, datagram, isPolled } = this.#queue.pop()!;
-      this.#underWayBytes -= costOf(datagram);
+      this.#inFlightBytes -= queuedCost(datagram);
       if (isPolled) this.#polled--;
       this.#options.transmit(to, datagram);
     }
@@ -251,6 +262,6 @@ export class LinkEmulator {
   }
 }
 
-function costOf(datagram: Uint8Array): number {
+function queuedCost(datagram: Uint8Array): number {
   return datagram.length + OVERHEAD_BYTES;
 }

@@ -8,10 +8,10 @@
  * 2. otherwise duplicated, with probability `duplicateRate`: two copies, each with its own delay;
  * 3. each copy's delay is uniform in `[delayMs - jitterMs, delayMs + jitterMs]`, at least 0;
  * 4. each copy is held back, with probability `reorderRate`, for an additional time uniform in
- *    `[0, holdBackMs]`. (netem does the opposite: it sends such a packet at once, ahead of the
+ *    `[0, holdBackMs]`. (netem does the opposite: it sends such a packet immediately, ahead of the
  *    others, which needs a delay to work, and makes a link faster than specified.)
  *
- * A knob that is 0 draws no random number.
+ * A parameter that is 0 draws no random number.
  *
  * ```ts
  * import { Random } from "../../protocol/random.ts";
@@ -33,7 +33,7 @@ import { checkLinkSpec, holdBackMs, type LinkSpec } from "./link_spec.ts";
 
 const LOST: readonly Millis[] = Object.freeze([]);
 
-/** Decides the fate of successive datagrams on one directed pair of processes. */
+/** Decides the loss, duplication and delay of successive datagrams from one process to another. */
 export class LinkFate {
   readonly #spec: LinkSpec;
   readonly #random: Random;
@@ -44,9 +44,9 @@ export class LinkFate {
   readonly #double: [Millis, Millis] = [0, 0];
 
   /**
-   * @param random A stream that nothing else draws from: a datagram's fate then depends only on its
-   *   position among those of its pair.
-   * @throws {RangeError} If a knob is out of its range.
+   * @param random A dedicated stream, so that a datagram's outcome depends only on its position
+   * among those of its pair.
+   * @throws {RangeError} if a parameter is out of range.
    */
   constructor(spec: LinkSpec, random: Random) {
     checkLinkSpec(spec);
@@ -56,10 +56,10 @@ export class LinkFate {
   }
 
   /**
-   * Decides for the next datagram.
+   * Decides the outcome of the next datagram.
    *
-   * @returns The delay of each arriving copy, in milliseconds: none, one or two. The array is valid
-   *   until the next call.
+   * @returns The delays of the zero, one or two copies that arrive. The array is valid until the
+   * next call.
    */
   next(): readonly Millis[] {
     const { lossRate, duplicateRate } = this.#spec;

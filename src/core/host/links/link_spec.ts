@@ -1,6 +1,5 @@
 /**
- * What a network link does to datagrams in one direction: the knobs, their text format, and how to
- * combine two specifications.
+ * The parameters of one direction of an emulated link, and their text format.
  *
  * ```ts
  * import { combineLinks, formatLinkSpec, parseLinkSpec, PERFECT_LINK } from "./link_spec.ts";
@@ -22,19 +21,19 @@ import {
 } from "../parse_quantity.ts";
 
 /**
- * One direction of a link. All knobs default to 0: a link that adds nothing to what the real
- * network does.
+ * One direction of a link. All parameters default to 0, which adds nothing to the real network's
+ * behaviour.
  *
  * Decisions are independent for each datagram, and are made in the order lost, duplicated, delayed,
- * held back; see {@link ./link_fate.ts}.
+ * held back; see {@linkcode LinkModel}.
  */
 export interface LinkSpec {
   /**
-   * `delay`: the mean one-way delay in milliseconds, added to what the real network takes. A round
-   * trip takes the delays of both directions.
+   * `delay`: the mean one-way delay, added to that of the real network. A round trip takes the
+   * delays of both directions.
    *
-   * Trade-off: more makes concurrent messages cross more often, which shows more disorder, and
-   * every run longer: a total order costs at least two delays.
+   * Trade-off: a longer delay makes concurrent messages cross more often, which shows more
+   * reordering. It also makes every run longer, since total order costs at least two delays.
    */
   readonly delayMs: Millis;
   /**
@@ -56,7 +55,7 @@ export interface LinkSpec {
    * `duplicate`: the probability that a datagram that isn't lost arrives twice, from 0 to 1. The
    * copy has its own delay, so with jitter the two arrive at different times.
    *
-   * Trade-off: `duplicate` more traffic; real networks stay far below 1 %.
+   * Trade-off: traffic grows by this fraction. Real networks stay far below 1 %.
    */
   readonly duplicateRate: number;
   /**
@@ -79,7 +78,7 @@ export const PERFECT_LINK: LinkSpec = Object.freeze({
   reorderRate: 0,
 });
 
-/** A knob's name and text format. */
+/** A parameter's field and text format. */
 interface Knob {
   readonly field: keyof LinkSpec;
   readonly parse: (text: string) => number;
@@ -97,11 +96,11 @@ const KNOBS: ReadonlyMap<string, Knob> = new Map<string, Knob>([
 const KEYS = [...KNOBS.keys()].join(", ");
 
 /**
- * Reads `delay=40ms,jitter=5ms,loss=1%,duplicate=1%,reorder=1%`, or any part of it in any order.
+ * Parses any subset of `delay=40ms,jitter=5ms,loss=1%,duplicate=1%,reorder=1%`, in any order.
  *
- * @returns Only the knobs that were named; {@linkcode combineLinks} adds the others.
- * @throws {SyntaxError} If the text is empty, a key is unknown or repeated, or a value is missing
- *   or bad; the one-line message names the key.
+ * @returns Only the parameters given; {@linkcode combineLinks} adds the others.
+ * @throws {SyntaxError} naming the key, if the text is empty, a key is unknown or repeated, or a
+ * value is missing or invalid.
  */
 export function parseLinkSpec(text: string): Partial<LinkSpec> {
   if (text === "") {
@@ -121,14 +120,13 @@ export function parseLinkSpec(text: string): Partial<LinkSpec> {
   return spec;
 }
 
-/** Writes the nonzero knobs, or `delay=0ms` for a perfect link; the inverse of
- * {@linkcode parseLinkSpec} and {@linkcode combineLinks} with a perfect link. */
+/** Formats the non-zero parameters, or `delay=0ms` for a perfect link. */
 export function formatLinkSpec(spec: LinkSpec): string {
-  const turned = Object.entries(spec).filter(([, value]) => value !== 0);
-  return formatLinkOverride(Object.fromEntries(turned)) || "delay=0ms";
+  const nonZero = Object.entries(spec).filter(([, value]) => value !== 0);
+  return formatLinkOverride(Object.fromEntries(nonZero)) || "delay=0ms";
 }
 
-/** Writes all named knobs, including zeros; the inverse of {@linkcode parseLinkSpec}. */
+/** Formats all given parameters, including zeros. The inverse of {@linkcode parseLinkSpec}. */
 export function formatLinkOverride(override: Partial<LinkSpec>): string {
   const items: string[] = [];
   for (const [key, { field, format }] of KNOBS) {
@@ -138,8 +136,7 @@ export function formatLinkOverride(override: Partial<LinkSpec>): string {
   return items.join(",");
 }
 
-/** The base with its knobs replaced by those of the override. An override of 0 counts: it makes a
- * link better. */
+/** Applies an override to a link. An explicit 0 overrides too, and so improves the link. */
 export function combineLinks(base: LinkSpec, override: Partial<LinkSpec>): LinkSpec {
   return { ...base, ...override };
 }
@@ -150,7 +147,7 @@ export function isPerfect(spec: LinkSpec): boolean {
     spec.duplicateRate === 0 && spec.reorderRate === 0;
 }
 
-/** The minimum one-way delay in milliseconds. */
+/** Returns the minimum one-way delay. */
 export function leastDelayMs(
   { delayMs, jitterMs }: Pick<LinkSpec, "delayMs" | "jitterMs">,
 ): Millis {
@@ -164,10 +161,10 @@ export function holdBackMs(spec: LinkSpec): Millis {
 }
 
 /**
- * Checks a specification not made by {@linkcode parseLinkSpec}.
+ * Validates a specification that didn't come from {@linkcode parseLinkSpec}.
  *
- * @throws {RangeError} If a time is negative or not finite, or a rate is not between 0 and 1; the
- *   message names the field.
+ * @throws {RangeError} naming the field, if a time is negative or not finite, or a rate is not
+ * between 0 and 1.
  */
 export function checkLinkSpec(spec: LinkSpec): void {
   for (const field of ["delayMs", "jitterMs"] as const) {
@@ -187,7 +184,7 @@ function parseValue(key: string, knob: Knob, value: string): number {
     return knob.parse(value);
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
-    throw new SyntaxError(`The link's ${key} is wrong: ${error.message}`, { cause: error });
+    throw new SyntaxError(`The link's ${key} is invalid: ${error.message}`, { cause: error });
   }
 }
 

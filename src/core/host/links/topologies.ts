@@ -8,7 +8,7 @@ import { combineLinks, PERFECT_LINK } from "./link_spec.ts";
 import { createTopology, type DirectedLink, type Topology } from "./topology.ts";
 import type { Millis } from "../../protocol/process.ts";
 
-/** Nine regions of Amazon's cloud, measured on 2020-06-05. */
+/** Nine AWS regions, measured on 2020-06-05. */
 const REGIONS = [
   "us-east-1",
   "us-west-2",
@@ -21,8 +21,10 @@ const REGIONS = [
   "ap-southeast-2",
 ] as const;
 
-/** Mean round trips in milliseconds: row i holds region i with itself and each later region. One
- * way is assumed to take half. */
+/**
+ * Mean round-trip times: row i holds those from region i to itself and to each later region. The
+ * one-way delay is assumed to be half.
+ */
 const ROUND_TRIPS_MS: readonly (readonly Millis[])[] = [
   [0.3, 72.5, 113.0, 70.5, 85.6, 181.8, 235.8, 152.4, 198.0],
   [0.3, 180.3, 127.3, 157.5, 223.2, 162.7, 100.9, 138.5],
@@ -35,8 +37,10 @@ const ROUND_TRIPS_MS: readonly (readonly Millis[])[] = [
   [0.1],
 ];
 
-/** Jitter as a share of the one-way delay. Not measured: 1 % is enough for datagrams to overtake
- * each other, as they do on such links. */
+/**
+ * Jitter as a fraction of the one-way delay. It wasn't measured: 1 % is enough for datagrams to
+ * overtake each other, as they do on such links.
+ */
 const JITTER_SHARE = 0.01;
 
 /** The topology `aws-2020`: nine regions, one-way delays of 0.05 to 169.05 ms. It has no loss,
@@ -54,8 +58,8 @@ function* links(): Generator<DirectedLink> {
 }
 
 /**
- * The topology `lan`: one region, in which a datagram takes 0.05 to 0.15 ms, as between machines on
- * one switch. Disorder is rare there, but possible.
+ * The topology `lan`: one region in which a datagram takes 0.05 to 0.15 ms, as between machines on
+ * one switch. Reordering is rare, but possible.
  */
 export const LAN: Topology = createTopology("lan", [
   {
@@ -65,7 +69,6 @@ export const LAN: Topology = createTopology("lan", [
   },
 ]);
 
-/** The built-in topologies, by name. */
 export const BUILT_IN_TOPOLOGIES: ReadonlyMap<string, Topology> = new Map(
   [AWS_2020, LAN].map((topology) => [topology.name, topology]),
 );

@@ -23,28 +23,26 @@
 import type { Millis, ProcessId } from "../../protocol/process.ts";
 import { type LinkSpec, PERFECT_LINK } from "./link_spec.ts";
 
-/** Regions, and a link from each to each, itself included. */
+/** A set of regions, with a link for every ordered pair and within each region. */
 export interface Topology {
-  /** The requested name: a built-in one or a file. */
+  /** The built-in name or the file name. */
   readonly name: string;
-  /** At least one, in the order of their assignment to processes. */
+  /** At least one, in the order in which they are assigned to processes. */
   readonly regions: readonly string[];
   /**
-   * The link from a process in one region to a process in the other, or to another process in the
-   * same region.
+   * Returns the link from a process in `from` to another process in `to`.
    *
-   * @throws {RangeError} If there is no such region; the message names it and the known ones.
+   * @throws {RangeError} listing the known regions, if a region is unknown.
    */
   link(from: string, to: string): LinkSpec;
   /**
-   * The mean round-trip time, in milliseconds.
+   * Returns the mean round-trip time.
    *
-   * @throws {RangeError} If there is no such region.
+   * @throws {RangeError} if a region is unknown.
    */
   roundTripMs(a: string, b: string): Millis;
 }
 
-/** A link as a topology lists it. */
 export interface DirectedLink {
   readonly from: string;
   readonly to: string;
@@ -52,10 +50,10 @@ export interface DirectedLink {
 }
 
 /**
- * Creates a topology from directed links. Pairs with only one direction are symmetric, and regions
- * without a link to themselves get a perfect one. Regions are ordered by first mention.
+ * Creates a topology from directed links. A pair with only one direction is symmetric, and a region
+ * without a link to itself gets a perfect one. Regions are ordered by first mention.
  *
- * @throws {RangeError} If there is no link, or a pair of regions has none; the message names it.
+ * @throws {RangeError} if no links are given, or a pair of regions has no link.
  */
 export function createTopology(name: string, links: Iterable<DirectedLink>): Topology {
   const rows = new Map<string, Map<string, LinkSpec>>();
@@ -65,7 +63,7 @@ export function createTopology(name: string, links: Iterable<DirectedLink>): Top
   }
   const regions = [...rows.keys()];
   if (regions.length === 0) throw new RangeError("There is no region: write REGION REGION LINK");
-  complete(rows, regions);
+  addMissingLinks(rows, regions);
 
   function link(from: string, to: string): LinkSpec {
     const spec = rows.get(from)?.get(to);
@@ -81,8 +79,10 @@ export function createTopology(name: string, links: Iterable<DirectedLink>): Top
   return topology;
 }
 
-/** A process's region: regions are assigned in turn, so process `i` of a topology with R regions is
- * in region `i mod R`. */
+/**
+ * Returns a process's region. Regions are assigned round-robin: with R regions, process `i` is in
+ * region `i mod R`.
+ */
 export function regionOf(topology: Topology, process: ProcessId): string {
   const region = topology.regions[process % topology.regions.length];
   if (region === undefined) throw new RangeError(`Not a process number: ${process}`);
@@ -90,9 +90,9 @@ export function regionOf(topology: Topology, process: ProcessId): string {
 }
 
 /**
- * Returns the region if the topology has it.
+ * Returns `region` if the topology has it.
  *
- * @throws {RangeError} If it doesn't; the message names the region and the known ones.
+ * @throws {RangeError} listing the known regions, if it doesn't.
  */
 export function knownRegion(topology: Topology, region: string): string {
   if (!topology.regions.includes(region)) throw unknownRegion(topology, region);
@@ -100,7 +100,10 @@ export function knownRegion(topology: Topology, region: string): string {
 }
 
 /** Adds missing return links, and links within regions. */
-function complete(rows: Map<string, Map<string, LinkSpec>>, regions: readonly string[]): void {
+function addMissingLinks(
+  rows: Map<string, Map<string, LinkSpec>>,
+  regions: readonly string[],
+): void {
   for (const [index, a] of regions.entries()) {
     const fromA = rows.get(a)!;
     if (!fromA.has(a)) fromA.set(a, PERFECT_LINK);

@@ -1,5 +1,6 @@
 /**
- * Seals and opens bytes with ChaCha20-Poly1305 (RFC 8439).
+ * Authenticated encryption with ChaCha20-Poly1305 (RFC 8439). As in other AEAD libraries, to seal
+ * is to encrypt and to open is to decrypt.
  *
  * ```ts
  * import { open, seal } from "./aead.ts";
@@ -15,48 +16,50 @@
 
 import { createCipheriv, createDecipheriv } from "node:crypto";
 
-/** The bytes of a key. */
 export const KEY_BYTES = 32;
 
-/** By how much sealing makes something longer. */
+/** The overhead of the authentication tag. */
 export const TAG_BYTES = 16;
 
 const ALGORITHM = "chacha20-poly1305";
 const OPTIONS = { authTagLength: TAG_BYTES };
 
 /**
- * Seals `text`, and proves that `header` belongs to it.
+ * Encrypts `plaintext` and authenticates it together with `header`.
  *
- * @param counter 0 to 2^53 - 1. A key must never meet the same one twice: whoever sees both results
- *   learns about both texts, and can forge others.
+ * @param counter The nonce, from 0 to 2^53 - 1. It must never be reused with the same key: an
+ * attacker who sees both results learns about both plaintexts and can forge messages.
  */
 export function seal(
   key: Uint8Array,
   counter: number,
   header: Uint8Array,
-  text: Uint8Array,
+  plaintext: Uint8Array,
 ): Uint8Array {
-  const sealed = new Uint8Array(text.length + TAG_BYTES);
-  sealInto(sealed, key, counter, header, text);
+  const sealed = new Uint8Array(plaintext.length + TAG_BYTES);
+  sealInto(sealed, key, counter, header, plaintext);
   return sealed;
 }
 
-/** The same as {@linkcode seal}, written into `target`, which has {@linkcode TAG_BYTES} more than the text. */
+/**
+ * Like {@linkcode seal}, but writes into `target`, which must be {@linkcode TAG_BYTES} longer than
+ * the plaintext.
+ */
 export function sealInto(
   target: Uint8Array,
   key: Uint8Array,
   counter: number,
   header: Uint8Array,
-  text: Uint8Array,
+  plaintext: Uint8Array,
 ): void {
-  const cipher = createCipheriv(ALGORITHM, key, nonceOf(counter), OPTIONS);
-  cipher.setAAD(header, { plaintextLength: text.length });
-  target.set(cipher.update(text));
+  const cipher = createCipheriv(ALGORITHM, key, encodeNonce(counter), OPTIONS);
+  cipher.setAAD(header, { plaintextLength: plaintext.length });
+  target.set(cipher.update(plaintext));
   cipher.final();
-  target.set(cipher.getAuthTag(), text.length);
+  target.set(cipher.getAuthTag(), plaintext.length);
 }
 
-/** Opens what {@linkcode seal} made. Null if anything about it differs. */
+/** Decrypts the result of {@linkcode seal}. Returns null if authentication fails. */
 export function open(
   key: Uint8Array,
   counter: number,
@@ -65,21 +68,23 @@ export function open(
 ): Uint8Array | null {
   const length = sealed.length - TAG_BYTES;
   if (length < 0) return null;
-  const decipher = createDecipheriv(ALGORITHM, key, nonceOf(counter), OPTIONS);
+  const decipher = createDecipheriv(ALGORITHM, key, encodeNonce(counter), OPTIONS);
   decipher.setAAD(header, { plaintextLength: length });
   decipher.setAuthTag(sealed.subarray(length));
-  const text = decipher.update(sealed.subarray(0, length));
+  const plaintext = decipher.update(sealed.subarray(0, length));
   try {
     decipher.final();
   } catch {
     return null;
   }
-  return new Uint8Array(text.buffer, text.byteOffset, text.length);
+  return new Uint8Array(plaintext.buffer, plaintext.byteOffset, plaintext.length);
 }
 
-/** As the Noise framework counts (section 12.3): four zeros, then eight bytes, the least significant
- * first. */
-function nonceOf(counter: number): Uint8Array {
+/**
+ * The nonce format of the Noise framework (section 12.3): four zero bytes, then a 64-bit
+ * little-endian counter.
+ */
+function encodeNonce(counter: number): Uint8Array {
   const nonce = new Uint8Array(12);
   const view = new DataView(nonce.buffer);
   view.setUint32(4, counter >>> 0, true);

@@ -1,15 +1,19 @@
 /**
- * How sealed connections and datagrams look from outside. Open groups need only this, to say what came, and
- * don't load the ciphers.
- *
- * @module
+ * The markers of encrypted connections and datagrams. Open groups import only this module to
+ * recognize such traffic, so they don't load the ciphers.
  */
 
-/** How both sides of a sealed connection begin. No frame does: it would be longer than any may be. */
+/**
+ * The first bytes from both sides of an encrypted connection. Read as a frame length, they exceed
+ * every limit.
+ */
 export const SEALED_PROLOGUE = "mpcomm 1";
 
-/** The first byte of sealed datagrams. Nothing else begins with it: msgpack never uses it. */
+/**
+ * The first byte of an encrypted datagram. No other datagram starts with it, because msgpack never
+ * uses it.
+ */
 export const SEALED_BEGINS = 0xc1;
 
-/** By how much a sealed datagram is longer than what is in it, at most. */
+/** The maximum overhead of an encrypted datagram. */
 export const SEALED_EXTRA_BYTES = 48;

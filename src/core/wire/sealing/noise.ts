@@ -1,7 +1,7 @@
 /**
- * The handshake `Noise_NNpsk0_25519_ChaChaPoly_SHA256` of the Noise framework, revision 34: two
- * messages, after which both sides know that the other one has the same secret, and share two keys
- * that nobody else can learn, not even with that secret.
+ * The handshake `Noise_NNpsk0_25519_ChaChaPoly_SHA256` of the Noise Protocol Framework, revision
+ * 34. After its two messages, each side knows that the other has the same secret, and they share
+ * two keys that no third party can learn, even with that secret.
  *
  * ```ts
  * import { Initiator, respond } from "./noise.ts";
@@ -30,32 +30,29 @@ import { KEY_BYTES, open, seal, TAG_BYTES } from "./aead.ts";
 
 const NAME = "Noise_NNpsk0_25519_ChaChaPoly_SHA256";
 
-/** How long each of the two messages is without a payload. */
+/** The length of each handshake message without a payload. */
 export const HANDSHAKE_BYTES = KEY_BYTES + TAG_BYTES;
 
-/** What an end of a connection seals and opens with. Both count from 0. */
+/** The transport keys of one end. The nonces of both start at 0. */
 export interface ConnectionKeys {
-  /** For what it sends. */
   readonly sending: Uint8Array;
-  /** For what it receives. */
   readonly receiving: Uint8Array;
 }
 
-/** What both sides mix into the handshake, besides the secret. Tests set all of it. */
+/** The handshake's inputs besides the secret. Tests set all of them. */
 export interface HandshakeOptions {
-  /** What both sides must have agreed on before. */
+  /** Data that both sides must agree on beforehand. */
   readonly prologue?: Uint8Array;
-  /** The private key of this handshake; a new one by default. */
+  /** The ephemeral private key; random by default. */
   readonly ephemeral?: Uint8Array;
-  /** Sealed in this side's message. */
+  /** Encrypted into this side's message. */
   readonly payload?: Uint8Array;
 }
 
-/** The side that begins. */
 export class Initiator {
   readonly #state: HandshakeState;
   readonly #own: KeyPair;
-  /** What to send first. */
+  /** The first handshake message. */
   readonly question: Uint8Array;
 
   /** @param secret 32 bytes. */
@@ -66,7 +63,7 @@ export class Initiator {
     this.question = concat(this.#own.shown, this.#state.seal(payload));
   }
 
-  /** Takes in the answer. Null if whoever gave it doesn't have the secret. */
+  /** Processes the responder's message. Returns null if the responder doesn't have the secret. */
   finish(answer: Uint8Array): ConnectionKeys | null {
     const theirs = answer.subarray(0, KEY_BYTES);
     this.#state.mixPublic(theirs);
@@ -77,16 +74,16 @@ export class Initiator {
   }
 }
 
-/** Answers the first message. Null if whoever sent it doesn't have the secret. */
+/** Responds to the first message. Returns null if the initiator doesn't have the secret. */
 export function respond(
   secret: Uint8Array,
-  question: Uint8Array,
+  firstMessage: Uint8Array,
   { prologue, ephemeral, payload }: HandshakeOptions = {},
 ): { readonly message: Uint8Array; readonly keys: ConnectionKeys } | null {
   const state = new HandshakeState(secret, prologue);
-  const theirs = question.subarray(0, KEY_BYTES);
+  const theirs = firstMessage.subarray(0, KEY_BYTES);
   state.mixPublic(theirs);
-  if (!state.opens(question.subarray(KEY_BYTES))) return null;
+  if (!state.opens(firstMessage.subarray(KEY_BYTES))) return null;
   const own = keyPair(ephemeral);
   state.mixPublic(own.shown);
   if (!state.agree(own, theirs)) return null;
@@ -95,16 +92,18 @@ export function respond(
   return { message, keys: { sending, receiving } };
 }
 
-const NOTHING: Uint8Array = new Uint8Array(0);
+const EMPTY: Uint8Array = new Uint8Array(0);
 
-/** What both sides know so far: the framework's SymmetricState (section 5.2). Each key seals one
- * message, so the counter is always 0. */
+/**
+ * The framework's SymmetricState (section 5.2). Each key seals one message, so the nonce is always
+ * 0.
+ */
 class HandshakeState {
   #hash: Uint8Array = createHash("sha256").update(NAME).digest();
   #chain = this.#hash;
-  #key = NOTHING;
+  #key = EMPTY;
 
-  constructor(secret: Uint8Array, prologue = NOTHING) {
+  constructor(secret: Uint8Array, prologue = EMPTY) {
     this.#mixHash(prologue);
     const [chain, hash, key] = derive(this.#chain, secret);
     this.#chain = chain;
@@ -112,16 +111,19 @@ class HandshakeState {
     this.#key = key;
   }
 
-  /** With a secret, public keys go into the keys as well (section 9.2). */
-  mixPublic(shown: Uint8Array): void {
-    this.#mixHash(shown);
-    this.#mixKey(shown);
+  /** In PSK mode, ephemeral public keys are mixed into the key as well (section 9.2). */
+  mixPublic(publicBytes: Uint8Array): void {
+    this.#mixHash(publicBytes);
+    this.#mixKey(publicBytes);
   }
 
-  /** False if the other side's key is one with which anybody would know the result. */
+  /**
+   * Performs Diffie-Hellman. Returns false for an invalid peer key, with which the result would be
+   * predictable.
+   */
   agree(own: KeyPair, theirs: Uint8Array): boolean {
     try {
-      const publicKey = createPublicKey({ key: jwkOf(theirs), format: "jwk" });
+      const publicKey = createPublicKey({ key: toJwk(theirs), format: "jwk" });
       this.#mixKey(diffieHellman({ privateKey: own.privateKey, publicKey }));
       return true;
     } catch {
@@ -129,7 +131,7 @@ class HandshakeState {
     }
   }
 
-  seal(payload = NOTHING): Uint8Array {
+  seal(payload = EMPTY): Uint8Array {
     const sealed = seal(this.#key, 0, this.#hash, payload);
     this.#mixHash(sealed);
     return sealed;
@@ -141,9 +143,9 @@ class HandshakeState {
     return isOpen;
   }
 
-  /** The keys of the initiator and of the responder. */
+  /** Returns the sending keys of the initiator and of the responder. */
   split(): [Uint8Array, Uint8Array] {
-    const [first, second] = derive(this.#chain, NOTHING);
+    const [first, second] = derive(this.#chain, EMPTY);
     return [first, second];
   }
 
@@ -156,21 +158,22 @@ class HandshakeState {
   }
 }
 
-/** The framework's HKDF (section 4.3), which is that of RFC 5869 without any `info`. A shorter one is
- * the beginning of a longer one. */
+/**
+ * The framework's HKDF (section 4.3), which is that of RFC 5869 with an empty `info`. It always
+ * returns three keys, since a shorter output is a prefix of a longer one.
+ */
 function derive(chain: Uint8Array, input: Uint8Array): [Uint8Array, Uint8Array, Uint8Array] {
-  const bytes = new Uint8Array(hkdfSync("sha256", input, chain, NOTHING, 3 * KEY_BYTES));
+  const bytes = new Uint8Array(hkdfSync("sha256", input, chain, EMPTY, 3 * KEY_BYTES));
   const part = (i: number) => bytes.subarray(i * KEY_BYTES, (i + 1) * KEY_BYTES);
   return [part(0), part(1), part(2)];
 }
 
 interface KeyPair {
   readonly privateKey: KeyObject;
-  /** The public key. */
   readonly shown: Uint8Array;
 }
 
-/** RFC 8410's envelope of a private key for X25519. */
+/** The PKCS #8 prefix of an X25519 private key (RFC 8410). */
 const PRIVATE_PREFIX = Uint8Array.fromHex("302e020100300506032b656e04220420");
 
 function keyPair(secret?: Uint8Array): KeyPair {
@@ -185,8 +188,8 @@ function keyPair(secret?: Uint8Array): KeyPair {
   return { privateKey, shown: Uint8Array.fromBase64(x!, { alphabet: "base64url" }) };
 }
 
-function jwkOf(shown: Uint8Array): Record<string, string> {
-  const x = shown.toBase64({ alphabet: "base64url", omitPadding: true });
+function toJwk(publicBytes: Uint8Array): Record<string, string> {
+  const x = publicBytes.toBase64({ alphabet: "base64url", omitPadding: true });
   return { kty: "OKP", crv: "X25519", x };
 }
 

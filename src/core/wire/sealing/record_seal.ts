@@ -1,28 +1,30 @@
 /**
- * Seals what one end of a connection writes, record by record, and opens what the other end has sealed.
- * Each record has its length before it, in two bytes, as the Noise framework has it (section 3.1).
- *
- * @module
+ * The record layer of an encrypted connection. Each record has a two-byte length prefix, as in the
+ * Noise framework (section 3.1).
  */
 
 import { open, sealInto, TAG_BYTES } from "./aead.ts";
 import type { ConnectionKeys } from "./noise.ts";
 
-/** The most in one record: as much as in one of TLS, so that a slow line shows progress. */
+/** The same limit as in TLS, so that a slow link shows progress. */
 export const MAX_RECORD_TEXT_BYTES = 16_384;
 
-/** The bytes of a record's length. */
 export const RECORD_HEADER_BYTES = 2;
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 
-/** How long the record is that begins at `at`, without its header. Only a whole record proves anything: but
- * no length is more than 64 KiB. */
+/**
+ * Returns the length of the record at `at`, without its header. The length is unauthenticated, but
+ * it can't exceed 64 KiB.
+ */
 export function recordLength(bytes: Uint8Array, at: number): number {
   return bytes[at]! * 256 + bytes[at + 1]!;
 }
 
-/** The records of one end. They are numbered, so none can come twice, or after a later one. */
+/**
+ * Seals and opens the records of one end. Their nonces are counters, so replayed or reordered
+ * records are rejected.
+ */
 export class RecordSeal {
   readonly #keys: ConnectionKeys;
   #sent = 0;
@@ -32,21 +34,24 @@ export class RecordSeal {
     this.#keys = keys;
   }
 
-  /** The next record, with its header. */
-  seal(text: Uint8Array): Uint8Array {
-    const length = text.length + TAG_BYTES;
+  /** Returns the next record, with its header. */
+  seal(plaintext: Uint8Array): Uint8Array {
+    const length = plaintext.length + TAG_BYTES;
     const record = new Uint8Array(RECORD_HEADER_BYTES + length);
     record[0] = length >>> 8;
     record[1] = length;
     const target = record.subarray(RECORD_HEADER_BYTES);
-    sealInto(target, this.#keys.sending, this.#sent++, NOTHING, text);
+    sealInto(target, this.#keys.sending, this.#sent++, EMPTY, plaintext);
     return record;
   }
 
-  /** Opens a record without its header. Null if it isn't the next one that the other end has sealed. */
+  /**
+   * Opens a record without its header. Returns null unless it is the peer's next record,
+   * unmodified.
+   */
   open(record: Uint8Array): Uint8Array | null {
-    const text = open(this.#keys.receiving, this.#received, NOTHING, record);
-    if (text !== null) this.#received++;
-    return text;
+    const plaintext = open(this.#keys.receiving, this.#received, EMPTY, record);
+    if (plaintext !== null) this.#received++;
+    return plaintext;
   }
 }

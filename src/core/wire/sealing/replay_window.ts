@@ -1,42 +1,44 @@
 /**
- * Tells datagrams that come for the first time from repeated ones, by their numbers: the sliding window
- * of RFC 4303 (section 3.4.3), as a ring of bits (RFC 6479).
+ * Replay protection by sequence number: the sliding window of RFC 4303 (section 3.4.3), implemented
+ * as a ring of bits (RFC 6479).
  *
  * ```ts
  * import { ReplayWindow } from "./replay_window.ts";
  *
  * const window = new ReplayWindow(10);
- * console.assert(!window.take(10)); // not above where it begins
+ * console.assert(!window.take(10)); // not above the floor
  * console.assert(window.take(12) && window.take(11));
- * console.assert(!window.take(12)); // once more
+ * console.assert(!window.take(12)); // a replay
  * ```
  *
  * @module
  */
 
-/** Datagrams overtake each other by that many at most, or count as repeated. Over links of 300 ms that the
- * lab emulates, it is up to 6,000 of 20,000 a second. */
+/**
+ * The window size. A datagram that is overtaken by more counts as a replay. Over the lab's emulated
+ * links of 300 ms, at 20,000 datagrams per second, up to 6,000 overtake one.
+ */
 const BITS = 32_768;
 
-/** So far back numbers are known. The rest of the ring belongs to the highest one's word. */
-const KNOWN = BITS - 32;
+/** The usable size of the window. The rest of the ring is the word of the highest number. */
+const USABLE_BITS = BITS - 32;
 
-/** The numbers of one sender. */
+/** The window for one sender. */
 export class ReplayWindow {
   readonly #bits = new Uint32Array(BITS / 32);
   readonly #floor: number;
-  /** The bits of higher numbers are 0. */
+  /** Invariant: the bits of higher numbers in its word are 0. */
   #highest: number;
 
-  /** @param floor Only higher numbers are new. */
+  /** @param floor Only higher numbers are accepted. */
   constructor(floor: number) {
     this.#floor = floor;
     this.#highest = floor;
   }
 
-  /** Whether this number is new. If so, it no longer is. */
+  /** Returns whether the number is new, and marks it as seen. */
   take(number: number): boolean {
-    if (number <= this.#floor || number <= this.#highest - KNOWN) return false;
+    if (number <= this.#floor || number <= this.#highest - USABLE_BITS) return false;
     if (number > this.#highest) this.#moveTo(number);
     const word = Math.floor(number / 32) % this.#bits.length;
     const bit = 1 << (number % 32);
@@ -45,7 +47,7 @@ export class ReplayWindow {
     return true;
   }
 
-  /** Forgets the bits that higher numbers need. */
+  /** Slides the window, clearing the words that it reuses. */
   #moveTo(highest: number): void {
     const { length } = this.#bits;
     const from = Math.floor(this.#highest / 32) + 1;
