@@ -47,7 +47,7 @@ export class MetricsServer implements AsyncDisposable {
       onListen() {
         // The caller announces the address.
       },
-      onError: (error) => handle(500, (error as Error).message),
+      onError: (error) => textResponse(500, (error as Error).message),
     }, (request) => this.#handle(request));
     this.address = { host, port: this.#server.addr.port };
   }
@@ -82,22 +82,26 @@ export class MetricsServer implements AsyncDisposable {
 
   async #handle({ method, url }: Request): Promise<Response> {
     if (method !== "GET" && method !== "HEAD") {
-      return handle(405, "This page is read-only", { allow: "GET, HEAD" });
+      return textResponse(405, "This page is read-only", { allow: "GET, HEAD" });
     }
     const { pathname } = new URL(url);
-    if (pathname === "/") return handle(302, `See ${PATH}`, { location: PATH });
+    if (pathname === "/") return textResponse(302, `See ${PATH}`, { location: PATH });
     if (pathname === READY_PATH) {
       const { isReady, status } = this.readiness;
-      return handle(isReady ? 200 : 503, status || (isReady ? "Ready" : "Not ready"));
+      return textResponse(isReady ? 200 : 503, status || (isReady ? "Ready" : "Not ready"));
     }
-    if (pathname !== PATH) return handle(404, `There are only ${PATH} and ${READY_PATH}`);
+    if (pathname !== PATH) return textResponse(404, `There are only ${PATH} and ${READY_PATH}`);
     for (const update of this.#updates) update();
     const text = await this.#registry.metrics();
     return new Response(text, { headers: { "content-type": this.#registry.contentType } });
   }
 }
 
-function handle(status: number, text: string, headers: Record<string, string> = {}): Response {
+function textResponse(
+  status: number,
+  text: string,
+  headers: Record<string, string> = {},
+): Response {
   const type = { "content-type": "text/plain; charset=utf-8" };
   return new Response(`${text}\n`, { status, headers: { ...type, ...headers } });
 }

@@ -320,9 +320,9 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
     return bytes;
   }
 
-  #dispatchAll(handleRead: (body: Uint8Array) => void): void {
+  #dispatchAll(onMessage: (body: Uint8Array) => void): void {
     for (let body = this.#nextFrame(); body !== undefined; body = this.#nextFrame()) {
-      handleRead(body);
+      onMessage(body);
     }
   }
 

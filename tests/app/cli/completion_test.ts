@@ -132,7 +132,7 @@ const LINES: readonly (readonly [line: string, ...words: readonly string[]])[] =
 /** How each shell is asked; it prints the words, or what zsh makes of the line: what they all begin
  * with. */
 const SHELLS: Readonly<Record<string, string>> = {
-  // Does what bash does when somebody presses the key.
+  // Does what bash does when the user presses Tab.
   bash: `
     eval "$(mpcomm completion bash)"
     complete_line() {
@@ -143,7 +143,7 @@ const SHELLS: Readonly<Record<string, string>> = {
     }
     while read -r line; do complete_line $line; done
   `,
-  // Presses the key on a terminal, and then one that tells what stands there and takes it away.
+  // Presses Tab on a terminal, and then a key that prints the line and clears it.
   zsh: `
     zmodload zsh/zpty
     cat >setup.zsh <<'END'

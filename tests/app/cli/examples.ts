@@ -35,7 +35,7 @@ export const SHARES = {
 /** The names of all examples, in order. */
 export const NAMES: readonly string[] = Object.values(SHARES).flat().sort();
 
-/** What the scripts need besides a shell's usual tools. */
+/** What the scripts need besides a shell's standard tools. */
 const NEEDS: Readonly<Record<string, readonly string[]>> = {
   "14_store": ["python3"],
   "15_counter": ["go", "curl"],

@@ -5,7 +5,7 @@ import { buildIfStale, IS_FROM_SOURCE } from "../../core/cli/mpcomm.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
 
-ioTest("the executable tells its version, its commit and its Deno", async () => {
+ioTest("the executable prints its version, its commit and its Deno version", async () => {
   const { code, stdout, stderr } = await runToEnd(["--version"]);
   assert.equal(stderr, "");
   const origin = IS_FROM_SOURCE ? "from source, " : "(commit [0-9a-f]{12,}( with changes)?, )?";

@@ -22,9 +22,9 @@ ioTest("hostile input at every port is counted and dropped, and the run holds", 
   for (const address of servers) held.use(await connect(address)).write(new Uint8Array([0, 0]));
 
   let isOver = false;
-  // Whoever hears nothing while datagrams are held back stays in the group.
-  const patience = ["--patience", "5m"];
-  const comparing = group.compare("--messages", "150", "--interval", "5-15ms", ...patience);
+  // A member that hears nothing while datagrams are held back must stay in the group.
+  const timeoutArgs = ["--patience", "5m"];
+  const comparing = group.compare("--messages", "150", "--interval", "5-15ms", ...timeoutArgs);
   void comparing.then(() => isOver = true);
   await Promise.all(group.peers.map((peer) => peer.event("started")));
   await tap.more(50);
@@ -55,7 +55,7 @@ ioTest("hostile input at every port is counted and dropped, and the run holds", 
   }
 });
 
-ioTest("a group that is told nonsense by one of its own survives it", async () => {
+ioTest("a group survives malformed messages from one of its own members", async () => {
   await using tap = DatagramTap.open();
   await using group = await Group.start(LAN, [...LAN, "--advertise", tap.address], LAN);
   tap.forwardTo(await addressOf(group.peers[1]!));

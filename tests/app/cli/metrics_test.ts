@@ -162,7 +162,7 @@ ioTest("a gossip node shows the others, and their rumors", async () => {
   });
 });
 
-ioTest("a port that is taken is told before anything else happens", async () => {
+ioTest("a port conflict is reported before anything else happens", async () => {
   await using taken = startHere(["manager", "--listen", "127.0.0.1:0", "--json"]);
   const { address } = await taken.event("listening");
   const line = `Port ${String(address).split(":")[1]} on 127.0.0.1 is already in use`;

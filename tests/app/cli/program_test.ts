@@ -49,13 +49,13 @@ ioTest("so is one that is thrown where nobody waits for it, and it ends the prog
 });
 
 ioTest("with --log-format json every error is a record, wherever it comes from", async () => {
-  const told: Readonly<Record<string, readonly [command: string, message: string]>> = {
+  const reported: Readonly<Record<string, readonly [command: string, message: string]>> = {
     "failure --log-format json": ["mpcomm failure", "Port 5678 is in use on this machine"],
     "usage --log-format=json": ["mpcomm usage", "peers.txt:3: No address"],
     "usage --log-format json --pear": ["mpcomm usage", 'unknown option "--pear"'],
     "rejection --log-format json": ["mpcomm", "Rejected where nobody waits"],
   };
-  for (const [args, [command, message]] of Object.entries(told)) {
+  for (const [args, [command, message]] of Object.entries(reported)) {
     const { stdout, stderr } = await end(args);
     assert.equal(stdout, "");
     const { time, ...record } = JSON.parse(stderr);

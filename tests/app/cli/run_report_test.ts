@@ -59,7 +59,7 @@ ioTest(
 );
 
 ioTest(
-  "of a file for ShiViz it is told how much of each run is in it",
+  "the ShiViz export reports how much of each run it includes",
   () =>
     inFolder(async (folder) => {
       const [none, fifo] = ORDERS;

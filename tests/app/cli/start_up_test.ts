@@ -47,7 +47,7 @@ ioTest("without all permissions or the configuration, one line names the flag", 
   }
 });
 
-ioTest("an error that can't be reported in the usual way still fails the program", async () => {
+ioTest("an error that can't be reported normally still fails the program", async () => {
   const fixture = fileURLToPath(new URL("program_fixture.ts", import.meta.url));
   assertRefused(await run([Deno.execPath(), "run", "-q", fixture, "--help"]), 1, /env access/);
 });

@@ -1,8 +1,6 @@
 /**
- * One member's output that nobody reads, for each command that takes part in something: the others go
- * on, and what it had to say is all there once somebody reads it.
- *
- * @module
+ * For each command that joins a group: while one member's output isn't read, the others make
+ * progress, and the output is complete once it is read.
  */
 
 import assert from "node:assert/strict";
@@ -29,7 +27,7 @@ ioTest("chat: the others read on", async () => {
   assert.deepEqual(linesOf(bob), linesOf(carol));
 });
 
-/** Reads the first line of a process, and the rest once somebody writes to the pipe `$GO`. */
+/** Reads the first line of a process, and the rest once the test writes to the pipe `$GO`. */
 const LATE_READER = '"$@" | { read -r line; echo "$line"; read -r go <"$GO"; cat; }';
 
 ioTest("a process whose pipe is full takes part, and writes all before it ends", async () => {

@@ -44,7 +44,7 @@ const WRONG: Readonly<Record<string, string>> = {
     'mpcomm lab: --order: There is no order "total": use none, fifo, causal, lamport, sequencer',
   "lab --order none,none": "mpcomm lab: --order: The order none is given twice",
   "lab --interval 5": 'mpcomm lab: --interval: "5" has no unit: write 5ms or 5s',
-  "lab --interval 20-5ms": 'mpcomm lab: --interval: The range "20-5ms" begins above its end',
+  "lab --interval 20-5ms": 'mpcomm lab: --interval: The range "20-5ms" starts above its end',
   "lab --interval -5ms": 'mpcomm lab: --interval: "-5ms" is negative: a duration is 0 or more',
   "lab --timeout 0s": 'mpcomm lab: --timeout: expected a duration from 1ms to 1440m, got "0s"',
   "lab --payload 1048577":
@@ -83,14 +83,14 @@ const WRONG: Readonly<Record<string, string>> = {
 
   "completion": "mpcomm completion: SHELL is missing: bash, zsh or fish",
   "completion tcsh":
-    'mpcomm completion: SHELL: There is no completion for "tcsh": use bash, zsh or fish',
+    'mpcomm completion: SHELL: No completion is available for "tcsh": use bash, zsh or fish',
 };
 
 ioTest("wrong usage is said in exactly one line on stderr, with exit code 2", async () => {
   for (const [words, line] of Object.entries(WRONG)) {
     await refuses(words.split(" "), line);
   }
-  const line = "mpcomm: no command: begin with 'mpcomm lab', or see 'mpcomm --help'";
+  const line = "mpcomm: no command: start with 'mpcomm lab', or see 'mpcomm --help'";
   await refuses([], line);
 });
 

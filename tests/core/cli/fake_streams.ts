@@ -10,7 +10,7 @@ export class FakeStreams implements Streams {
   err = "";
   /** What a person would see if both are the same terminal. */
   screen = "";
-  readonly #news = new News(() => `There is:\n${this.screen}`);
+  readonly #changed = new News(() => `There is:\n${this.screen}`);
   readonly stdin: Streams["stdin"];
   readonly stdout: Streams["stdout"];
   readonly stderr: Streams["stderr"];
@@ -47,12 +47,12 @@ export class FakeStreams implements Streams {
 
   /** Lets those who wait look again, as whatever is written does. */
   touch(): void {
-    this.#news.tell();
+    this.#changed.tell();
   }
 
   /** Resolves when this holds of what is written. It never looks in the middle of what is written at
    * once. */
   async until(holds: () => boolean, what = "such output"): Promise<void> {
-    await this.#news.until(what, holds);
+    await this.#changed.until(what, holds);
   }
 }

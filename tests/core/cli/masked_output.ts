@@ -33,8 +33,10 @@ export const MEASURED: Varying = [
   [/(?<= disagreed in )[1-9]\d*(?= of )/, "some"],
 ];
 
-/** Of an order this is only told where it was slower than none, and the first run of a machine that has
- * other things to do may be the slowest. The tests of the report look at these sentences. */
+/**
+ * This is printed only for an order that was slower than `none`, and on a busy machine the first
+ * run may be the slowest. The report's tests check these sentences.
+ */
 const PRICE = /^That is the price of order: |^For \w+, this counts only /;
 
 /** The lines of an output with a mark for all that varies. All else has to be as it is written. */

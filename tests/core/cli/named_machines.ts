@@ -57,7 +57,10 @@ export class NamedMachines extends Programs {
     assert.ok(success, `${words.join(" ")}: ${new TextDecoder().decode(stderr)}`);
   }
 
-  /** Ends a process as a failed machine does: nobody is told, and nothing answers at its address. */
+  /**
+   * Kills a process like a machine failure: no peer is notified, and nothing answers at its
+   * address.
+   */
   async lose(machine: Machine, process: RunningProcess): Promise<void> {
     await this.execute(machine, "ip", "link", "set", "eth0", "down");
     process.kill("SIGKILL");

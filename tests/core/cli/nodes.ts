@@ -59,7 +59,7 @@ export abstract class Nodes extends Programs {
   /** The nodes' addresses, in the sequence of the file. */
   readonly addresses: readonly string[];
 
-  /** Writes the file, with free ports of this machine unless told otherwise; nobody runs yet. */
+  /** Writes the file, by default with free ports of this machine. Starts no process. */
   constructor(
     names: readonly string[],
     addresses = freePorts(names.length).map((port) => `127.0.0.1:${port}`),

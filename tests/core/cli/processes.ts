@@ -50,9 +50,11 @@ export interface StartOptions {
   readonly prefix?: readonly string[];
 }
 
-/** What is heard of a program and told to it, wherever it runs. It ends with the test. */
+/**
+ * The input and output of a program, wherever it runs. The program is stopped when the test ends.
+ */
 export class Program implements AsyncDisposable {
-  readonly #news: News;
+  readonly #changed: News;
   readonly #child: Child;
   readonly #last: Deno.Signal;
   readonly #stdin: WritableStreamDefaultWriter<Uint8Array>;
@@ -63,7 +65,9 @@ export class Program implements AsyncDisposable {
 
   /** Listens to a child that is called by its command line. `last` is what ends it with the test. */
   constructor(command: string, child: Child, last: Deno.Signal = "SIGTERM") {
-    this.#news = new News(() => `${command}: stdout:\n${this.#stdout}\nstderr:\n${this.#stderr}`);
+    this.#changed = new News(() =>
+      `${command}: stdout:\n${this.#stdout}\nstderr:\n${this.#stderr}`
+    );
     this.#child = child;
     this.#last = last;
     this.#stdin = child.stdin.getWriter();
@@ -72,7 +76,7 @@ export class Program implements AsyncDisposable {
 
   /** Whether it has come to its end. */
   get hasEnded(): boolean {
-    return this.#news.isOver;
+    return this.#changed.isOver;
   }
 
   /** What it has printed to stdout so far. */
@@ -95,28 +99,34 @@ export class Program implements AsyncDisposable {
     kind: string,
     matches: (event: PrintedEvent) => boolean = () => true,
   ): Promise<PrintedEvent> {
-    return await this.#news.until(`event "${kind}"`, () => this.events(kind).find(matches));
+    return await this.#changed.until(`event "${kind}"`, () => this.events(kind).find(matches));
   }
 
   /** Resolves when it has printed so many events of a kind. */
   async count(kind: string, count: number): Promise<void> {
     const enough = () => this.events(kind).length >= count;
-    await this.#news.until(`${count} events "${kind}"`, enough);
+    await this.#changed.until(`${count} events "${kind}"`, enough);
   }
 
   /** Resolves when its stderr has a text that matches. */
   async complaint(pattern: RegExp): Promise<string> {
-    return await this.#news.until(`stderr like ${pattern}`, () => pattern.exec(this.#stderr)?.[0]);
+    return await this.#changed.until(
+      `stderr like ${pattern}`,
+      () => pattern.exec(this.#stderr)?.[0],
+    );
   }
 
   /** Resolves when its stdout has a text that matches. */
   async output(pattern: RegExp): Promise<string> {
-    return await this.#news.until(`stdout like ${pattern}`, () => pattern.exec(this.#stdout)?.[0]);
+    return await this.#changed.until(
+      `stdout like ${pattern}`,
+      () => pattern.exec(this.#stdout)?.[0],
+    );
   }
 
   /** Resolves when all that it has printed to stdout so far satisfies the test. */
   async prints(test: (stdout: string) => boolean): Promise<void> {
-    await this.#news.until("such stdout", () => test(this.#stdout));
+    await this.#changed.until("such stdout", () => test(this.#stdout));
   }
 
   /** Types into its stdin. */
@@ -134,9 +144,9 @@ export class Program implements AsyncDisposable {
     this.send(signal);
   }
 
-  /** Waits for its end, and that of whoever else writes to its outputs. */
+  /** Waits until the program, and every other process that writes to its outputs, has exited. */
   async end(): Promise<Ending> {
-    await this.#news.until("end", () => this.hasEnded);
+    await this.#changed.until("end", () => this.hasEnded);
     return await this.#ended;
   }
 
@@ -169,11 +179,11 @@ export class Program implements AsyncDisposable {
       this.#followStdout(),
       readText(this.#child.stderr, (text) => {
         this.#stderr += text;
-        this.#news.tell();
+        this.#changed.tell();
       }),
     ]);
     await this.closeInput();
-    this.#news.end();
+    this.#changed.end();
     return { code, signal, stdout: this.#stdout, stderr: this.#stderr, events: this.#events };
   }
 
@@ -187,7 +197,7 @@ export class Program implements AsyncDisposable {
         const event = parseEvent(line);
         if (event !== null) this.#events.push(event);
       }
-      this.#news.tell();
+      this.#changed.tell();
     });
   }
 }
@@ -233,7 +243,7 @@ export async function runToEnd(
   return await running.end();
 }
 
-/** The runs that `compare` or `lab` told of with `--json`. */
+/** The runs that `compare` or `lab` reported with `--json`. */
 export function runsOf({ events }: Pick<Ending, "events">): RunEvent[] {
   return events.filter(({ event }) => event === "run") as unknown as RunEvent[];
 }
@@ -243,14 +253,15 @@ export function assertClean(run: RunEvent | undefined, rounds: number): asserts 
   assert.ok(run !== undefined, "there is no such run");
   const { lost, duplicated, properties, promised } = run;
   const broken = promisesOf(run).filter((property) => properties[property] !== "holds");
-  const story = JSON.stringify(run);
-  assert.deepEqual(broken, [], story);
+  const transcript = JSON.stringify(run);
+  assert.deepEqual(broken, [], transcript);
   // What best effort has lost nobody sends again, and a machine that is busy enough loses some.
-  if (!promised.includes("agreement")) assert.ok(run.rounds <= rounds && duplicated === 0, story);
-  else {
+  if (!promised.includes("agreement")) {
+    assert.ok(run.rounds <= rounds && duplicated === 0, transcript);
+  } else {
     assert.deepEqual({ rounds: run.rounds, lost, duplicated }, { rounds, lost: 0, duplicated: 0 });
   }
-  if (promised.includes("total")) assert.equal(run.roundsOutOfOrder, 0, story);
+  if (promised.includes("total")) assert.equal(run.roundsOutOfOrder, 0, transcript);
 }
 
 /** Asserts that mpcomm refused with one line of complaint and nothing else. */
@@ -283,8 +294,10 @@ export class ProcessTag {
     return files.flatMap((file) => Number(/\/(\d+)\//.exec(file)?.[1] ?? NaN) || []);
   }
 
-  /** Resolves when there are exactly so many processes with this tag. Nobody tells of the processes of
-   * others, so it looks again as soon as it has looked. */
+  /**
+   * Resolves when exactly `count` processes have this tag. It polls, because only a parent is
+   * notified of an exit.
+   */
   async settle(count: number): Promise<void> {
     const end = performance.now() + BOUND_MS;
     for (;;) {

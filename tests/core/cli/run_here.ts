@@ -166,7 +166,7 @@ class Pipe {
   }
 }
 
-/** Where a program here finds what is its own. Whoever else asks gets what Deno has for all. */
+/** The state of a program that runs in this process. Other callers get Deno's global state. */
 const current = new AsyncLocalStorage<Surroundings>();
 
 const { env, stdin, addSignalListener, removeSignalListener, Command } = Deno;

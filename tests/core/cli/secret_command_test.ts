@@ -51,10 +51,10 @@ ioTest(
       await refuses([...LIST, "--secret-file", file], /No manager at 127\.0\.0\.1:1/, 1);
     }
     const wrong = [
-      ["", /group\.key: this file is empty: make a secret with/],
-      ["hello\n", /group\.key: this is no secret: make one with/],
-      [line.slice(0, 40), /group\.key: this secret isn't whole: copy the file again/],
-      [line + line, /group\.key: there is more than a secret in it/],
+      ["", /group\.key: this file is empty: create a secret with/],
+      ["hello\n", /group\.key: this isn't a secret: create one with/],
+      [line.slice(0, 40), /group\.key: this secret is incomplete: copy the file again/],
+      [line + line, /group\.key: this file has more than a secret in it/],
     ] as const;
     for (const [text, message] of wrong) {
       await Deno.writeTextFile(file, text);

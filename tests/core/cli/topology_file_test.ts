@@ -61,11 +61,11 @@ Deno.test("an error names the file and the line", async () => {
   );
   await refuses(
     "a b delay=1",
-    `topology.txt:1: The link's delay is wrong: "1" has no unit: write 1ms or 1s`,
+    `topology.txt:1: The link's delay is invalid: "1" has no unit: write 1ms or 1s`,
   );
   await refuses(
     "a b delay=1ms,loss=2",
-    `topology.txt:1: The link's loss is wrong: "2" has no percent sign: write 2%`,
+    `topology.txt:1: The link's loss is invalid: "2" has no percent sign: write 2%`,
   );
   await refuses("a b delay=1ms\r\na\r\n", `topology.txt:2: ${expected} "a"`);
   await refuses("a delay=1ms", `topology.txt:1: ${expected} "a delay=1ms"`);

@@ -23,7 +23,7 @@ function warning(host: string, ...hosts: string[]): string {
   return streams.err;
 }
 
-Deno.test("who is at an address that others don't reach is told so", () => {
+Deno.test("a member at an address that others can't reach gets a warning", () => {
   const advice = "in the file, give a an address that everyone can reach\n";
   assert.equal(
     warning("127.0.1.1", "ada.lab", "ben.lab"),
@@ -38,7 +38,7 @@ Deno.test("who is at an address that others don't reach is told so", () => {
   assert.equal(warning("127.0.1.1", "ada.lab", "ada.lab"), "", "all are on one machine");
 });
 
-Deno.test("who can only be reached here is told so, unless the manager is here too", () => {
+Deno.test("a process on loopback gets a warning, unless its manager is on loopback too", () => {
   for (
     const [host, manager, isWarned] of [
       ["127.0.0.1", "10.0.0.5", true],
@@ -50,7 +50,7 @@ Deno.test("who can only be reached here is told so, unless the manager is here t
     const streams = new FakeStreams();
     const terminal = new Terminal({ command: "m", streams });
     warnIfUnreachable(host, { host: manager, port: 5678 }, terminal);
-    const advice = "leave out --listen, or give it an address that the others can reach\n";
+    const advice = "omit --listen, or give it an address that the others can reach\n";
     const warning = `m: warning: no other machine can reach ${host}: ${advice}`;
     assert.equal(streams.err, isWarned ? warning : "");
   }
@@ -82,7 +82,7 @@ ioTest("a comparison server names members that other machines can't reach", asyn
   assert.equal(
     await warning("127.0.0.1", "127.0.0.1", "this-machine.lab"),
     "",
-    "a name may be anybody's",
+    "a name may resolve to any machine",
   );
   const own = await warning(OWN_NAME, "127.0.0.1", "192.0.2.7");
   assert.match(own, /use --manager \S+:5678 there/);
@@ -104,7 +104,7 @@ Deno.test("a server says how others can reach it, but not to a program", () => {
   assert.match(said("0.0.0.0"), /^(?:Others on its network reach it at \d\S+:5678.*\n)?$/);
 });
 
-Deno.test("who came through ssh is told how to open a page that only this machine can reach", () => {
+Deno.test("an ssh user gets a hint on how to open a page that only this machine can reach", () => {
   const said = (host: string, ssh?: string) => {
     const streams = new FakeStreams();
     tellViewers({ host, port: 8080 }, "/", new Terminal({ command: "m", streams }), ssh);
@@ -130,7 +130,7 @@ const HERE = ["127.0.0.1", "localhost"].map((host, i) => ({
   address: { host, port: 1 },
 }));
 
-Deno.test("who still waits alone with a file of loopback addresses is told so", async () => {
+Deno.test("a member that is still alone with a file of loopback addresses gets a hint", async () => {
   const streams = new FakeStreams();
   const alone = Promise.withResolvers<void>();
   let looks = 0;
@@ -143,11 +143,11 @@ Deno.test("who still waits alone with a file of loopback addresses is told so", 
   await alone.promise;
   assert.match(
     streams.err,
-    /^Nobody else has appeared yet\. The file has only addresses of this machine/,
+    /^No other member has appeared yet\. The file has only addresses of this machine/,
   );
 });
 
-Deno.test("who is left alone by others isn't told that nobody came", async () => {
+Deno.test("a member whose peers have appeared and left gets no hint", async () => {
   const streams = new FakeStreams();
   const terminal = new Terminal({ command: "m", streams });
   let looks = 0;

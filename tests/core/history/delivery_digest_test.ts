@@ -72,8 +72,8 @@ Deno.test("what is beyond the window is unplaced only while something is missing
   });
 
   const skipping: Message[] = [...upTo(0, 2), [0, 4], [0, 3], ...[...upTo(0, last)].slice(4)];
-  const [mended] = digestOf([...skipping, [0, 1]]).senders;
-  assert.deepEqual(mended, {
+  const [fixed] = digestOf([...skipping, [0, 1]]).senders;
+  assert.deepEqual(fixed, {
     delivered: last + 1,
     highest: last,
     skips: 1,
@@ -160,7 +160,7 @@ Deno.test("a swap in a long sequence shows, wherever it is", () => {
   assert.equal(hashes.size, 1 + Math.ceil((messages.length - 1) / 7));
 });
 
-Deno.test("each half of a fingerprint alone tells messages apart", () => {
+Deno.test("each half of a fingerprint alone distinguishes messages", () => {
   const halves = [new Set<string>(), new Set<string>()];
   let count = 0;
   for (let sender = 0; sender < 20; sender++) {

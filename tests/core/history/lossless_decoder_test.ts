@@ -28,8 +28,8 @@ Deno.test("different bytes stay different, and valid text is what it is", () => 
     const bytes = pieces.flatMap((piece) => [...piece]);
     const marked = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
     assert.deepEqual(encode(text), marked ? bytes.slice(3) : bytes);
-    const usual = new TextDecoder().decode(new Uint8Array(bytes));
-    if (!usual.includes("\uFFFD")) assert.equal(text, usual);
+    const standard = new TextDecoder().decode(new Uint8Array(bytes));
+    if (!standard.includes("\uFFFD")) assert.equal(text, standard);
   }));
 });
 

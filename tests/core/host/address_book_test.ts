@@ -159,7 +159,7 @@ Deno.test("a peer isn't mistaken for another that has taken over its address", a
   assert.deepEqual([network.route("b"), network.route("c")], [["10.0.0.3"], ["10.0.0.4"]]);
 });
 
-Deno.test("two peers that swap their addresses without a silence are told apart", async () => {
+Deno.test("two peers that swap their addresses without falling silent are distinguished", async () => {
   const network = await withPeerAt("10.0.0.3");
   network.place("b", "10.0.0.2");
   await network.run(RECOVERY_MS, "b", "c");

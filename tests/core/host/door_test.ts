@@ -1,4 +1,4 @@
-/** What closed groups do with members and strangers, over real sockets. */
+/** How closed groups treat members and attackers, over real sockets. */
 
 import assert from "node:assert/strict";
 import { type DatagramHandler, DatagramSocket } from "../../../src/core/host/datagram_socket.ts";
@@ -11,8 +11,8 @@ import { ioTest } from "../../permissions.ts";
 
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
 
-/** A door, and the lines that it tells its user. Without a secret it is open. */
-function doorOf(secret: number | null): { door: Door; lines: string[] } {
+/** An authenticator and its warnings. Without a secret it admits everyone. */
+function newAuthenticator(secret: number | null): { door: Door; lines: string[] } {
   const lines: string[] = [];
   const seal = secret === null ? null : sealWith(new Uint8Array(32).fill(secret));
   return { door: new Door(seal, (line) => lines.push(line)), lines };
@@ -36,8 +36,8 @@ async function ask(server: TcpServer, door: Door, message: unknown): Promise<unk
 ioTest(
   "members of a closed group talk over sealed connections, in messages of any size",
   async () => {
-    const server = await TcpServer.listen(LOOPBACK, echo, { door: doorOf(7).door });
-    const { door } = doorOf(7);
+    const server = await TcpServer.listen(LOOPBACK, echo, { door: newAuthenticator(7).door });
+    const { door } = newAuthenticator(7);
     for (const bytes of [0, 1, 100, 16_383, 16_384, 16_385, 1_000_000]) {
       const message = new Uint8Array(bytes).map((_, i) => i);
       assert.deepEqual(await ask(server, door, message), message, `${bytes} bytes`);
@@ -49,48 +49,61 @@ ioTest(
 ioTest(
   "what is written into a sealed connection at once is read at once, in its order",
   async () => {
-    const server = await TcpServer.listen(LOOPBACK, echo, { door: doorOf(7).door });
-    using connection = await connectTcp("server", server.address, { door: doorOf(7).door });
+    const server = await TcpServer.listen(LOOPBACK, echo, { door: newAuthenticator(7).door });
+    using connection = await connectTcp("server", server.address, {
+      door: newAuthenticator(7).door,
+    });
     for (let i = 0; i < 5000; i++) void connection.send(i);
     for (let i = 0; i < 5000; i++) assert.equal(await connection.receive(), i);
     await server.close();
   },
 );
 
-ioTest("whoever accepts a connection may speak first", async () => {
+ioTest("the accepting side may send first", async () => {
   const greet = async (connection: TcpConnection) => void await connection.send("welcome");
-  const server = await TcpServer.listen(LOOPBACK, greet, { door: doorOf(7).door });
+  const server = await TcpServer.listen(LOOPBACK, greet, { door: newAuthenticator(7).door });
   for (let i = 0; i < 50; i++) {
-    using connection = await connectTcp("server", server.address, { door: doorOf(7).door });
+    using connection = await connectTcp("server", server.address, {
+      door: newAuthenticator(7).door,
+    });
     assert.equal(await connection.receive(), "welcome");
   }
   await server.close();
 });
 
-ioTest("who has no secret, or another one, is told, and so is the user of the server", async () => {
-  const { door, lines } = doorOf(7);
-  const server = await TcpServer.listen(LOOPBACK, echo, { door });
-  const reason = "this group is closed: give its secret with --secret-file";
-  assert.deepEqual(await ask(server, doorOf(null).door, "hello"), {
-    type: "error",
-    reason,
-    request: "",
-  });
-  assert.match(String(await ask(server, doorOf(8).door, "hello")), /its secret is another one/);
-  await ask(server, doorOf(8).door, "again");
-  await server.close();
-  assert.deepEqual(lines, [
-    "127.0.0.1 has no secret, so it can't take part in this closed group",
-    "127.0.0.1 has another secret, so it can't take part",
-  ]);
-  assert.deepEqual(door.refused, { open: 1, foreign: 2 });
-  assert.equal(server.counters.accepted, 0);
-});
+ioTest(
+  "a client with no secret or the wrong one is notified, and so is the server's user",
+  async () => {
+    const { door, lines } = newAuthenticator(7);
+    const server = await TcpServer.listen(LOOPBACK, echo, { door });
+    const reason = "this group is closed: give its secret with --secret-file";
+    assert.deepEqual(await ask(server, newAuthenticator(null).door, "hello"), {
+      type: "error",
+      reason,
+      request: "",
+    });
+    assert.match(
+      String(await ask(server, newAuthenticator(8).door, "hello")),
+      /its secret is another one/,
+    );
+    await ask(server, newAuthenticator(8).door, "again");
+    await server.close();
+    assert.deepEqual(lines, [
+      "127.0.0.1 has no secret, so it can't take part in this closed group",
+      "127.0.0.1 has another secret, so it can't take part",
+    ]);
+    assert.deepEqual(door.refused, { open: 1, foreign: 2 });
+    assert.equal(server.counters.accepted, 0);
+  },
+);
 
 ioTest("an open server and a closed client find out why they can't talk", async () => {
-  const { door, lines } = doorOf(null);
+  const { door, lines } = newAuthenticator(null);
   const server = await TcpServer.listen(LOOPBACK, echo, { door });
-  assert.match(String(await ask(server, doorOf(7).door, "hello")), /it may have no secret/);
+  assert.match(
+    String(await ask(server, newAuthenticator(7).door, "hello")),
+    /it may have no secret/,
+  );
   await server.close();
   assert.deepEqual(lines, [
     "127.0.0.1 has a secret, and this process has none: give it with --secret-file",
@@ -100,9 +113,9 @@ ioTest("an open server and a closed client find out why they can't talk", async 
 ioTest(
   "who repeats a recorded greeting, or writes into a connection, is noticed, and not let in",
   async () => {
-    const { door } = doorOf(7);
+    const { door } = newAuthenticator(7);
     const server = await TcpServer.listen(LOOPBACK, echo, { door });
-    const greeting = await recordGreeting(doorOf(7).door);
+    const greeting = await recordGreeting(newAuthenticator(7).door);
     for (const next of ["", "\x00\x14 is how a record of 20 begins"]) {
       using conn = await Deno.connect({ hostname: "127.0.0.1", port: server.address.port });
       await conn.write(greeting);
@@ -115,7 +128,7 @@ ioTest(
       using conn = await Deno.connect({ hostname: "127.0.0.1", port: server.address.port });
       await conn.write(greeting.subarray(0, 30));
     }
-    assert.equal(await ask(server, doorOf(7).door, "hello"), "hello");
+    assert.equal(await ask(server, newAuthenticator(7).door, "hello"), "hello");
     await server.close();
     assert.deepEqual(door.refused, { repeated: 1, changed: 1 });
     assert.equal(server.counters.accepted, 1);
@@ -139,35 +152,35 @@ async function recordGreeting(door: Door): Promise<Uint8Array> {
 
 ioTest("a thousand connections that say nothing keep no member out", async () => {
   for (const secret of [null, 7]) {
-    const { door } = doorOf(secret);
+    const { door } = newAuthenticator(secret);
     const server = await TcpServer.listen(LOOPBACK, echo, { door, maxConnections: 20 });
     const { host: hostname, port } = server.address;
-    const strangers: Deno.TcpConn[] = [];
+    const attackers: Deno.TcpConn[] = [];
     for (let i = 0; i < 1000; i++) {
-      strangers.push(await Deno.connect({ hostname, port }));
-      if (strangers.length > 100) strangers.shift()!.close();
-      if (i % 250 === 0) assert.equal(await ask(server, doorOf(secret).door, i), i);
+      attackers.push(await Deno.connect({ hostname, port }));
+      if (attackers.length > 100) attackers.shift()!.close();
+      if (i % 250 === 0) assert.equal(await ask(server, newAuthenticator(secret).door, i), i);
     }
-    assert.equal(await ask(server, doorOf(secret).door, "here"), "here");
+    assert.equal(await ask(server, newAuthenticator(secret).door, "here"), "here");
     assert.ok(server.connections <= 20);
     assert.ok(door.refused.silent! > 900, `${door.refused.silent} were dismissed`);
-    for (const stranger of strangers) stranger.close();
+    for (const attacker of attackers) attacker.close();
     await server.close();
   }
 });
 
-/** Opens sockets, each with its door, and collects what they hear. */
+/** Opens sockets, each with its own authenticator, and collects what they receive. */
 class Sockets implements AsyncDisposable {
   readonly #sockets: DatagramSocket[] = [];
-  #news = Promise.withResolvers<void>();
+  #changed = Promise.withResolvers<void>();
   readonly heard: string[] = [];
 
   async open(name: string, door: Door): Promise<DatagramSocket> {
     const handler: DatagramHandler = {
       receive: (bytes) => {
         this.heard.push(`${name}: ${new TextDecoder().decode(bytes)}`);
-        this.#news.resolve();
-        this.#news = Promise.withResolvers();
+        this.#changed.resolve();
+        this.#changed = Promise.withResolvers();
       },
       endTurn() {},
     };
@@ -177,7 +190,7 @@ class Sockets implements AsyncDisposable {
   }
 
   async until(line: string): Promise<void> {
-    while (!this.heard.includes(line)) await this.#news.promise;
+    while (!this.heard.includes(line)) await this.#changed.promise;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -193,7 +206,10 @@ function addressOf({ address: { host: hostname, port } }: DatagramSocket): Deno.
 
 ioTest("sealed datagrams arrive, also at side ports and from them", async () => {
   await using sockets = new Sockets();
-  const [a, b] = [await sockets.open("a", doorOf(7).door), await sockets.open("b", doorOf(7).door)];
+  const [a, b] = [
+    await sockets.open("a", newAuthenticator(7).door),
+    await sockets.open("b", newAuthenticator(7).door),
+  ];
   a.send(bytes("hello"), addressOf(b));
   await sockets.until("b: hello");
   for (const port of b.openSidePorts()) a.send(bytes(`at ${port}`), { ...addressOf(b), port });
@@ -209,19 +225,19 @@ ioTest("sockets that can't understand each other say so once, on both sides", as
     [8, 7, /has another secret/, /has another secret/],
   ] as const;
   for (const [mine, theirs, here, there] of cases) {
-    const news = Promise.withResolvers<void>();
+    const changed = Promise.withResolvers<void>();
     const lines: string[] = [];
-    const tell = (line: string) => {
+    const notify = (line: string) => {
       lines.push(line);
-      if (lines.length === 2) news.resolve();
+      if (lines.length === 2) changed.resolve();
     };
     await using sockets = new Sockets();
     const seal = (secret: number | null) =>
       secret === null ? null : sealWith(new Uint8Array(32).fill(secret));
-    const a = await sockets.open("a", new Door(seal(mine), tell));
-    const b = await sockets.open("b", new Door(seal(theirs), tell));
+    const a = await sockets.open("a", new Door(seal(mine), notify));
+    const b = await sockets.open("b", new Door(seal(theirs), notify));
     a.send(bytes("hello"), addressOf(b));
-    await news.promise;
+    await changed.promise;
     for (let i = 0; i < 20; i++) {
       a.send(bytes("hello"), addressOf(b));
       b.send(bytes("hello"), addressOf(a));

@@ -28,7 +28,7 @@ async function valuesAt(url: string): Promise<Record<string, number>> {
   }));
 }
 
-ioTest("metrics are read when somebody asks, and what has gone isn't told any more", async () => {
+ioTest("metrics are read on each scrape, and vanished values are no longer reported", async () => {
   await using server = await MetricsServer.open(HERE);
   const url = `http://${formatAddress(server.address)}`;
   assert.deepEqual(await valuesAt(url), {});

@@ -71,7 +71,7 @@ Deno.test("a range of durations is read, and one duration is a range too", () =>
 });
 
 Deno.test("a bad range is refused", () => {
-  refuses(parseDurationRange, "20-5ms", 'The range "20-5ms" begins above its end');
+  refuses(parseDurationRange, "20-5ms", 'The range "20-5ms" starts above its end');
   refuses(parseDurationRange, "5-20", '"20" has no unit: write 20ms or 20s');
   refuses(parseDurationRange, "-5ms", '"-5ms" is negative: a duration is 0 or more');
   for (const text of ["", "-", "5ms-", "5-", "5ms--6ms", "a-6ms", "1-2-3ms"]) {

@@ -65,7 +65,7 @@ Deno.test("a table that goes round in circles has an end", () => {
   assert.deepEqual([...groupsBelow(tableOf([5, 6, 5, 0], [6, 5, 6, 0]), 9)], []);
 });
 
-Deno.test("the terminal is handed on unless somebody beside the process may want it", () => {
+Deno.test("the terminal is passed on unless another process in the pipeline may need it", () => {
   const shell: [number, number, number, number] = [2, 1, 2, 3];
   const alone = tableOf(shell, [3, 2, 3, 3], [4, 3, 3, 3]);
   assert.ok(mayHandOnTerminal(alone, 3));
@@ -83,7 +83,7 @@ Deno.test("the terminal is handed on unless somebody beside the process may want
   );
 });
 
-Deno.test("a terminal is taken if it is with somebody who lives and isn't below the launcher", () => {
+Deno.test("a terminal is taken if a live process outside the launcher's subtree has it", () => {
   const taken = tableOf([2, 1, 2, 2], [5, 2, 5, 2], [6, 5, 6, 2]);
   assert.ok(isTerminalTaken(taken, 6, 5));
   assert.ok(

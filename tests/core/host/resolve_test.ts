@@ -66,7 +66,7 @@ const PARTS = [
   "%a",
 ];
 
-Deno.test("addresses are told from other texts as node:net does it", () => {
+Deno.test("isIP agrees with node:net", () => {
   const joined = (parts: readonly string[], separator: string) =>
     fc.array(fc.constantFrom(...parts), { maxLength: 17 }).map((each) => each.join(separator));
   const groups = joined(["0", "ab", "FFFF", "", "1.2.3.4"], ":");

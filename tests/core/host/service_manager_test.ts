@@ -22,7 +22,7 @@ class Receiver implements Disposable {
   }
 }
 
-ioTest("systemd is told at a path, and at a name without a file", async () => {
+ioTest("systemd is notified at a path and at an abstract socket", async () => {
   using folder = new TemporaryFolder();
   const name = `mpcomm-test-${crypto.randomUUID()}`;
   for (const [path, address] of [[`${folder}/notify`], [`\0${name}`, `@${name}`]]) {
@@ -32,7 +32,7 @@ ioTest("systemd is told at a path, and at a name without a file", async () => {
   }
 });
 
-Deno.test("without systemd, and where it is out of reach, nobody is told", async () => {
+Deno.test("nothing is sent without systemd, or if it is unreachable", async () => {
   for (const address of ["", "vsock:2:1234", "/"]) await tellServiceManager("READY=1", address);
   await assert.rejects(tellServiceManager("READY=1", "/no/such/socket"));
 });
@@ -62,7 +62,7 @@ ioTest(
   },
 );
 
-ioTest("a command tells it as soon as it does its work", async () => {
+ioTest("a command notifies systemd as soon as it is ready", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/notify`;
   using systemd = new Receiver(path);
@@ -71,7 +71,7 @@ ioTest("a command tells it as soon as it does its work", async () => {
   assert.equal(await systemd.next(), "READY=1");
   await manager.event("listening");
   await using lost = startHere(args, { NOTIFY_SOCKET: `${folder}/gone` });
-  await lost.complaint(/systemd can't be told that this process is ready/);
+  await lost.complaint(/can't notify systemd that this process is ready/);
 });
 
 ioTest("a command that does its work answers /ready with 200", async () => {

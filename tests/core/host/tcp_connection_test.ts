@@ -177,7 +177,7 @@ ioTest("a client that says nothing is cut off by its deadline", async () => {
 });
 
 ioTest(
-  "what came while this process stood still is read, although its deadline is over",
+  "data that arrived while this process was paused is read, although the deadline has passed",
   async () => {
     using both = await pair({ deadlineMs: 30 });
     const received = both.ours.receive();
@@ -306,7 +306,7 @@ ioTest("a connection has one reader", async () => {
 });
 
 ioTest(
-  "a message that can't be encoded is the caller's mistake, and the connection goes on",
+  "a message that can't be encoded is the caller's bug, and the connection stays open",
   async () => {
     using both = await pair({ maxFrameBytes: 100 });
     assert.throws(() => void both.ours.send(new Date()), TypeError);

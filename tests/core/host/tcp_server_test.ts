@@ -7,7 +7,7 @@ import { ioTest } from "../../permissions.ts";
 
 const LOOPBACK: Address = { host: "127.0.0.1", port: 0 };
 
-/** A name server that takes too long to say that there is no such host is told of instead. */
+/** If the name server is too slow, the error reports the timeout instead. */
 const NOBODY = /^Error: (Unknown host|No name server knows) nobody.invalid\b/;
 
 /** Sends everything back. */

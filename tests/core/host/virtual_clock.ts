@@ -13,7 +13,7 @@ import { VirtualWorld } from "../protocol/virtual_world.ts";
 /** What a turn of the event loop takes, and a timer at least, in milliseconds. */
 const TURN_MS = 0.01;
 
-/** A clock that stands still until the test lets time pass. */
+/** A clock that advances only when the test says so. */
 export class VirtualClock implements LinkClock {
   /** How often a timer or a turn called back. */
   timerCalls = 0;

@@ -40,7 +40,7 @@ Deno.test("a timer that is stopped doesn't ring, and can't be set", async () => 
   assert.equal(rings(), 0);
 });
 
-ioTest("what has arrived while the process stood still comes before what is due", {
+ioTest("input that arrived while the process was paused is handled before due timers", {
   ignore: Deno.build.os === "windows",
 }, async () => {
   const heard: string[] = [];

@@ -197,7 +197,7 @@ Deno.test("between stays in its range, whatever rounding does", () => {
   assert.throws(() => neighbours.between(0, Infinity), RangeError);
 });
 
-Deno.test("chance happens as often as it is told to, never at 0 and always at 1", () => {
+Deno.test("chance matches its probability, and is never true at 0 and always at 1", () => {
   const random = new Random(9);
   for (const probability of [0, 0.01, 0.5, 0.99, 1]) {
     const happened = draw(20_000, () => random.chance(probability)).filter(Boolean).length;

@@ -25,7 +25,7 @@ export type ChooseWidth = (widths: readonly number[]) => number;
 /** What most libraries write. */
 export const narrowest: ChooseWidth = (widths) => widths[0]!;
 
-/** What nobody has to write, and everybody has to read. */
+/** Formats that no writer needs to use, but every reader must accept. */
 export const widest: ChooseWidth = (widths) => widths.at(-1)!;
 
 /** Writes a value. */

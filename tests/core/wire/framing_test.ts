@@ -226,7 +226,7 @@ Deno.test("random bytes never make the reader hang or hold more than it was give
   );
 });
 
-/** How many bytes such readers take after somebody has announced a long message to each, and sent nothing. */
+/** The memory that readers hold after each was announced a long message and sent nothing. */
 function heldAfterPromises(makeReader: () => { push(bytes: Uint8Array): void }): number {
   const promise = new Uint8Array(4);
   new DataView(promise.buffer).setUint32(0, MAX_FRAME_BYTES);
@@ -239,7 +239,7 @@ function heldAfterPromises(makeReader: () => { push(bytes: Uint8Array): void }):
 }
 
 Deno.test("a long message that is announced takes no memory before it comes", () => {
-  /** The mistake that this would find. */
+  /** The bug that this would catch. */
   class TrustingReader {
     #buffer = new Uint8Array(0);
     push(bytes: Uint8Array): void {

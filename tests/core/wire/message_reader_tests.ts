@@ -1,8 +1,4 @@
-/**
- * What must hold of whatever reads messages that anybody may have sent.
- *
- * @module
- */
+/** Properties that every decoder of untrusted messages must have. */
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
@@ -13,7 +9,7 @@ import { effort } from "../../effort.ts";
 export interface MessageReader<Message extends object> {
   /** What it reads: "a ring's datagram". */
   readonly what: string;
-  /** Reads a message, or says why it is none: "malformed", or that it is for somebody else. */
+  /** Decodes a message, or returns why it can't: it is malformed, or meant for another receiver. */
   readonly read: (bytes: Uint8Array) => Message | string;
   readonly write: (message: Message) => Uint8Array;
   /** Messages as they are sent. */

@@ -63,8 +63,8 @@ export const blocks = [
     ["pauses", "all: --pauses, --pause-max"],
     [
       "targeted faults",
-      "order: --aim. tokenring: --ambushes and --sieges, at voters and supporters. " +
-      "persistent: --relapses, soon after a restart",
+      "order: --aim. tokenring: --targeted-faults and --quorum-restarts, which hit voters and " +
+      "supporters. persistent: --repeat-crashes, soon after a restart",
     ],
     [
       "crashes",
@@ -81,7 +81,7 @@ export const blocks = [
       "disks",
       "persistent: --store-failures, --store-failure-max, --disk-failures, --disk-failure-max",
     ],
-    ["duplicate names", "persistent: --twins. gossip: --namesakes"],
+    ["duplicate names", "persistent: --duplicate-ids. gossip: --name-conflicts"],
     [
       "clocks",
       "persistent: --clock-step-max, --coordinator-sleeps. tokenring and gossip: --drift, --late-max. " +

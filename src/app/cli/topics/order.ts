@@ -96,7 +96,7 @@ export const blocks = [
   paragraph(
     "A group keeps working while more than half of its members can reach each other. If a " +
       "process is killed, the others notice immediately; if it is silent, they wait for " +
-      "--patience. A process that rejoins gets the messages that it missed. With lamport and " +
+      "--failure-timeout. A process that rejoins gets the messages that it missed. With lamport and " +
       "sequencer, the others also deliver everything that a process delivered before it crashed; " +
       "with fifo and causal, all but its own last messages. With none, the membership never " +
       "changes.",

@@ -168,7 +168,7 @@ export class DatagramSeal<Address> {
   constructor(options: DatagramSealOptions<Address>, rules = SEAL_RULES) {
     this.#rules = rules;
     this.#options = options;
-    this.#key = keyOf(options.secret, options.session);
+    this.#key = deriveKey(options.secret, options.session);
     this.#own = options.session.toHex();
   }
 
@@ -250,10 +250,10 @@ export class DatagramSeal<Address> {
       return true;
     }
     const asked = text.length === NUMBER_BYTES ? readNumber(text, 0) : 0;
-    const sendChallenge = this.#challenges.get(asked);
+    const challenge = this.#challenges.get(asked);
     this.#challenges.delete(asked);
-    if (sendChallenge === undefined || now >= sendChallenge.at + CHALLENGE_TIMEOUT_MS) return false;
-    const address = sendChallenge.to;
+    if (challenge === undefined || now >= challenge.at + CHALLENGE_TIMEOUT_MS) return false;
+    const address = challenge.to;
     if (sender.window === null) {
       sender.window = new ReplayWindow(number);
       const id = sender.session.toHex();
@@ -337,7 +337,7 @@ function newNeighbour<Address>(address: Address): Neighbour<Address> {
 }
 
 function newSender(secret: Uint8Array, session: Uint8Array): Sender {
-  return { session, key: keyOf(secret, session), window: null, askedWith: 0 };
+  return { session, key: deriveKey(secret, session), window: null, askedWith: 0 };
 }
 
 /** Adds an entry, and evicts the oldest if the map is full. */
@@ -346,7 +346,7 @@ function putBounded<K, V>(entries: Map<K, V>, key: K, value: V, max = MAX_KNOWN)
   if (entries.size > max) entries.delete(entries.keys().next().value!);
 }
 
-function keyOf(secret: Uint8Array, session: Uint8Array): Uint8Array {
+function deriveKey(secret: Uint8Array, session: Uint8Array): Uint8Array {
   return new Uint8Array(hkdfSync("sha256", secret, session, PURPOSE, KEY_BYTES));
 }
 

@@ -145,7 +145,7 @@ Deno.test("lines that are pasted are entered one by one", async () => {
   await desk.shows("me> thr");
 });
 
-Deno.test("Ctrl-C is told, and Ctrl-D ends on an empty line only", async () => {
+Deno.test("Ctrl-C is reported, and Ctrl-D ends the input only on an empty line", async () => {
   using desk = new Desk();
   desk.press("abc", CTRL_D, CTRL_C);
   await desk.tells("interrupt");

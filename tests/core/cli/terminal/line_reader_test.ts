@@ -75,7 +75,7 @@ Deno.test("who stops waiting for a line loses no input", async () => {
   assert.equal(await reader.next(), null);
 });
 
-Deno.test("a failure to read is heard by whoever waits next", async () => {
+Deno.test("a read error reaches the next caller", async () => {
   const { promise, reject } = Promise.withResolvers<number | null>();
   const reader = new LineReader({ read: () => promise });
   const abort = new AbortController();

@@ -11,7 +11,7 @@ const PARTIAL_BYTES = 3000;
 
 type Name = "stdout" | "stderr";
 
-/** Streams whose reader takes nothing until it is told to. */
+/** Streams whose reader stalls until the test releases it. */
 class SlowStreams implements Streams {
   /** What has been read. */
   readonly read = { stdout: "", stderr: "" };
@@ -151,7 +151,7 @@ for (const json of [true, false]) {
     assert.ok(lines.slice(0, fitting).every((each) => each.includes(line)));
     assert.equal(
       omitted,
-      json ? '{"event":"omitted","lines":5}' : "[5 lines left out: nobody was reading]",
+      json ? '{"event":"omitted","lines":5}' : "[5 lines dropped: the output wasn't being read]",
     );
     assert.deepEqual([last, end], [json ? '{"text":"after that"}' : "after that", ""]);
   });
@@ -164,7 +164,7 @@ Deno.test("who can wait for a slow reader loses nothing", async () => {
   terminal.say("x".repeat(WAITING_BYTES_MAX));
   const room = terminal.room(stop.signal);
   stop.abort();
-  await room; // Whoever is told to stop doesn't wait.
+  await room; // An aborted caller doesn't wait.
   streams.open("stdout");
   await terminal.room(new AbortController().signal);
   terminal.say("all");
@@ -185,7 +185,7 @@ Deno.test("a reader that leaves late counts for the exit code of who ends then",
   }
 });
 
-Deno.test("a full disk is told to whoever prints next, or waits for the end, once", async () => {
+Deno.test("a full disk is reported once, to the next caller that prints or drains", async () => {
   for (const next of ["print", "wait"]) {
     const streams = new SlowStreams(false);
     const terminal = terminalOn(streams);

@@ -219,7 +219,7 @@ Deno.test("questions don't disturb JSON, and with --quiet only people see them",
   }
 });
 
-Deno.test("once nobody reads stdout, the rest is dropped and the command is told", () => {
+Deno.test("once stdout loses its reader, further output is dropped and the command is notified", () => {
   const streams = new FakeStreams();
   let writes = 0;
   streams.stdout.writeSync = () => {

@@ -113,7 +113,7 @@ async function assertOptions(name: string, page: string): Promise<void> {
 }
 
 ioTest("an option that isn't one would be noticed, wherever it stands", async () => {
-  const mistakes = [
+  const bugs = [
     ["td", "the same (--no-such)"],
     ["td", "It is --tds, or"],
     ["td", "lab --td 5"],
@@ -122,7 +122,7 @@ ioTest("an option that isn't one would be noticed, wherever it stands", async ()
     ["faults", "lab --lease 2s"],
     ["order", "lab --order none --td 5"],
   ] as const;
-  for (const [name, text] of mistakes) {
+  for (const [name, text] of bugs) {
     await assert.rejects(() => assertOptions(name, text), { code: "ERR_ASSERTION" }, text);
   }
   await assertOptions("td", "coordinator --td 5 (--td, --store)");

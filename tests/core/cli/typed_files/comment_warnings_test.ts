@@ -26,6 +26,6 @@ ioTest("commands warn of a comment that may be data", () =>
       await Deno.writeTextFile(`${folder}/file`, text);
       const { code, stderr } = await runHere([...words, `${folder}/file`, "--quiet"]);
       assert.equal(code, 2, stderr);
-      assert.match(stderr, /warning: \S+file:\d: "#2.*" is taken for a comment/, words[0]);
+      assert.match(stderr, /warning: \S+file:\d: "#2.*" is treated as a comment/, words[0]);
     }
   }));

@@ -66,12 +66,12 @@ Deno.test("what is not a plan is refused with the reason", () => {
     "2,@3s": '"" in "2," is not the number of a process',
   });
   refuses(parseSpells, {
-    "2@3s": '"3s" is only a moment: write a range such as 3s-5s',
-    "2@3s-3s": '"3s-3s" is only a moment: write a range such as 3s-5s',
+    "2@3s": '"3s" is a single point in time: write a range such as 3s-5s',
+    "2@3s-3s": '"3s-3s" is a single point in time: write a range such as 3s-5s',
   });
   refuses(parseCuts, {
     "0,1@2s-3s": '"0,1" has no second part: write two, such as 0,1/2,3,4@2s-8s',
-    "0/1,0@2s-3s": 'Process 0 is twice in "0/1,0"',
+    "0/1,0@2s-3s": 'Process 0 appears twice in "0/1,0"',
   });
 });
 
@@ -88,7 +88,7 @@ Deno.test("a plan must fit the group", () => {
   refused(
     "3@1s",
     "",
-    "--crash: there is no process 3, only 0 to 2; whoever is started again keeps its number here",
+    "--crash: there is no process 3, only 0 to 2; a restarted process keeps its number here",
   );
   refused("2@3s,2@4s", "", "--crash: process 2 is dead at 4s: use --restart before that");
   refused("2@3s", "2@2s", "--restart: process 2 is alive at 2s: use --crash before that");

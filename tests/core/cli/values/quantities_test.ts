@@ -35,7 +35,7 @@ Deno.test("an interval is one duration or a range of two", () => {
 Deno.test("what is not an interval within its bound is refused", () => {
   refuses((text) => parseInterval(text, HOUR_MS), {
     "5": '"5" has no unit: write 5ms or 5s',
-    "20-5ms": 'The range "20-5ms" begins above its end',
+    "20-5ms": 'The range "20-5ms" starts above its end',
     "61m": 'expected a duration from 0ms to 60m, got "61m"',
     "0ms-61m": 'expected a duration from 0ms to 60m, got "0ms-61m"',
   });

@@ -44,11 +44,11 @@ Deno.test("a bad link is refused with a message that names the key", () => {
   refuses("delay", "The link's delay has no value");
   refuses("delay=,loss=1%", "The link's delay has no value");
   refuses("delay=0ms,delay=1ms", "The link's delay is given twice");
-  refuses("delay=40", `The link's delay is wrong: "40" has no unit: write 40ms or 40s`);
-  refuses("loss=101%", `The link's loss is wrong: "101%" is more than 100%`);
+  refuses("delay=40", `The link's delay is invalid: "40" has no unit: write 40ms or 40s`);
+  refuses("loss=101%", `The link's loss is invalid: "101%" is more than 100%`);
   refuses(
     "loss=0.01",
-    `The link's loss is wrong: "0.01" has no percent sign: write 1% for a share of 0.01`,
+    `The link's loss is invalid: "0.01" has no percent sign: write 1% for a share of 0.01`,
   );
   assert.throws(() => parseLinkSpec("delay==1ms"), SyntaxError);
 });

@@ -89,7 +89,7 @@ Deno.test("both sides may begin at once, and greetings may be lost", () => {
   }
 });
 
-Deno.test("nothing that a stranger can do to a datagram lets it in", () => {
+Deno.test("no modification by an attacker gets a datagram accepted", () => {
   const wire = new Wire();
   const [a] = [wire.open("a"), wire.open("b"), wire.open("c")];
   for (const to of ["b", "c"]) a.send(bytes("hello"), to, 0);
@@ -105,7 +105,7 @@ Deno.test("nothing that a stranger can do to a datagram lets it in", () => {
     wire.bring({ ...vote, datagram: vote.datagram.subarray(0, length) });
   }
   wire.under.length = 0;
-  assert.equal(wire.bring({ ...vote, to: "c" }), "unmet", "to somebody else");
+  assert.equal(wire.bring({ ...vote, to: "c" }), "unmet", "to another receiver");
   assert.equal(wire.bring({ ...vote, to: "a" }), "returned", "back to its sender");
   assert.equal(wire.bring(vote), "vote");
   assert.equal(wire.bring(vote), "repeated");
@@ -113,7 +113,7 @@ Deno.test("nothing that a stranger can do to a datagram lets it in", () => {
   assert.deepEqual(wire.heard, ["b: hello", "c: hello", "b: vote"]);
 });
 
-Deno.test("whoever starts again takes nothing from before, and is met anew", () => {
+Deno.test("a restarted socket accepts nothing from before, and repeats the handshake", () => {
   const wire = new Wire();
   const a = wire.open("a");
   wire.open("b");
@@ -126,7 +126,8 @@ Deno.test("whoever starts again takes nothing from before, and is met anew", () 
   assert.deepEqual(wire.heard, ["b: old"]);
 
   wire.open("b");
-  // A stranger repeats all that the old one was sent, and what this one is asked, too.
+  // An attacker replays everything that the old socket was sent, and the challenges to this one
+  // too.
   for (let round = 0; round < 3; round++) {
     for (const datagram of [...old, ...wire.under]) wire.bring(datagram, 1000 * round);
   }
@@ -157,7 +158,7 @@ Deno.test("members with different secrets can't hear each other", () => {
   assert.deepEqual(wire.settle(), ["foreign"]);
 });
 
-Deno.test("a flood from strangers isn't opened, and members are still heard", () => {
+Deno.test("a flood from attackers isn't decrypted, and members still get through", () => {
   const wire = new Wire();
   const [a] = [wire.open("a"), wire.open("b")];
   a.send(bytes("hello"), "b", 0);

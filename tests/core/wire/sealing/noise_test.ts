@@ -25,12 +25,16 @@ Deno.test("the handshake makes the bytes of the public test vectors", () => {
   }
 });
 
-Deno.test("whoever has another secret, or none, learns nothing and isn't let in", () => {
+Deno.test("a peer with the wrong secret, or none, learns nothing and is rejected", () => {
   const other = new Uint8Array(32);
   const initiator = new Initiator(SECRET);
   assert.equal(respond(other, initiator.question), null);
   const answer = respond(SECRET, initiator.question)!;
-  assert.equal(new Initiator(SECRET).finish(answer.message), null, "an answer to somebody else");
+  assert.equal(
+    new Initiator(SECRET).finish(answer.message),
+    null,
+    "an answer to another initiator",
+  );
   assert.equal(respond(SECRET, new Uint8Array(0)), null);
   assert.equal(initiator.finish(new Uint8Array(48)), null);
 });
