@@ -64,13 +64,13 @@ Deno.test("without a terminal stdout has the lines, and stderr the notices", () 
   assert.equal(err, [...NOTICES, "mpcomm chat: warning: something odd", ""].join("\n"));
 });
 
-Deno.test("with --quiet the lines and what is wrong are left", () => {
+Deno.test("--quiet prints only chat lines and warnings", () => {
   const { out, err } = printed({ quiet: true });
   assert.equal(out, "bob: hi\\n\\u001b[2J\n");
   assert.equal(err, "mpcomm chat: warning: something odd\n");
 });
 
-Deno.test("with --json every event is an object on stdout, and people read stderr", () => {
+Deno.test("with --json every event is an object on stdout, and text goes to stderr", () => {
   const { out, err } = printed({ json: true });
   assert.deepEqual(out.trimEnd().split("\n").map((line) => JSON.parse(line)), [
     { event: "listening", address: "[::1]:7001" },
@@ -175,7 +175,7 @@ Deno.test("missing members are announced immediately, and then at most once per 
   assert.match(streams.err, /\nWaiting for p0\nYou are in the chat, alone so far; .*\n$/);
 });
 
-Deno.test("what one asks for is on the screen with --quiet too", () => {
+Deno.test("a terminal shows replies to commands even with --quiet", () => {
   const streams = new FakeStreams(["stdin", "stdout", "stderr"]);
   const terminal = new Terminal({ command: "m", quiet: true, color: false, streams });
   using output = new ChatOutput(terminal, "ada");

@@ -65,7 +65,7 @@ async function isSettled(promise: Promise<unknown>): Promise<boolean> {
   return await Promise.race([promise, Promise.resolve(pending)]) !== pending;
 }
 
-Deno.test("text is said, and commands are done", async () => {
+Deno.test("text is multicast, and commands are run", async () => {
   const stage = new Stage();
   stage.begin();
   for (const line of ["hello", "", "//quit", "/who", "/nope"]) stage.session.type(line);
@@ -81,7 +81,7 @@ Deno.test("text is said, and commands are done", async () => {
   assert.equal(stage.said.length, 2);
 });
 
-Deno.test("lines are generated once the chat has begun, and between /start and /stop", () => {
+Deno.test("lines are generated once the chat has started, between /start and /stop", () => {
   const stage = new Stage(10);
   stage.session.enter(stage);
   stage.session.follow({ type: "waiting", names: ["bob"] });
@@ -132,7 +132,7 @@ Deno.test("without room a script's line waits", async () => {
   assert.deepEqual(stage.said, ["one", "two"]);
 });
 
-Deno.test("without room what a person pastes waits, but no command", async () => {
+Deno.test("with a full send queue, pasted text waits but commands don't", async () => {
   const stage = new Stage();
   stage.begin();
   stage.room = 1;
@@ -148,7 +148,7 @@ Deno.test("without room what a person pastes waits, but no command", async () =>
   assert.equal(stage.streams.err, "");
 });
 
-Deno.test("a witness does commands, and says and shows nothing", () => {
+Deno.test("a witness runs commands, but sends and shows no lines", () => {
   const stage = new Stage(0, true, true);
   stage.begin();
   for (const line of ["hello", "/start", "/who"]) stage.session.type(line);
@@ -161,7 +161,7 @@ Deno.test("a witness does commands, and says and shows nothing", () => {
   );
 });
 
-Deno.test("a script's line waits for a chat, and no longer than there is one to wait for", async () => {
+Deno.test("a script's line waits for the chat, until the session ends", async () => {
   const stage = new Stage();
   const early = stage.session.feed("early", NEVER);
   assert.ok(!await isSettled(early));
@@ -179,7 +179,7 @@ Deno.test("a script's line waits for a chat, and no longer than there is one to 
   assert.deepEqual(stage.said, ["early"]);
 });
 
-Deno.test("a script's /quit waits for the chat to begin if there is something to say", async () => {
+Deno.test("a script's /quit waits for the chat to start if there are unsent lines", async () => {
   const stage = new Stage();
   stage.session.enter(stage);
   await stage.session.feed("hello", NEVER);
@@ -195,7 +195,7 @@ Deno.test("a script's /quit waits for the chat to begin if there is something to
   assert.ok(await isSettled(silent.session.quit));
 });
 
-Deno.test("a person hears that what is said early has to wait, and quits at once", async () => {
+Deno.test("a user is notified that early lines are queued, and can quit immediately", async () => {
   const stage = new Stage(0, false);
   stage.session.enter(stage);
   for (const line of ["hello", "/who"]) stage.session.type(line);

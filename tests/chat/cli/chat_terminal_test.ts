@@ -14,7 +14,7 @@ const person = new Onlooker(TIMES);
 /** What is said where the others take their time for a goodbye. */
 const LATE = "\nHH:MM:SS * The others haven't answered yet; press Ctrl-C to quit at once";
 
-ioTest("on a terminal, what one types survives what others say", {
+ioTest("on a terminal, incoming lines don't disturb the line being typed", {
   ignore: !await hasTerminal(),
 }, async () => {
   await using chats = Chats.of("alice", "bob");
@@ -60,7 +60,7 @@ ioTest("on a terminal Ctrl-D is a goodbye, also with --json", {
   assert.equal((await json.end()).code, 0);
 });
 
-ioTest("who closes the window of the terminal says goodbye, and the others go on", {
+ioTest("closing the terminal leaves gracefully, and the others continue", {
   ignore: !await hasTerminal(),
 }, async () => {
   await using chats = Chats.of("alice", "bob");

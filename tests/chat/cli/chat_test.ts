@@ -6,7 +6,7 @@ import { assertRefused, type PrintedEvent, type Program } from "../../core/cli/p
 import { runHere, startHere } from "../../core/cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 
-ioTest("five at once, with loss, generated lines and one who leaves: one transcript", async () => {
+ioTest("five members with loss, generated lines and a departure have one transcript", async () => {
   const names = ["alice", "bob", "carol", "dave", "erin"];
   await using chats = Chats.of(...names);
   const members = names.toReversed().map((name): Program => {
@@ -54,7 +54,7 @@ ioTest("five at once, with loss, generated lines and one who leaves: one transcr
   for (const member of staying) assert.equal((await member.end()).code, 0);
 });
 
-ioTest("members start in any sequence, and say for whom they wait", async () => {
+ioTest("members start in any order, and report whom they wait for", async () => {
   await using chats = Chats.of("alice", "bob", "carol");
   const carol = chats.start("carol");
   const isFor = (...names: string[]) => (event: { readonly [key: string]: unknown }) =>
@@ -99,7 +99,7 @@ ioTest("Ctrl-C is a goodbye too", async () => {
   await delivered(carol, "bob", "we go on");
 });
 
-ioTest("who left may come back", async () => {
+ioTest("a member that left can rejoin", async () => {
   await using chats = Chats.of("alice", "bob");
   const alice = chats.start("alice");
   const bob = chats.start("bob");
@@ -113,7 +113,7 @@ ioTest("who left may come back", async () => {
   await delivered(alice, "bob", "here I am again");
 });
 
-ioTest("who is stopped is left out, and has missed nothing when she is back", async () => {
+ioTest("a paused member is excluded, and has missed nothing after it rejoins", async () => {
   await using chats = Chats.of("alice", "bob", "carol");
   const alice = chats.start("alice");
   const bob = chats.start("bob");
@@ -135,7 +135,7 @@ ioTest("who is stopped is left out, and has missed nothing when she is back", as
 });
 
 ioTest(
-  "a chat of two waits for one who is stopped, and goes on when he has started again",
+  "a chat of two waits for a paused member, and continues when it restarts",
   async () => {
     await using chats = Chats.of("alice", "bob");
     const alice = chats.start("alice");
@@ -158,7 +158,7 @@ ioTest(
   },
 );
 
-ioTest("a chat of two with a witness goes on without one who is stopped", async () => {
+ioTest("a chat of two with a witness continues without a paused member", async () => {
   await using chats = Chats.of("alice", "bob", "witness");
   const witness = chats.start("witness", "--witness");
   const alice = chats.start("alice");
@@ -189,7 +189,7 @@ ioTest("a second process with a live member's name is refused, and exits", async
   await delivered(bob, "alice", "nothing is wrong");
 });
 
-ioTest("with a manager the first begins alone, and others join while it goes on", async () => {
+ioTest("with a manager the first member starts alone, and others join later", async () => {
   await using running = new AsyncDisposableStack();
   const manager = await ManagerServer.listen({ host: "127.0.0.1", port: 0 });
   running.defer(() => manager.close());
@@ -226,7 +226,7 @@ ioTest("with a manager the first begins alone, and others join while it goes on"
   await delivered(carol, "bob", "she is gone");
 });
 
-ioTest("the end of a script is no goodbye, except for a lab's child", async () => {
+ioTest("the end of a script's input doesn't leave the chat, except for a lab's child", async () => {
   await using chats = Chats.of("alice", "bob");
   const script = chats.startProcess("alice");
   const child = chats.runProcess(chats.words("bob", "--json"), { env: { MPCOMM_LAB: "1" } });
@@ -283,7 +283,7 @@ ioTest("bad files are refused with the line", async () => {
   await assertBadMachines("chat", "--peers");
 });
 
-ioTest("what is wrong with the options is said in one line", async () => {
+ioTest("invalid options are reported in one line", async () => {
   await using chats = Chats.of("alice", "bob");
   const { file } = chats;
   const refused = async (code: number, line: string | RegExp, ...args: string[]) => {
@@ -317,7 +317,7 @@ ioTest("what is wrong with the options is said in one line", async () => {
   assertRefused(ending, 1, `mpcomm chat: Port ${port} on 127.0.0.1 is already in use`);
 });
 
-ioTest("who is killed is missed at once, comes back, and sees the last lines", async () => {
+ioTest("a killed member is detected immediately, rejoins, and sees the last lines", async () => {
   await using chats = Chats.of("alice", "bob", "carol");
   const alice = chats.start("alice");
   const bob = chats.startProcess("bob");

@@ -103,7 +103,7 @@ ioTest("five members with 5 % loss have five identical transcripts", async () =>
 });
 
 ioTest(
-  "a member says for whom it waits, leaves with its last line delivered, and comes back",
+  "a member reports whom it waits for, delivers its last line before leaving, and rejoins",
   async () => {
     const group = staticGroup("ada", "ben", "cyd");
     await using ada = await TestMember.open({ name: "ada", group });
@@ -197,7 +197,7 @@ ioTest("with a manager, a live member's name can't be taken, even if it is alone
 });
 
 ioTest(
-  "who crashed without the manager's noticing gets the name again, at another address",
+  "a member whose crash the manager missed gets its name back at another address",
   async () => {
     const manager = await ManagerServer.listen({ host: LOOPBACK, port: 0 });
     await using stack = new AsyncDisposableStack();
@@ -255,30 +255,33 @@ ioTest("a chat member refuses a comparison server's run", async () => {
   connection.close();
 });
 
-ioTest("who can't listen, isn't in the list or finds no manager says so in one line", async () => {
-  const taken = Deno.listenDatagram({ transport: "udp", hostname: LOOPBACK, port: 0 });
-  const { port } = taken.addr as Deno.NetAddr;
-  const onEvent = () => {};
-  const address = { host: LOOPBACK, port };
-  const members = [{ name: "ada", address }];
-  await assert.rejects(
-    ChatHost.open({ name: "ada", group: { kind: "static", members }, onEvent }),
-    new RegExp(`^Error: Port ${port} on 127.0.0.1 is already in use$`),
-  );
-  await assert.rejects(
-    ChatHost.open({ name: "ben", group: { kind: "static", members }, onEvent }),
-    /^RangeError: ben is not among the members$/,
-  );
-  await assert.rejects(
-    ChatHost.open({ name: "ada", group: { kind: "manager", manager: address }, onEvent }),
-    new RegExp(
-      `^Error: No manager at 127.0.0.1:${port} \\(connection refused: is it running on this machine\\?\\)$`,
-    ),
-  );
-  taken.close();
-});
+ioTest(
+  "a failed bind, an unlisted name and a missing manager are reported in one line",
+  async () => {
+    const taken = Deno.listenDatagram({ transport: "udp", hostname: LOOPBACK, port: 0 });
+    const { port } = taken.addr as Deno.NetAddr;
+    const onEvent = () => {};
+    const address = { host: LOOPBACK, port };
+    const members = [{ name: "ada", address }];
+    await assert.rejects(
+      ChatHost.open({ name: "ada", group: { kind: "static", members }, onEvent }),
+      new RegExp(`^Error: Port ${port} on 127.0.0.1 is already in use$`),
+    );
+    await assert.rejects(
+      ChatHost.open({ name: "ben", group: { kind: "static", members }, onEvent }),
+      /^RangeError: ben is not among the members$/,
+    );
+    await assert.rejects(
+      ChatHost.open({ name: "ada", group: { kind: "manager", manager: address }, onEvent }),
+      new RegExp(
+        `^Error: No manager at 127.0.0.1:${port} \\(connection refused: is it running on this machine\\?\\)$`,
+      ),
+    );
+    taken.close();
+  },
+);
 
-ioTest("a host whose name nobody knows keeps the others waiting, and nobody crashes", async () => {
+ioTest("an unresolvable host keeps the others waiting, and crashes no member", async () => {
   const [ada] = freeAddresses(["ada"]);
   const ben = { name: "ben", address: { host: "nobody.invalid", port: 9 } };
   await using member = await TestMember.open({

@@ -13,7 +13,7 @@ function eventsOfKinds({ events }: Ending, ...kinds: string[]) {
 }
 
 ioTest(
-  "a process that is killed comes back with the log of all others, in each order",
+  "a killed process rejoins with the same log as the others, in each order",
   async () => {
     await inFolder(async (out) => {
       const ending = await runToEnd([
@@ -64,7 +64,7 @@ ioTest(
   },
 );
 
-ioTest("a group of which nobody is left has failed", async () => {
+ioTest("a run fails if no process survives", async () => {
   await inFolder(async (out) => {
     const ending = await runToEnd([
       ...[...LAB, "--peers", "2", "--order", "fifo", "--out", out],

@@ -36,7 +36,7 @@ function test(
 }
 
 test(
-  "an experiment on hosts ends with table, logs and report here, and nothing there",
+  "a remote experiment leaves table, logs and report locally, and nothing on the hosts",
   REGIONS,
   async (hosts, t) => {
     await t.step("the first time the executable is copied", async () => {
@@ -81,37 +81,40 @@ test(
     const inodesOf = () => files.map((file) => Deno.statSync(`${hosts.folder}/${file}`).ino);
     const inodes = inodesOf();
 
-    await t.step("the second time it is there; who looks on sees a network of a file", async () => {
-      const topology = `${hosts.folder}/network.txt`;
-      await Deno.writeTextFile(topology, "us-east-1 eu-central-1 delay=30ms\n");
-      await hosts.plant("a", "env", 'echo "$*" >>~/words; exec /usr/bin/env "$@"');
-      const words = [
-        ...hosts.words,
-        ...SHORT,
-        "--topology",
-        topology,
-        "--live",
-        "--json",
-        "--quiet",
-      ];
-      await using lab = RunningProcess.start(words, { env: { ...hosts.env, NO_COLOR: "1" } });
-      const { url } = await lab.event("live");
-      assert.match(String(url), /^http:\/\/127\.0\.0\.1:\d+\/[\w-]{22}\/$/);
-      const messages = await look(String(url));
-      assert.deepEqual(ofType(messages, "members")[0]!.members, [], "nobody was there before");
-      // A slow viewer may get the report before the last verdict, which is part of it.
-      assert.equal(ofType(messages, "report")[0]!.report.orders.length, 2);
-      const ending = await lab.end();
-      assert.equal(ending.code, 0);
-      assert.equal(ending.stderr, "");
-      assert.equal(ending.stdout.trimEnd().split("\n").length, 1 + 2, "nothing but the events");
-      const runs = runsOf(ending);
-      assert.equal(runs.length, 2);
-      for (const run of runs) assertClean(run, 30);
-      const { p50 } = runs[1]!.latencyMs!;
-      assert.ok(p50 >= 60, `${p50} ms, there and back`);
-      assert.deepEqual(inodesOf(), inodes);
-    });
+    await t.step(
+      "a second run reuses the executable, and a viewer sees a topology from a file",
+      async () => {
+        const topology = `${hosts.folder}/network.txt`;
+        await Deno.writeTextFile(topology, "us-east-1 eu-central-1 delay=30ms\n");
+        await hosts.plant("a", "env", 'echo "$*" >>~/words; exec /usr/bin/env "$@"');
+        const words = [
+          ...hosts.words,
+          ...SHORT,
+          "--topology",
+          topology,
+          "--live",
+          "--json",
+          "--quiet",
+        ];
+        await using lab = RunningProcess.start(words, { env: { ...hosts.env, NO_COLOR: "1" } });
+        const { url } = await lab.event("live");
+        assert.match(String(url), /^http:\/\/127\.0\.0\.1:\d+\/[\w-]{22}\/$/);
+        const messages = await look(String(url));
+        assert.deepEqual(ofType(messages, "members")[0]!.members, [], "nobody was there before");
+        // A slow viewer may get the report before the last verdict, which is part of it.
+        assert.equal(ofType(messages, "report")[0]!.report.orders.length, 2);
+        const ending = await lab.end();
+        assert.equal(ending.code, 0);
+        assert.equal(ending.stderr, "");
+        assert.equal(ending.stdout.trimEnd().split("\n").length, 1 + 2, "nothing but the events");
+        const runs = runsOf(ending);
+        assert.equal(runs.length, 2);
+        for (const run of runs) assertClean(run, 30);
+        const { p50 } = runs[1]!.latencyMs!;
+        assert.ok(p50 >= 60, `${p50} ms, there and back`);
+        assert.deepEqual(inodesOf(), inodes);
+      },
+    );
 
     const [probe, manager, ...others] = (await Deno.readTextFile(`${hosts.home("a")}/words`))
       .trimEnd().split("\n");
@@ -234,7 +237,7 @@ test("a process whose port is in use is named with its host", ["eu"], async (hos
 });
 
 test(
-  "an exit code is that of the experiment, and what shells say there is no matter",
+  "the exit code is the experiment's, regardless of the remote shells' output",
   ["eu"],
   async (hosts) => {
     const words = ["--messages", "100000", "--order", "lamport", "--timeout", "1s", "--json"];
@@ -246,7 +249,7 @@ test(
 );
 
 test(
-  "files that can't be written are named, and nothing is said to be there that isn't",
+  "unwritable files are named, and aren't announced as written",
   ["eu"],
   async (hosts) => {
     const out = `${hosts.folder}/logs`;
@@ -262,7 +265,7 @@ test(
 );
 
 test(
-  "only the lab's own processes take part, by a secret that nobody else sees",
+  "only the lab's own processes take part, with a secret that stays private",
   ["eu", "us"],
   async (hosts) => {
     await hosts.plant("a", "login", `echo "$3" >>'${hosts.folder}/scripts'`);
@@ -295,7 +298,7 @@ test(
   !linux,
 );
 
-test("a lab takes the secret that it is given, and refuses another file", ["eu"], async (hosts) => {
+test("a lab uses the given secret, and refuses an invalid file", ["eu"], async (hosts) => {
   const key = `${hosts.folder}/group.key`;
   const secret = (await runHere(["secret"])).stdout;
   await Deno.writeTextFile(key, `# ours\n${secret}`, { mode: 0o600 });
@@ -309,7 +312,7 @@ test("a lab takes the secret that it is given, and refuses another file", ["eu"]
   assertRefused(refused, 2, /^mpcomm lab: .*group\.key: this is no secret: make one with /);
 });
 
-test("an mpcomm that knows no closed groups is named with its host", ["eu"], async (hosts) => {
+test("an mpcomm too old for closed groups is reported with its host", ["eu"], async (hosts) => {
   await hosts.plant(
     "a",
     "env",
@@ -327,7 +330,7 @@ esac`,
 });
 
 test(
-  "Ctrl-C ends an experiment on hosts with what has happened judged and kept",
+  "Ctrl-C stops a remote experiment, and the partial run is checked and saved",
   ["eu", "us"],
   async (hosts) => {
     await using lab = await startLong(hosts, ["--out", `${hosts.folder}/logs`]);
@@ -350,7 +353,7 @@ test("a lab that is killed leaves nothing on its hosts", ["eu"], async (hosts) =
   assert.deepEqual((await hosts.files()).filter((file) => !file.endsWith("/mpcomm")), []);
 }, !linux);
 
-test("a port for the page that is taken there is refused", ["eu"], async (hosts) => {
+test("a port for the page that is in use on the host is refused", ["eu"], async (hosts) => {
   const place = `127.0.0.1:${freePort()}`;
   const words = [...hosts.words, "--quiet", "--live", "--live-listen", place];
   const ending = await runToEnd(words, { env: { ...hosts.env, FAKE_TAKEN: place } });
@@ -368,7 +371,7 @@ test("an executable that isn't the release's is refused", ["eu"], async (hosts) 
 });
 
 test(
-  "what can't be run on hosts is refused before anything is connected",
+  "an experiment that can't run on hosts is refused before connecting",
   ["eu", "us"],
   async (hosts) => {
     const on = hosts.words;

@@ -21,7 +21,7 @@ const LONG_PROCESSES = 4;
 const ignore = Deno.build.os !== "linux";
 
 ioTest(
-  "Ctrl-C at a terminal ends a lab gracefully, with what has happened judged",
+  "Ctrl-C at a terminal stops a lab gracefully, and the partial run is checked",
   { ignore },
   async () => {
     const tag = new ProcessTag();
@@ -42,7 +42,7 @@ ioTest(
 );
 
 ioTest(
-  "a second Ctrl-C ends a lab at once, though a process of it hangs",
+  "a second Ctrl-C stops a lab immediately, even if a process hangs",
   { ignore },
   async () => {
     const tag = new ProcessTag();
@@ -64,7 +64,7 @@ ioTest(
   },
 );
 
-ioTest("a lab that is killed takes its processes with it", { ignore }, async () => {
+ioTest("killing a lab stops its processes", { ignore }, async () => {
   const tag = new ProcessTag();
   await using lab = await startLong(tag);
   const others = (await tag.processes()).filter((pid) => pid !== lab.pid);

@@ -32,14 +32,14 @@ async function run(script: string, received: Received, signal = new AbortControl
 const NOISY = "echo 'disks are full' >&2;";
 const ignore = Deno.build.os === "windows";
 
-ioTest("the exit code of a process that said something is its own, whatever a shell says", {
+ioTest("a process that produced output keeps its own exit code, regardless of the shell", {
   ignore,
 }, async () => {
   for (const code of [0, 1, 3]) assert.equal(await run(`${NOISY} exit ${code}`, "all"), code);
 });
 
 ioTest(
-  "if not all comes of what a process has to say, there is a reason",
+  "incomplete output is reported with a reason",
   { ignore },
   async () => {
     const cases: readonly (readonly [string, Received, string])[] = [

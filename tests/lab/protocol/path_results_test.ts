@@ -34,7 +34,7 @@ Deno.test("a datagram that another host gets shows a wrong address", () => {
   assert.equal(results.all[0]![1], "elsewhere");
 });
 
-Deno.test("who is connected and says nothing may be a probe on a busy host", () => {
+Deno.test("a silent connection may be a probe on a busy host", () => {
   const results = new PathResults(PATHS.slice(2));
   results.take(0, { ends: [[0, "elsewhere"]] });
   assert.equal(results.isComplete, false, "it may still say who it is");

@@ -63,7 +63,7 @@ async function kill(...processes: RunningProcess[]): Promise<void> {
 }
 
 siteTest(
-  "a restarted manager lets no second group start beside one it can't hear",
+  "a restarted manager prevents a second group while the first is unreachable",
   async (site) => {
     const manager = await site.manager();
     const a = site.member(0, "a");
@@ -153,7 +153,7 @@ siteTest(
   },
 );
 
-ioTest("a manager with a damaged state file ends with exit code 2", async () => {
+ioTest("a manager with a damaged state file exits with code 2", async () => {
   using folder = new TemporaryFolder();
   Deno.writeTextFileSync(`${folder}/state`, "{");
   const ending = await runToEnd([

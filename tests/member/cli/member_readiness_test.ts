@@ -74,7 +74,7 @@ function writeMembers(folder: TemporaryFolder, ...names: readonly string[]): str
 }
 
 ioTest(
-  "systemd, /ready and the metric say ready only once the member is in its group",
+  "systemd, /ready and the metric report ready only once the member is in its group",
   async () => {
     using folder = new TemporaryFolder();
     const members = ["--members", writeMembers(folder, "a", "b")];
@@ -114,7 +114,7 @@ ioTest(
 );
 
 ioTest(
-  "a second start says that the state is lost, or refuses with --bootstrap first",
+  "a second start reports that the state is lost, or refuses with --bootstrap first",
   async () => {
     using folder = new TemporaryFolder();
     const words = ["--members", writeMembers(folder, "a"), "--name", "a"];
@@ -138,7 +138,7 @@ ioTest(
   },
 );
 
-ioTest("a signal ends a member that is waiting for its manager", async () => {
+ioTest("a signal stops a member that is waiting for its manager", async () => {
   using folder = new TemporaryFolder();
   const words = ["--manager", `127.0.0.1:${freePort()}`, "--group", "g"];
   await using member = await Member.start(folder, words);

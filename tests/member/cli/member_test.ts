@@ -7,7 +7,7 @@ import { decodeSizeAnswer, encodeSizeProbe } from "../../../src/multicast/wire/p
 import { freePort } from "../../free_ports.ts";
 import { BOUND_MS } from "../../news.ts";
 
-ioTest("a program may have last words after its member was asked to stop", async () => {
+ioTest("a program may send final messages after its member was asked to stop", async () => {
   using folder = new TemporaryFolder();
   await using manager = startHere(["manager", "--listen", "127.0.0.1:0", "--json"]);
   const at = String((await manager.event("listening")).address);

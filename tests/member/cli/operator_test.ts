@@ -69,7 +69,7 @@ class Proxy implements Disposable {
   }
 }
 
-ioTest("one of two on a machine goes on after the other is killed", async () => {
+ioTest("one of two members on a machine continues after the other is killed", async () => {
   using folder = new TemporaryFolder();
   const file = writeMembers(folder, { a: freePort(), b: freePort() });
   await using members = new Members(["--members", file]);
@@ -82,7 +82,7 @@ ioTest("one of two on a machine goes on after the other is killed", async () => 
   await untilView(a!, "a");
 });
 
-ioTest("neither of two goes on when the proxies between them stop", async () => {
+ioTest("neither of two members continues when the proxies between them stop", async () => {
   using folder = new TemporaryFolder();
   const outer = { a: freePort(), b: freePort() };
   const inner = { a: freePort(), b: freePort() };
@@ -109,7 +109,7 @@ ioTest("neither of two goes on when the proxies between them stop", async () => 
 });
 
 ioTest(
-  "a group without its majority goes on once all unreachable members are removed",
+  "a group without its majority resumes once all unreachable members are removed",
   async () => {
     await using members = new Members();
     await members.startManager(LOCALHOST);
@@ -208,7 +208,7 @@ ioTest("a lost member can be removed at the manager while no member runs", async
   await untilView(members.start("b"), "b");
 });
 
-ioTest("member remove fails if nobody takes the removal", async () => {
+ioTest("member remove fails if no process accepts the removal", async () => {
   using folder = new TemporaryFolder();
   await using members = new Members(["--members", writeMembers(folder, { a: freePort() })]);
   const { code, stderr } = await members.run("remove", ["a", "--yes"]);

@@ -44,7 +44,7 @@ ioTest("a Python program that multicasts too much waits, and reads on meanwhile"
   assert.deepEqual({ code, printed, complaints }, { code: 0, printed: "1000\n", complaints: "" });
 });
 
-ioTest("a store says in one line what is missing", async () => {
+ioTest("a store reports a missing argument in one line", async () => {
   const refused = async (...args: string[]) => {
     const { code, stderr } = await new Deno.Command(PYTHON, {
       args: [`${EXAMPLE}/store.py`, ...args],
@@ -62,34 +62,37 @@ ioTest("a store says in one line what is missing", async () => {
   );
 });
 
-ioTest("a store goes on without a killed replica, which comes back with everything", async () => {
-  await using stores = await Stores.start(3);
-  const [first, killed, last] = stores.replicas;
-  const history: Operation[] = [];
-  const ports = stores.replicas.map(({ port }) => port);
-  const clients = ports.map((_, i) => new StoreClient(`c${i}`, ports, i, history));
-  const random = new Random([1]);
-  const askAll = async () => {
-    for (let i = 0; i < 20; i++) await Promise.all(clients.map((each) => each.ask("x", random)));
-  };
-  await askAll();
-  const asking = askAll();
-  killed!.signal("member", "SIGKILL");
-  const { code, stderr } = await killed!.end();
-  assert.equal(code, 1);
-  assert.match(stderr, /^store.py: mpcomm member has ended with exit code -9$/m);
-  await Promise.all([first!, last!].map((replica) => replica.sees(["r0", "r2"])));
-  await asking;
-  killed!.start();
-  await stores.areComplete();
-  await askAll();
-  for (const client of clients) client.close();
-  const answered = history.filter(({ end }) => end < Infinity).length;
-  assert.ok(answered >= history.length - clients.length, "at most one of each isn't answered");
-  assert.deepEqual(judgeLinearizability(history), {
-    outcome: "holds",
-    violations: [],
-    violatedKeys: [],
-    undecidedKeys: [],
-  });
-});
+ioTest(
+  "a store continues without a killed replica, which rejoins with the full state",
+  async () => {
+    await using stores = await Stores.start(3);
+    const [first, killed, last] = stores.replicas;
+    const history: Operation[] = [];
+    const ports = stores.replicas.map(({ port }) => port);
+    const clients = ports.map((_, i) => new StoreClient(`c${i}`, ports, i, history));
+    const random = new Random([1]);
+    const askAll = async () => {
+      for (let i = 0; i < 20; i++) await Promise.all(clients.map((each) => each.ask("x", random)));
+    };
+    await askAll();
+    const asking = askAll();
+    killed!.signal("member", "SIGKILL");
+    const { code, stderr } = await killed!.end();
+    assert.equal(code, 1);
+    assert.match(stderr, /^store.py: mpcomm member has ended with exit code -9$/m);
+    await Promise.all([first!, last!].map((replica) => replica.sees(["r0", "r2"])));
+    await asking;
+    killed!.start();
+    await stores.areComplete();
+    await askAll();
+    for (const client of clients) client.close();
+    const answered = history.filter(({ end }) => end < Infinity).length;
+    assert.ok(answered >= history.length - clients.length, "at most one of each isn't answered");
+    assert.deepEqual(judgeLinearizability(history), {
+      outcome: "holds",
+      violations: [],
+      violatedKeys: [],
+      undecidedKeys: [],
+    });
+  },
+);

@@ -49,7 +49,7 @@ ioTest("a program that isn't mpcomm is an error, and no more", async () => {
   await assert.rejects(joinGroup({ ...options, executable: "/bin/echo" }), /isn't mpcomm/);
 });
 
-ioTest("all get texts and bytes in the same order, and know their own", async () => {
+ioTest("all members get texts and bytes in the same order, and recognize their own", async () => {
   await using owned = new AsyncDisposableStack();
   const options = { manager: await startManager(owned), group: "g", fromNowOn: true } as const;
   const [ada, ben] = await Promise.all(
@@ -98,7 +98,7 @@ ioTest("a program that is busy for seconds stays in its group", async () => {
   }
 });
 
-ioTest("who sends faster than the group can take it has to wait, and loses nothing", async () => {
+ioTest("a sender that outpaces the group waits, and loses nothing", async () => {
   await using owned = new AsyncDisposableStack();
   const manager = await startManager(owned);
   const group = owned.use(await joinGroup({ manager, group: "g", fromNowOn: true }));
@@ -116,7 +116,7 @@ ioTest("who sends faster than the group can take it has to wait, and loses nothi
   await sending;
 });
 
-ioTest("who leaves has first sent everything, and nothing afterwards", async () => {
+ioTest("leave first sends all pending messages, and nothing afterwards", async () => {
   await using owned = new AsyncDisposableStack();
   const options = { manager: await startManager(owned), group: "g", fromNowOn: true } as const;
   const ada = owned.use(await joinGroup({ ...options, name: "ada" }));
@@ -142,7 +142,7 @@ ioTest("who leaves has first sent everything, and nothing afterwards", async () 
   });
 });
 
-ioTest("who comes late gets a snapshot instead of a long past", async () => {
+ioTest("a late joiner gets a snapshot instead of a long history", async () => {
   await using owned = new AsyncDisposableStack();
   const manager = await startManager(owned);
   const join = async () => {
@@ -206,7 +206,7 @@ ioTest("a state that couldn't be saved or restored is the next loop's first task
   await countTo(ben, sent.length + 1);
 });
 
-ioTest("what can't be is said in one line", async () => {
+ioTest("invalid options are reported in one line", async () => {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const manager = `127.0.0.1:${listener.addr.port}`;
   listener.close();
@@ -250,7 +250,7 @@ async function joinWith(folder: TemporaryFolder, script: string): Promise<Group>
   return await joinGroup({ executable, fromNowOn: true });
 }
 
-ioTest("the loop ends with an error if the member can't go on", async () => {
+ioTest("the loop throws if the member fails", async () => {
   using folder = new TemporaryFolder();
   await using group = await joinWith(folder, 'echo "no more" >&2; exit 1');
   await group.multicast("");

@@ -26,7 +26,7 @@ class TestRequests implements Requests {
   }
 }
 
-Deno.test("a state in JSON comes back as it was written, whatever its numbers and keys", () => {
+Deno.test("a JSON state is restored verbatim, including its numbers and key order", () => {
   const states = ['{"at":1734855192123456789,"10":[],"9":1.0}', "5", "null", '"}"', "[1, 2]"];
   for (const state of states) {
     for (const line of [`{"snapshot":${state}}`, `  { "snapshot" : ${state} }\r`]) {
@@ -46,7 +46,7 @@ Deno.test("a state may have other fields beside it", () => {
   assert.deepEqual(requests.snapshots, [{ isJson: true, content: encoder.encode("[1,2]") }]);
 });
 
-Deno.test("only what isn't UTF-8 is refused, wherever the pieces of a line end", () => {
+Deno.test("only invalid UTF-8 is refused, wherever a line is split", () => {
   const lines = encoder.encode('{"multicast":"é"}\n{"multicast":"x"}\n{"multicast":"日本"}\n');
   const damaged = Uint8Array.from(lines);
   damaged[damaged.indexOf(0x78)] = 0xe9; // é in a code page of Windows.
@@ -68,7 +68,7 @@ Deno.test("a line with two requests is refused", () => {
   assert.deepEqual(requests.refused, ["line 1: a line may have only one request"]);
 });
 
-Deno.test("what a line that can't be understood was meant to be shows where it begins", () => {
+Deno.test("the intent of a malformed line is guessed from its prefix", () => {
   const requests = new TestRequests();
   const channel = new JsonChannel(requests);
   const lines = ['{"snapshot":{"mean":NaN}}', '{"multicast":"a\\x"}', '{"leave":yes}', "hello"];
@@ -77,13 +77,13 @@ Deno.test("what a line that can't be understood was meant to be shows where it b
   assert.match(requests.refused[0]!, /^line 1: .*NaN/);
 });
 
-Deno.test("a text keeps what looks like a byte order mark", () => {
+Deno.test("a text keeps a leading byte order mark", () => {
   const channel = new JsonChannel(new TestRequests());
   channel.deliver("a", 1, true, encoder.encode("\ufeffhello"), false);
   assert.equal(JSON.parse(decoder.decode(channel.take())).text, "\ufeffhello");
 });
 
-Deno.test("a state in msgpack that JSON can't say is refused", () => {
+Deno.test("a msgpack state that JSON can't represent is refused", () => {
   for (const snapshot of [{ inside: new Uint8Array(2) }, [Infinity]]) {
     const requests = new TestRequests();
     new MsgpackChannel(requests).receive(encodeFrame({ snapshot }));

@@ -100,7 +100,7 @@ ioTest("a process with a different order is refused, with a reason", async () =>
 });
 
 ioTest(
-  "nobody begins a second group beside a member whose firewall refuses connections",
+  "no second group starts next to a member whose firewall refuses connections",
   async () => {
     await withManager(async (group) => {
       const udp = { host: "127.0.0.1", port: freePort() };
@@ -140,7 +140,7 @@ ioTest("an invalid request is answered with the valid forms", async () => {
   });
 });
 
-ioTest("the end of a program's output leaves the group, after all that it has said", async () => {
+ioTest("the end of a program's output leaves the group after its last message", async () => {
   await withManager(async (group) => {
     await using a = await TestProgram.start({ name: "a", group });
     await using b = await TestProgram.start({ name: "b", group });
@@ -155,7 +155,7 @@ ioTest("the end of a program's output leaves the group, after all that it has sa
   });
 });
 
-ioTest("what a program says after its goodbye is refused", async () => {
+ioTest("requests after leave are refused", async () => {
   await withManager(async (group) => {
     await using a = await TestProgram.start({ name: "a", group });
     await using b = await TestProgram.start({ name: "b", group });
@@ -171,7 +171,7 @@ ioTest("what a program says after its goodbye is refused", async () => {
   });
 });
 
-ioTest("a program that has ended before its member listens leaves all the same", async () => {
+ioTest("a program that exits before its member listens still leaves", async () => {
   await withManager(async (group) => {
     const input = new PassThrough();
     input.end();
@@ -216,7 +216,7 @@ ioTest("the group waits for a program that doesn't read, until it does", async (
   });
 });
 
-ioTest("who has left says nothing more, whatever its program goes on to say", async () => {
+ioTest("a member that has left emits nothing more, regardless of further input", async () => {
   await withManager(async (group) => {
     const received: string[] = [];
     const changed = new News();
@@ -247,7 +247,7 @@ ioTest("who has left says nothing more, whatever its program goes on to say", as
 });
 
 ioTest({
-  name: "who leaves at once doesn't say afterwards that it waits",
+  name: "a member that leaves immediately emits no waiting event afterwards",
   sanitizeOps: true, // It sees the timer for that.
   fn: () =>
     withManager(async (group) => {

@@ -8,7 +8,7 @@ import { openStreams } from "../../../src/member/host/program_streams.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
 
-ioTest("a program at a Unix socket reads on when it has said all", async () => {
+ioTest("a program at a Unix socket keeps reading after closing its output", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/member`;
   const opening = openStreams(path, new AbortController().signal);
@@ -24,7 +24,7 @@ ioTest("a program at a Unix socket reads on when it has said all", async () => {
   assert.ok(!existsSync(path));
 });
 
-ioTest("who is stopped while no program has come opens nothing", async () => {
+ioTest("stopping before a program connects opens nothing", async () => {
   using folder = new TemporaryFolder();
   const stop = new AbortController();
   const opening = openStreams(`${folder}/member`, stop.signal);
@@ -33,7 +33,7 @@ ioTest("who is stopped while no program has come opens nothing", async () => {
   assert.equal(await openStreams(`${folder}/member`, stop.signal), null);
 });
 
-ioTest("of two programs that come at once, one is turned away", async () => {
+ioTest("of two programs that connect at the same time, one is refused", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/member`;
   const opening = openStreams(path, new AbortController().signal);

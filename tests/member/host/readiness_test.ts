@@ -90,7 +90,7 @@ ioTest(
   },
 );
 
-ioTest("a joiner that can't catch up leaves with an error, and the group goes on", async () => {
+ioTest("a joiner that can't catch up leaves with an error, and the group continues", async () => {
   await withManager(async (group) => {
     await using a = await TestProgram.start({ name: "a", group, ...PATIENT });
     await put(a, 2, MEGABYTE);
@@ -141,26 +141,29 @@ ioTest("if all logs are full, one member stays until a joiner has the whole stat
   });
 });
 
-ioTest("a member started before its manager joins later, and sends what it was given", async () => {
-  const manager = { host: "127.0.0.1", port: freePort() };
-  await using a = await TestProgram.start({ name: "a", group: { kind: "manager", manager } });
-  a.input.write('{"multicast":5}\n');
-  a.say({ multicast: "early" });
-  // It has run for long: nobody waits for members that it may have forgotten.
-  let offsetMs = -60_000;
-  const server = await ManagerServer.listen(manager, { now: () => performance.now() + offsetMs });
-  offsetMs = 0;
-  try {
-    await a.until(() => a.texts.length > 0);
-    assert.equal(a.of("deliver")[0]!.seq, 2);
-    assert.equal(a.events[0]!.event, "listening");
-    await a.member.close();
-  } finally {
-    await server.close();
-  }
-});
+ioTest(
+  "a member started before its manager joins later, and sends its queued messages",
+  async () => {
+    const manager = { host: "127.0.0.1", port: freePort() };
+    await using a = await TestProgram.start({ name: "a", group: { kind: "manager", manager } });
+    a.input.write('{"multicast":5}\n');
+    a.say({ multicast: "early" });
+    // It has run for long: nobody waits for members that it may have forgotten.
+    let offsetMs = -60_000;
+    const server = await ManagerServer.listen(manager, { now: () => performance.now() + offsetMs });
+    offsetMs = 0;
+    try {
+      await a.until(() => a.texts.length > 0);
+      assert.equal(a.of("deliver")[0]!.seq, 2);
+      assert.equal(a.events[0]!.event, "listening");
+      await a.member.close();
+    } finally {
+      await server.close();
+    }
+  },
+);
 
-ioTest("a member that is waiting for its manager leaves when its program ends", async () => {
+ioTest("a member that is waiting for its manager leaves when its program exits", async () => {
   const group = { kind: "manager", manager: { host: "127.0.0.1", port: freePort() } } as const;
   await using a = await TestProgram.start({ name: "a", group });
   a.input.end();

@@ -20,7 +20,7 @@ const WHILE = ["--messages", "800", "--interval", "2-5ms"];
 /** One after a fault. */
 const NEXT = ["--messages", "20", "--interval", "1-3ms", "--peers", "3"];
 
-ioTest("a peer that is registered but gone is named, and nothing waits for ever", async () => {
+ioTest("a registered but dead peer is named, and nothing waits forever", async () => {
   await using group = await Group.start(...plain(2));
   await group.registerDead("p2");
   const ending = await group.compare(
@@ -54,7 +54,7 @@ ioTest("a peer that is registered but gone is named, and nothing waits for ever"
   );
 });
 
-ioTest("a comparison server that is gone leaves the peers free for the next", async () => {
+ioTest("a dead comparison server releases the peers for the next", async () => {
   await using tap = DatagramTap.open();
   await using group = await groupBehind(tap);
   const gone = group.startCompare(...LONG);
@@ -65,7 +65,7 @@ ioTest("a comparison server that is gone leaves the peers free for the next", as
   await group.comparesCleanly(60, ...NEXT);
 });
 
-ioTest("a comparison server that is interrupted judges what there is", async () => {
+ioTest("an interrupted comparison server checks the partial run", async () => {
   await using tap = DatagramTap.open();
   await using group = await groupBehind(tap);
   const compare = group.startCompare(...LONG);
@@ -110,7 +110,7 @@ async function groupBehind(tap: DatagramTap): Promise<Group> {
   return group;
 }
 
-ioTest("a peer killed in mid-run is named and has kept its log, and the others go on", async () => {
+ioTest("a peer killed in mid-run is named and keeps its log, and the others continue", async () => {
   using dir = new TemporaryFolder();
   const log = (process: number) => `${dir}/${process}.jsonl`;
   await using tap = DatagramTap.open();
@@ -176,7 +176,7 @@ ioTest("a peer that is killed by hand, and started again, is no problem", async 
   assertClean(run, run!.rounds);
 });
 
-ioTest("a peer that hangs for good is left out, and named", async () => {
+ioTest("a permanently hung peer is excluded and named", async () => {
   await using tap = DatagramTap.open();
   await using group = await Group.start(LAN, LAN);
   const victim = await startVictim(group, tap);

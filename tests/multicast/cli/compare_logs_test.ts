@@ -54,7 +54,7 @@ ioTest("deliveries alone are enough for the properties that --check names", asyn
   );
 });
 
-ioTest("logs that say nothing are not judged, and that is an error", async () => {
+ioTest("logs without events can't be checked, which is an error", async () => {
   const strange = await judge({
     "0.jsonl": '{"event":"Deliver","process":0,"sender":0,"seq":1}\n',
   });
@@ -107,7 +107,7 @@ ioTest("a report names processes as the logs do", () =>
     assert.match(total!.sentence!, /^process P1 delivered P1:1 before P2:1/);
   }));
 
-ioTest("a report on logs that say nothing claims nothing", () =>
+ioTest("a report on logs without events claims nothing", () =>
   inFolder(async (dir) => {
     await Deno.writeTextFile(
       `${dir}/all.csv`,
@@ -184,7 +184,7 @@ ioTest("nothing passes if a line or a file that may matter wasn't read", async (
   assertRefused(await judge({ "a.csv": "sender,seq,seq\n0,1,2\n" }), 2, /two columns called seq/);
 });
 
-ioTest("a broken link in place of a log isn't passed over", () =>
+ioTest("a broken link instead of a log isn't skipped silently", () =>
   inFolder(async (dir) => {
     await Deno.writeTextFile(`${dir}/0.jsonl`, PLAIN);
     await Deno.symlink(`${dir}/nowhere`, `${dir}/1.jsonl`);
@@ -193,13 +193,16 @@ ioTest("a broken link in place of a log isn't passed over", () =>
     assert.match(stderr, /1\.jsonl: Not checked: it is a broken link/);
   }));
 
-ioTest("the folder of an order is judged whatever its logs end in", () =>
-  inFolder(async (dir) => {
-    for (const order of ["fifo", "causal"]) await Deno.mkdir(`${dir}/${order}`);
-    await Deno.writeTextFile(`${dir}/fifo/0.jsonl`, PLAIN);
-    await Deno.writeTextFile(`${dir}/causal/0.log`, `${PLAIN}\n${PLAIN.split("\n")[1]}`);
-    assert.equal((await runHere(["compare", "--logs", dir])).code, 3);
-  }));
+ioTest(
+  "the folder of an order is checked regardless of its logs' extensions",
+  () =>
+    inFolder(async (dir) => {
+      for (const order of ["fifo", "causal"]) await Deno.mkdir(`${dir}/${order}`);
+      await Deno.writeTextFile(`${dir}/fifo/0.jsonl`, PLAIN);
+      await Deno.writeTextFile(`${dir}/causal/0.log`, `${PLAIN}\n${PLAIN.split("\n")[1]}`);
+      assert.equal((await runHere(["compare", "--logs", dir])).code, 3);
+    }),
+);
 
 ioTest("logs without deliveries don't pass", async () => {
   const received = await judge({ "0.jsonl": '{"event":"receive","sender":0,"seq":1}' });

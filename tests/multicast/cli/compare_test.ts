@@ -18,24 +18,27 @@ const QUESTION = "Messages per peer (0 to quit):";
 /** Quick runs. */
 const FAST = ["--interval", "1-3ms"];
 
-ioTest("compare asks for the number of messages until it is 0, which ends the peers", async () => {
-  await using group = await Group.start(...plain(3));
-  const { code, stdout, stderr } = await runHere(
-    ["compare", "--manager", group.address, ...FAST],
-    "abc\n3\n2\n0\n",
-  );
-  const asked = stdout.split("\n").filter((line) => line.startsWith(QUESTION));
-  assert.deepEqual(asked, ["abc", "3", "2", "0"].map((answer) => `${QUESTION} ${answer}`));
-  assert.equal(
-    stderr,
-    'mpcomm compare: expected a whole number from 0 to 10000000, got "abc"\n',
-  );
-  assert.deepEqual(stdout.match(/^rounds +\d+$/mg)?.map((row) => Number(row.slice(6))), [9, 6]);
-  assert.match(stdout, /\nStopped 3 processes\n$/);
-  assert.equal(code, 0);
-  for (const peer of group.peers) assert.equal((await peer.end()).code, 0);
-  assert.deepEqual(group.manager.members(), [], "who is ended is off the list");
-});
+ioTest(
+  "compare prompts for the number of messages until it is 0, which stops the peers",
+  async () => {
+    await using group = await Group.start(...plain(3));
+    const { code, stdout, stderr } = await runHere(
+      ["compare", "--manager", group.address, ...FAST],
+      "abc\n3\n2\n0\n",
+    );
+    const asked = stdout.split("\n").filter((line) => line.startsWith(QUESTION));
+    assert.deepEqual(asked, ["abc", "3", "2", "0"].map((answer) => `${QUESTION} ${answer}`));
+    assert.equal(
+      stderr,
+      'mpcomm compare: expected a whole number from 0 to 10000000, got "abc"\n',
+    );
+    assert.deepEqual(stdout.match(/^rounds +\d+$/mg)?.map((row) => Number(row.slice(6))), [9, 6]);
+    assert.match(stdout, /\nStopped 3 processes\n$/);
+    assert.equal(code, 0);
+    for (const peer of group.peers) assert.equal((await peer.end()).code, 0);
+    assert.deepEqual(group.manager.members(), [], "who is ended is off the list");
+  },
+);
 
 ioTest(
   "each round has its own logs and report, and the next command replaces the logs",
@@ -65,7 +68,7 @@ ioTest(
     }),
 );
 
-ioTest("a round without results leaves its place to the next", () =>
+ioTest("a round without results doesn't use up its number", () =>
   inFolder(async (dir) => {
     await using group = await Group.start();
     await group.registerDead("gone");
@@ -108,7 +111,7 @@ ioTest(
 );
 
 ioTest(
-  "if compare is there first, it waits for those who come after the first process",
+  "if compare starts first, it waits for more processes after the first one",
   async () => {
     await using group = await Group.start();
     const compare = group.startCompareHere("--messages", "1", ...FAST);
@@ -121,7 +124,7 @@ ioTest(
   },
 );
 
-ioTest("the end of the input ends compare and leaves the peers alone", async () => {
+ioTest("the end of input stops compare and leaves the peers running", async () => {
   await using group = await Group.start(...plain(2));
   const compare = group.startCompareHere(...FAST);
   await compare.type("2");
@@ -182,7 +185,7 @@ ioTest("compare waits for peers that register later", async () => {
   assert.equal(ending.code, 0);
 });
 
-ioTest("a peer that is there is rather taken than a dead one that is still listed", async () => {
+ioTest("a live peer is preferred to a dead one that is still listed", async () => {
   await using group = await Group.start();
   await group.registerDead("p0");
   await group.join("--name", "p1").event("listening");
@@ -190,7 +193,7 @@ ioTest("a peer that is there is rather taken than a dead one that is still liste
 });
 
 ioTest(
-  "compare gives up when too few peers are registered in time, and says how many",
+  "compare fails if too few peers register in time, and reports how many did",
   async () => {
     await using group = await Group.start(...plain(1));
     const { code, events, stderr } = await group.compare(
@@ -212,7 +215,7 @@ ioTest(
   },
 );
 
-ioTest("a signal ends the wait for peers, though the manager hangs", async () => {
+ioTest("a signal cancels the wait for peers, even if the manager hangs", async () => {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const address = `127.0.0.1:${listener.addr.port}`;
   const args = ["compare", "--manager", address, "--messages", "5", "--json"];
@@ -225,7 +228,7 @@ ioTest("a signal ends the wait for peers, though the manager hangs", async () =>
   assert.equal(code, 143);
 });
 
-ioTest("without a manager there is one line that names its address", async () => {
+ioTest("a missing manager is reported in one line with its address", async () => {
   const address = `127.0.0.1:${freePort()}`;
   const ending = await runHere(["compare", "--manager", address, "--messages", "1", "--json"]);
   assertRefused(
@@ -242,7 +245,7 @@ ioTest("a server that is no manager is named", async () => {
   await refuses(args, new RegExp(`^mpcomm compare: .*${control}`), 1);
 });
 
-ioTest("a name that no name server knows is named", async () => {
+ioTest("an unresolvable host name is reported", async () => {
   const args = ["compare", "--manager", "no-such-host.invalid:5678", "--messages", "1", "--json"];
   await refuses(args, /^mpcomm compare: .*no-such-host\.invalid/, 1);
 });
@@ -257,7 +260,7 @@ ioTest("peers on [::1] are as good as others", async () => {
 });
 
 ioTest(
-  "logs that are kept give the same verdicts when they are judged again",
+  "saved logs give the same verdicts when they are checked again",
   () =>
     inFolder(async (dir) => {
       const lan = ["--topology", "lan"];
@@ -306,7 +309,7 @@ ioTest(
 );
 
 ioTest(
-  "logs from elsewhere are judged, and those that aren't there named",
+  "other programs' logs are checked, and missing ones are named",
   () =>
     inFolder(async (dir) => {
       assertRefused(

@@ -34,7 +34,7 @@ async function withForgedPeers(test: (group: Group) => Promise<void>): Promise<v
 
 const COMPARE = ["--peers", "2", "--messages", "1"];
 
-ioTest("an order that isn't kept ends compare with code 3", () =>
+ioTest("a violated order makes compare exit with code 3", () =>
   withForgedPeers(async (group) => {
     const broken = await group.startCompare(...COMPARE, "--order", "lamport,fifo").end();
     assert.deepEqual(runsOf(broken).map(({ properties }) => properties.total), [

@@ -107,7 +107,7 @@ Deno.test("repeats and a slow recovery are noticed", () => {
   ]);
 });
 
-Deno.test("what a group says about its path has to be so", () => {
+Deno.test("a group must report its path accurately", () => {
   const cases: readonly [Partial<PathState>, string][] = [
     [{ roundTripMs: 80 }, "its round trip takes 80ms, though it is 40ms"],
     [{ datagramBytes: 0 }, "datagrams have 0 bytes there, though packets may have 1500"],

@@ -27,7 +27,7 @@ async function judge(texts: readonly string[], ...options: string[]): Promise<En
   return ending!;
 }
 
-ioTest("several files are one history, and a violation ends with exit code 3", async () => {
+ioTest("several files are one history, and a violation gives exit code 3", async () => {
   const right = await judge([ONE, STALE]);
   assert.deepEqual({ ...right }, {
     ...right,
@@ -41,7 +41,7 @@ ioTest("several files are one history, and a violation ends with exit code 3", a
   assert.equal(wrong.stdout, `Not linearizable:\n${SENTENCE}.\n`);
 });
 
-ioTest("with --json there is one object, which has the operations as they were noted", async () => {
+ioTest("--json prints one object, with the operations as they were logged", async () => {
   const { code, stdout, stderr } = await judge([ONE + TWO + STALE], "--json", "--quiet");
   assert.deepEqual([code, stderr], [3, ""]);
   assert.deepEqual(JSON.parse(stdout), {
@@ -63,7 +63,7 @@ ioTest("with --json there is one object, which has the operations as they were n
   });
 });
 
-ioTest("what can't be read may explain everything, so nothing is certain", async () => {
+ioTest("an unreadable line may explain anything, so the verdict is inconclusive", async () => {
   const { code, stdout, stderr } = await judge([`${ONE}${TWO}hello\n${STALE}`]);
   assert.equal(code, 1);
   assert.match(stderr, /^mpcomm judge: warning: \S+c0\.jsonl:3: Not JSON\n$/);
@@ -81,12 +81,12 @@ ioTest("what can't be read may explain everything, so nothing is certain", async
   assert.match(empty.stdout, /\nInconclusive: there are no operations\.\n$/);
 });
 
-ioTest("a file that isn't there, or none at all, is wrong usage", async () => {
+ioTest("a missing file or argument is a usage error", async () => {
   await refuses(["judge"], "mpcomm judge: FILE is missing: the clients' operation log");
   await refuses(["judge", "none.jsonl"], "mpcomm judge: none.jsonl: no such file or folder");
 });
 
-ioTest("a stale read never passes, however the lines end", async () => {
+ioTest("a stale read never passes, regardless of line endings", async () => {
   const history = ONE + TWO + STALE;
   assert.equal((await judge([history.replaceAll("\n", "\r")])).code, 3);
   assert.equal((await judge([history.replaceAll("\n", ",\n")])).code, 3);
@@ -136,7 +136,7 @@ ioTest("a key in two encodings isn't taken for two keys", () =>
   }));
 
 ioTest(
-  "an I/O error isn't wrong usage",
+  "an I/O error isn't a usage error",
   { ignore: Deno.build.os !== "linux" },
   () =>
     inFolder(async (dir) => {

@@ -147,7 +147,7 @@ ioTest("viewers learn which processes share a clock, but no machine names", asyn
   ]);
 });
 
-ioTest("after the end nothing is a failure any more", async () => {
+ioTest("failures after the end aren't published", async () => {
   const messages = await untilReceived((show) => {
     show.verdict(runOver("fifo", 2, 10), []);
     show.report(multicastReport([], { version: "1.2.3", command: null, facts: [] }), true);
@@ -196,7 +196,7 @@ ioTest("an attending user gets the Ctrl-C hint, even with --quiet", async () => 
   await staying;
 });
 
-ioTest("whom the page is open to is warned of", async () => {
+ioTest("an exposed page causes a warning", async () => {
   for (
     const [host, warning] of [["0.0.0.0", /^mpcomm: warning: .*0\.0\.0\.0/], [
       "127.0.0.1",

@@ -15,7 +15,7 @@ async function urlOf(process: Pick<RunningProcess, "event">): Promise<string> {
   return String((await process.event("live"))["url"]);
 }
 
-ioTest("a comparison that nobody looks at runs as any other", async () => {
+ioTest("a comparison without viewers runs normally", async () => {
   await using group = await Group.start(...plain(2));
   const { code, events, stderr } = await group.compare(...RUNS, "--live-wait", "1ms");
   assert.deepEqual(events.map(({ event }) => event), ["live", "run", "run"]);
@@ -25,7 +25,7 @@ ioTest("a comparison that nobody looks at runs as any other", async () => {
   assert.equal(code, 0);
 });
 
-ioTest("who looks on sees all from the first registration to the report", async () => {
+ioTest("a viewer sees everything from the first registration to the report", async () => {
   await using group = await Group.start();
   const compare = startHere([
     "compare",
@@ -80,7 +80,7 @@ ioTest("Ctrl-C stops a live run like any other, and viewers are notified", async
 });
 
 ioTest(
-  "Ctrl-C while a viewer is waited for ends the lab, and no process is started",
+  "Ctrl-C while waiting for a viewer stops the lab, and no process is started",
   () =>
     inFolder(async (folder) => {
       const topology = join(folder, "topology");
@@ -105,7 +105,7 @@ ioTest(
     }),
 );
 
-ioTest("a comparison that comes to nothing says so to who looks on", async () => {
+ioTest("a failed comparison is reported to its viewers", async () => {
   await using group = await Group.start();
   const compare = startHere([
     ...[

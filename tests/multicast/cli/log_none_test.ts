@@ -9,7 +9,7 @@ import { ioTest } from "../../permissions.ts";
 
 const FAST = ["--interval", "1-3ms"];
 
-ioTest("without logs all orders are judged, and what can't be is said", async () => {
+ioTest("without logs all orders are checked, and uncheckable properties are named", async () => {
   await using group = await Group.start(...Array(3).fill(["--link", "loss=5%"]));
   const { code, events, stderr } = await group.compare(
     "--order",
@@ -48,7 +48,7 @@ ioTest("without logs all orders are judged, and what can't be is said", async ()
   assert.equal(code, 0, "what can't be checked is no failure");
 });
 
-ioTest("without logs people get the same table, with dashes for what is not known", async () => {
+ioTest("without logs the table is the same, with dashes for unknown values", async () => {
   await using group = await Group.start(...plain(3));
   const { code, stdout } = await runHere([
     "compare",
@@ -70,7 +70,7 @@ ioTest("without logs people get the same table, with dashes for what is not know
   assert.equal(code, 0);
 });
 
-ioTest("where one process alone multicasts, causal order is judged without logs too", async () => {
+ioTest("with a single sender, causal order is checked without logs too", async () => {
   await using group = await Group.start(...plain(3));
   await group.comparesCleanly(20, ...[
     "--log",
@@ -84,7 +84,7 @@ ioTest("where one process alone multicasts, causal order is judged without logs 
 });
 
 ioTest(
-  "a peer's own log gets nothing of a run without logs, and the peer says so",
+  "a run without logs adds nothing to a peer's own log, and the peer warns",
   () =>
     inFolder(async (dir) => {
       const log = `${dir}/own.jsonl`;
@@ -108,21 +108,24 @@ ioTest(
     }),
 );
 
-ioTest("a process that leaves a run without logs is named, and the others are judged", async () => {
-  await using group = await Group.start(...plain(3));
-  const comparing = group.compare("--messages", "100000", "--log", "none", "--timeout", "60s");
-  await Promise.all(group.peers.map((peer) => peer.event("started")));
-  await group.peers[2]!.stop();
-  const ending = await comparing;
-  const [run] = runsOf(ending);
-  assert.match(ending.stderr, /lamport: process 2 \(p2\) is gone/);
-  assert.notEqual(run?.properties.total, "violated");
-  assert.notEqual(run?.properties.integrity, "violated");
-  assert.equal(run?.properties.validity, "inconclusive");
-  assert.equal(ending.code, 1);
-});
+ioTest(
+  "a process that leaves a run without logs is named, and the others are checked",
+  async () => {
+    await using group = await Group.start(...plain(3));
+    const comparing = group.compare("--messages", "100000", "--log", "none", "--timeout", "60s");
+    await Promise.all(group.peers.map((peer) => peer.event("started")));
+    await group.peers[2]!.stop();
+    const ending = await comparing;
+    const [run] = runsOf(ending);
+    assert.match(ending.stderr, /lamport: process 2 \(p2\) is gone/);
+    assert.notEqual(run?.properties.total, "violated");
+    assert.notEqual(run?.properties.integrity, "violated");
+    assert.equal(run?.properties.validity, "inconclusive");
+    assert.equal(ending.code, 1);
+  },
+);
 
-ioTest("a run without logs that is interrupted is judged by what there is", async () => {
+ioTest("an interrupted run without logs is checked on its partial results", async () => {
   await using group = await Group.start(...plain(2));
   const compare = group.startCompareHere("--messages", "100000", "--log", "none");
   await Promise.all(group.peers.map((peer) => peer.event("started")));

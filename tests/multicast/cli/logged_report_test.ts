@@ -50,7 +50,7 @@ ioTest(
 );
 
 ioTest(
-  "what a damaged log doesn't say is neither lost nor out of order",
+  "messages missing from a damaged log are neither lost nor out of order",
   () =>
     inFolder(async (folder) => {
       const { story, orders } = await reportOn(folder, {

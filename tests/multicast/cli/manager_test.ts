@@ -7,7 +7,7 @@ import { assertRefused, type Ending } from "../../core/cli/processes.ts";
 import { refuses, runHere, startHere } from "../../core/cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 
-ioTest("manager list prints the group, for people and for programs", async () => {
+ioTest("manager list prints the group, as a table and as JSON", async () => {
   await using group = await Group.start(
     ["--topology", "aws-2020", "--region", "eu-west-1"],
     ["--advertise", "192.0.2.7:7001"],
@@ -45,7 +45,7 @@ ioTest("manager list prints the group, for people and for programs", async () =>
   assert.match(rows.toSorted()[1]!, /^p1 +192\.0\.2\.7:7001 +192\.0\.2\.7:\d+ +- +\d+ s ago$/);
 });
 
-ioTest("a manager without a group says so", async () => {
+ioTest("manager list reports an empty group", async () => {
   await using group = await Group.start();
   assert.deepEqual(await list(group.address), {
     code: 0,
@@ -88,7 +88,7 @@ ioTest("whatever else uses a manager's port isn't taken for a manager", async ()
   await served;
 });
 
-ioTest("who leaves is off the list at once, and who is silent for long is given up", async () => {
+ioTest("a peer that leaves is removed immediately, and a silent one after its lease", async () => {
   await using manager = startManager();
   const address = await addressOf(manager);
   await using leaving = startHere(["peer", "--manager", address, "--name", "p0"]);

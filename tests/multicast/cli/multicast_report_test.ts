@@ -48,7 +48,7 @@ async function reportOn(
   return [order, [...multicastReport([order], MADE).story]];
 }
 
-Deno.test("a clock that breaks Lamport's condition is among the verdicts, one that keeps it isn't", async () => {
+Deno.test("Lamport's clock condition is among the verdicts only if it is violated", async () => {
   const [broken] = await reportOn(runOf(["m1@5+1 d0:1@6+2", "r0:1@3+2 d0:1@4+3"]));
   const clock = broken.verdicts.find(({ property }) => property === "clock");
   assert.deepEqual([clock?.outcome, clock?.isPromised], ["violated", false]);

@@ -14,7 +14,7 @@ const ALL = ORDERS.join(",");
 const PROPERTIES = ["integrity", "validity", "agreement", "fifo", "causal", "total"];
 
 ioTest(
-  "between the regions of a cloud each order upholds what it promises, and no more",
+  "between cloud regions each order keeps its promises, and no more",
   async () => {
     await using group = await Group.start(...Array(6).fill(["--topology", "aws-2020"]));
     const ending = await group.compare("--messages", "50", "--order", ALL);
@@ -67,7 +67,7 @@ ioTest(
 );
 
 ioTest(
-  "compare runs all five on the same peers, and judges their logs again alike",
+  "compare runs all five orders on the same peers, and their logs give the same verdicts",
   () =>
     inFolder(async (folder) => {
       await using group = await Group.start(...plain(3));
@@ -108,7 +108,7 @@ const ANSWER_FIRST = [
 ];
 
 ioTest(
-  "logs are judged by what their order promises: an answer first is wrong in causal alone",
+  "logs are checked against their order: a reply before its question violates only causal",
   () =>
     inFolder(async (folder) => {
       for (const order of ["fifo", "causal"]) {

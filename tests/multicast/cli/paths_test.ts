@@ -82,7 +82,7 @@ for (const [name, path] of Object.entries(PATHS)) {
   });
 }
 
-Deno.test("what is lost on the way to many takes little from what is new", () => {
+Deno.test("retransmissions to many receivers barely slow new messages", () => {
   const lossy = { processes: 12, delayMs: 30, bytesPerSecond: 625_000, lastsMs: 8000 };
   const faults = { ...PLAIN_PATH.faults, lossRate: 0.03 };
   const { used } = simulatePath({ ...PLAIN_PATH, seed: 3, ...lossy, faults }).measures;

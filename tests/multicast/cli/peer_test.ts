@@ -9,7 +9,7 @@ import { ioTest } from "../../permissions.ts";
 
 const FAST = ["--interval", "1-3ms"];
 
-ioTest("a peer whose name another one takes ends, and says so", async () => {
+ioTest("a peer whose name is taken over exits with an error", async () => {
   await using group = await Group.start([]);
   const [first] = group.peers;
   const second = group.join("--name", "p0");
@@ -123,7 +123,7 @@ ioTest("a port of --listen is the control port's number too", async () => {
   assert.notEqual(listening.control, control);
 });
 
-ioTest("what is wrong with a peer's options is said in one line", async () => {
+ioTest("a peer's invalid options are reported in one line", async () => {
   await using group = await Group.start();
   const dir = await Deno.makeTempDir();
   try {

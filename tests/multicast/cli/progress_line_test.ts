@@ -9,7 +9,7 @@ Deno.test("the progress line shows how much of the total is done", () => {
   );
 });
 
-Deno.test("who is awaited is named when nothing has moved for a second, the most awaited first", () => {
+Deno.test("awaited processes are named after a second without progress, the most awaited first", () => {
   let now = 0;
   const line = new ProgressLine("none", 3, 3, () => now);
   const awaited = new Map([[0, 1], [2, 2], [1, 1]]);
@@ -28,7 +28,7 @@ Deno.test("who is awaited is named when nothing has moved for a second, the most
   );
 });
 
-Deno.test("who keeps the others from going faster is named, unless nothing moves", () => {
+Deno.test("the slowest process is named, unless there is no progress", () => {
   let now = 0;
   const line = new ProgressLine("fifo", 3, 9, () => now);
   const state = { multicast: 3, delivered: 0, awaited: new Map([[1, 2]]), slowest: 2 };

@@ -66,7 +66,7 @@ ioTest(
   },
 );
 
-ioTest("an order that delivers at once sends one message after the other too", async () => {
+ioTest("an order that delivers immediately also sends one message at a time", async () => {
   const ending = await run(2, [
     "--messages",
     "6",
@@ -86,7 +86,7 @@ ioTest("an order that delivers at once sends one message after the other too", a
   assert.equal(ending.code, 0);
 });
 
-ioTest("runs to warm up come before those that count", async () => {
+ioTest("warm-up runs precede the measured ones", async () => {
   await using group = await Group.start([], []);
   const ending = await group.compare(
     "--messages",
@@ -161,7 +161,7 @@ ioTest(
   },
 );
 
-ioTest("of a run that ended before it began, nothing is said to hold", async () => {
+ioTest("no property is claimed for a run that was stopped before it started", async () => {
   const args = ["--messages", "5", "--order", "causal", "--timeout", "1s"];
   const ending = await run(2, args, "loss=100%");
   const [event] = runsOf(ending);

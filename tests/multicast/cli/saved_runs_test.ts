@@ -122,7 +122,7 @@ ioTest("run.json has all that a report on the logs needs", async () => {
 });
 
 ioTest(
-  "run.json says nothing of senders where all are, and of payloads that are right",
+  "run.json omits senders if all send, and corruption if there is none",
   async () => {
     const experiment = { ...EXPERIMENT, senders: undefined, interval: { minMs: 1, maxMs: 5 } };
     const { metadata, notes } = await keepAndRead(experiment, {

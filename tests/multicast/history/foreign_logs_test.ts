@@ -98,7 +98,7 @@ ben,ben,1
 ben,ann,1
 `;
 
-Deno.test("a witness calls processes what the logs call them", async () => {
+Deno.test("a witness uses the logs' names for processes", async () => {
   const { event, judgement } = await judged({ "deliveries.csv": DISAGREEING });
   const sentence =
     "process ann delivered ann:1 before ben:1, but process ben delivered ben:1 first";
@@ -114,7 +114,7 @@ Deno.test("a witness calls processes what the logs call them", async () => {
 
 const DELIVERY = (sender: string | number) => `{"event":"deliver","sender":"${sender}","seq":1}\n`;
 
-Deno.test("a log whose events name no process belongs to whom the file is named after", async () => {
+Deno.test("a log whose events name no process is attributed by its file name", async () => {
   const cases: [files: string[], senders: string[], names: string[] | null][] = [
     [["0", "1"], ["0", "1"], null],
     [["peer1", "peer2"], ["1", "2"], ["1", "2"]],
@@ -191,7 +191,7 @@ Deno.test("numbers that each process gives to messages itself identify nothing",
   assert.equal((await logs("00", "11")).event.properties.agreement, "violated");
 });
 
-Deno.test("where nothing is understood, nothing holds, and it is said what was found", async () => {
+Deno.test("if no event is recognized, nothing holds, and the kinds found are listed", async () => {
   const strange =
     '{"event":"send","process":0,"seq":1}\n{"event":"delivered","process":0,"seq":1}\n';
   const { run, event } = await judged({ "0.jsonl": strange, "1.jsonl": strange });
@@ -271,7 +271,7 @@ const START = (run: string | null, process: number, order = "fifo") =>
   }\n`;
 const END = (process: number) => `{"event":"end","process":${process},"complete":true}\n`;
 
-Deno.test("runs that are marked in the logs are judged one by one", async () => {
+Deno.test("marked runs are checked one by one", async () => {
   const first = textsOf(runOf(["m1 0:1", "0:1"]));
   const second = textsOf(runOf(["m1 1:1 0:1", "m1 0:1 1:1"]));
   for (const id of [null, "a1"]) {

@@ -21,7 +21,7 @@ function factsOf({ processes, incomplete, returns, journals }: Run): string {
   });
 }
 
-Deno.test("logs keep the views, and are judged as the run itself", async () => {
+Deno.test("logs keep the views, and give the same verdicts as the run", async () => {
   await fc.assert(
     fc.asyncProperty(viewHistories(true), async (history) => {
       const run = runOfHistory(history);

@@ -59,7 +59,7 @@ Deno.test("a trace is written with a line for each fault and flight, omitting de
   );
 });
 
-Deno.test("what is written is read back, of runs with all kinds of faults too", () => {
+Deno.test("traces round-trip, with all kinds of faults", () => {
   assert.deepEqual(readNetworkTrace(write(TRACE), 3), TRACE);
   let length = 0;
   for (let seed = 0; seed < 8; seed++) {
@@ -136,7 +136,7 @@ const WRONG: readonly (readonly [value: unknown, message: string])[] = [
   ],
 ];
 
-Deno.test("what makes no sense is refused in one line", () => {
+Deno.test("an invalid trace is refused in one line", () => {
   readNetworkTrace(JSON.stringify({ flights: [FLIGHT], faults: [PAUSE, CLOG] }), 3);
   for (const [value, message] of WRONG) {
     assert.throws(() => readNetworkTrace(JSON.stringify(value), 3), { message });

@@ -23,7 +23,7 @@ function explaining({ cutLines }: OperationReader): number {
   return cutLines.filter(({ mayExplain }) => mayExplain).length;
 }
 
-Deno.test("a history is read as people write it", async () => {
+Deno.test("a hand-written history is read", async () => {
   const odd = `\ufeff${PUT}\r\n\r\n  \r\nINFO:root:${GET}\r\n\n`;
   const { operations, unreadable } = await read(odd, PUT.replace("c1", "c3"));
   assert.deepEqual(operations.map(({ client }) => client), ["c1", "c2", "c3"]);
@@ -31,7 +31,7 @@ Deno.test("a history is read as people write it", async () => {
   assert.deepEqual(plain(operations[0]), { ...JSON.parse(PUT), failed: false });
 });
 
-Deno.test("without an end, or with null, there was no answer", async () => {
+Deno.test("a missing or null end means no response", async () => {
   const { operations } = await read(
     `${PUT.replace(',"end":2', "")}\n${PUT.replace('"end":2', '"end":null').replace("1", "2")}\n`,
   );
@@ -48,7 +48,7 @@ Deno.test("a line that is written again with the answer counts once", async () =
   assert.deepEqual([failed?.failed, others], [true, []]);
 });
 
-Deno.test("of a last line that breaks off, what is there counts as asked", async () => {
+Deno.test("a truncated last line counts as a request", async () => {
   const known = await read(`${GET}\n{"client":"c1","op":"put","key":"x","value":1,"start":1,"en`);
   assert.deepEqual([known.unreadable, explaining(known)], [0, 0]);
   assert.deepEqual(plain(known.operations[1]), {
@@ -75,7 +75,7 @@ Deno.test("a field without a use can't keep an operation from being shown", asyn
   assert.deepEqual(plain(operations[0]), { ...JSON.parse(GET), failed: false });
 });
 
-Deno.test("what can't be read is named with its file and line", async () => {
+Deno.test("unreadable lines are reported with file and line", async () => {
   const cases: readonly (readonly [string, string])[] = [
     ["hello", "Not JSON"],
     [`${PUT}${GET}`, "Several operations on one line: put each on its own line"],
@@ -141,7 +141,7 @@ Deno.test("nothing else counts as cut off", async () => {
   }
 });
 
-Deno.test("lines are counted alike wherever the chunks end", async () => {
+Deno.test("line numbers don't depend on chunk boundaries", async () => {
   const bytes = new TextEncoder().encode(`${PUT}\r\n\r${GET},\rhello\r\n`);
   const reader = new OperationReader();
   await reader.read(ReadableStream.from(Array.from(bytes, (byte) => Uint8Array.of(byte))), "f");
@@ -176,7 +176,7 @@ Deno.test("an operation with an answer but no end is refused", async () => {
   ) assert.deepEqual((await read(`${text}\n`)).problems, [], text);
 });
 
-Deno.test("a field that comes twice is refused", async () => {
+Deno.test("a duplicate field is refused", async () => {
   for (const name of ['"value"', '"v\\u0061lue" ']) {
     const { problems } = await read(GET.replace("}", `,${name}:2}\n`));
     assert.deepEqual(problems.map(({ reason }) => reason), ['"value" occurs twice: write it once']);

@@ -36,7 +36,7 @@ const FACTS = `{"order":"lamport","seed":3925017943,"messagesPerPeer":2,"isUnpac
   `"version":"0.1.0 (from source)","problems":[],"processes":2,"incomplete":[],` +
   `"latencyOf":"last-delivery","events":[8,8]}\n`;
 
-Deno.test("the logs of b6ae84b are read, and judged as they were then", async () => {
+Deno.test("the logs of b6ae84b are read, and give the same verdicts as then", async () => {
   const [logged, ...others] = await readTexts(LOGS, FACTS);
   assert.deepEqual(others, []);
   assert.deepEqual(logged!.problems, []);

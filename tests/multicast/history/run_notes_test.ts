@@ -34,7 +34,7 @@ const NOTHING: RunNotes = {
   facts: [],
 };
 
-Deno.test("what is kept of a run comes back from its file", () => {
+Deno.test("run notes round-trip through their file", () => {
   const notes: RunNotes = {
     messagesPerPeer: 50,
     senders: 1,
@@ -76,7 +76,7 @@ Deno.test("a simulation's command is the one that replays it", () => {
   assert.equal(readRunNotes({ replay }, 3).command, replay);
 });
 
-Deno.test("what doesn't fit is as if it weren't there", () => {
+Deno.test("invalid notes are treated as absent", () => {
   const wrong: Record<string, unknown>[] = [
     { messagesPerPeer: -1 },
     { messagesPerPeer: 1e8 },
@@ -113,7 +113,7 @@ Deno.test("what doesn't fit is as if it weren't there", () => {
   assert.deepEqual([names.names, names.regions], [["ann", null], [null, "eu"]]);
 });
 
-Deno.test("a command that does more than run this program is none", () => {
+Deno.test("a command that does more than run mpcomm is dropped", () => {
   const commands = [
     "rm -rf /",
     "mpcomm lab; rm -rf /",

@@ -33,7 +33,7 @@ function end(process: number, ...paths: NonNullable<PathEnd["paths"]>): PathEnd 
   return { process, datagrams: 200, paths };
 }
 
-Deno.test("what a process dropped is compared with what the others sent to it", () => {
+Deno.test("a process's drops are compared with the traffic sent to it", () => {
   const to = (q: number, lostRate: number) =>
     ({ ...PATH, to: q, lostRate, limitedBy: "path" }) as const;
   // 200 have come, and a tenth of what the others sent was lost.
@@ -52,7 +52,7 @@ Deno.test("paths from processes that only listened are omitted", () => {
   assert.deepEqual(paths.map(({ from, to }) => [from, to]), [[0, 2], [0, 1]]);
 });
 
-Deno.test("the paths that were in the way come first, then the slow and the long ones", () => {
+Deno.test("bottleneck paths sort first, then slow and long ones", () => {
   const paths = pathsOf([
     end(
       0,
@@ -65,7 +65,7 @@ Deno.test("the paths that were in the way come first, then the slow and the long
   assert.deepEqual(paths.map(({ from, to }) => [from, to]), [[1, 0], [0, 3], [0, 2], [0, 1]]);
 });
 
-Deno.test("paths to nobody are ignored, and numbers have no needless digits", () => {
+Deno.test("paths to unknown processes are ignored, and numbers are rounded", () => {
   const path = { bytesPerSecond: 1234.56, lostRate: 1 / 3, datagramBytes: 1400 };
   const reported = (to: number, roundTripMs: number | null) =>
     ({ ...path, to, roundTripMs, limitedBy: "sender" }) as const;

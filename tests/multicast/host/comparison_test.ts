@@ -90,7 +90,7 @@ function columnsOf(journal: Journal) {
   return Object.values(columns).map((column) => column.slice());
 }
 
-ioTest("who looks on sees while it happens what the journals say afterwards", async () => {
+ioTest("a viewer sees the same events live as the journals have afterwards", async () => {
   const { seen, looks, compared } = await watch(20_000);
   assert.ok(looks > 3, "more than the journals as a whole");
   for (const journal of seen) {
@@ -102,7 +102,7 @@ ioTest("who looks on sees while it happens what the journals say afterwards", as
 });
 
 ioTest(
-  "who looks on sees no more than the limit; the journals are whole all the same",
+  "a viewer gets no more than the limit, and the journals are still complete",
   async () => {
     const { seen, compared } = await watch(120);
     for (const journal of seen) {
@@ -137,7 +137,7 @@ async function firstRequest(isWatched: boolean): Promise<Record<string, unknown>
   return await heard.promise;
 }
 
-ioTest("where nobody looks on, nothing is different on the wire", async () => {
+ioTest("without a viewer, the wire traffic is unchanged", async () => {
   const before = ["type", "order", "messages", "outstanding", "intervalMinMs", "intervalMaxMs"];
   const more = ["payloadBytes", "seed", "log", "run", "members", "process", "silenceMs"];
   const all = [...before, ...more].sort();
@@ -169,7 +169,7 @@ function writeOne(journal: Journal): void {
   journal.deliver(0, 1, NaN, 1001);
 }
 
-ioTest("what a peer still says of the run before is no part of this one", async () => {
+ioTest("a peer's leftovers from the previous run are ignored", async () => {
   const { compared, seen } = await runWith(async (say) => {
     const old = handOver(0, (journal) => {
       for (let seq = 1; seq <= 5; seq++) journal.deliver(0, seq, NaN, seq);
@@ -210,7 +210,7 @@ ioTest("each process's progress is reported", async () => {
   assert.deepEqual(known.at(-1), [3, 2]);
 });
 
-ioTest("a log whose process failed while it handed it over lacks its end", async () => {
+ioTest("a log whose process failed during the transfer is truncated", async () => {
   const { compared: { run } } = await runWith(async (say) => {
     for (const reply of [ACCEPTED, ...handOver(0, writeOne)]) await say(reply);
     await say({ type: "error", reason: "The disk is on fire" });
@@ -257,7 +257,7 @@ ioTest("the slowest process is reported while it limits the others", async () =>
   await comparison.close();
 });
 
-ioTest("what both ends know of a path is put together", async () => {
+ioTest("both ends' measurements of a path are combined", async () => {
   const path = { roundTripMs: 40, bytesPerSecond: 1e6, lostRate: 0.02, datagramBytes: 1400 };
   const compare = async (more: (start: Start) => Partial<End>) => {
     const script: PeerScript = async (say, start) => {

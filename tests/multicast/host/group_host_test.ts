@@ -126,6 +126,6 @@ ioTest("a group with an older client works, and its members never change", async
   await runWithClient(null);
 });
 
-ioTest("a client that seals as docs/PROTOCOL.md says takes part in a closed group", async () => {
+ioTest("a client that seals as in docs/PROTOCOL.md takes part in a closed group", async () => {
   await runWithClient(new Uint8Array(32).fill(7));
 });

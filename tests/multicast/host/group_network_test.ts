@@ -75,7 +75,7 @@ Deno.test("a group's messages, views and states all travel in datagrams", () => 
   assert.deepEqual(wire.nodes.map(({ network }) => network.malformed), [0, 0, 0]);
 });
 
-Deno.test("only what nobody can have meant is malformed", () => {
+Deno.test("only undecodable datagrams count as malformed", () => {
   const wire = new Wire();
   const [{ group, network }] = wire.nodes as [(typeof wire.nodes)[number]];
   group.found(GROUP, MEMBERS, 0);

@@ -88,38 +88,41 @@ async function open(
   return peers;
 }
 
-ioTest("a group that can go on does so without a process that ends, whose log counts", async () => {
-  await using stack = new AsyncDisposableStack();
-  const gone = Promise.withResolvers<void>();
-  const survive: PeerScript = async (say, { process }) => {
-    for (const reply of [PLAYS, RUNNING, ...ownMessage(process)]) await say(reply);
-    await gone.promise;
-    for (const reply of [view(2, [0, 1], [2]), END]) await say(reply);
-  };
-  const peers = await open(stack, [survive, survive, async (say, { process }) => {
-    for (const reply of [PLAYS, RUNNING, ...ownMessage(process)]) await say(reply);
-    await peers[2]![Symbol.asyncDispose]();
-    gone.resolve();
-  }]);
-  const { compared: { run: { journals, incomplete, cut }, problems }, news: events } = await run(
-    peers,
-  );
-  assert.deepEqual(journals.get(2)!.length, 1);
-  assert.deepEqual(journals.get(0)!.views.map(({ number }) => number), [2]);
-  assert.deepEqual([incomplete, cut], [new Set([2]), new Set([2])]);
-  assert.deepEqual(problems.map(({ process, culprit }) => [process, culprit]), [[2, true]]);
-  assert.deepEqual(events.map(({ type }) => type).sort(), ["gone", "view"]);
-  const change = events.find(({ type }) => type === "view");
-  assert.deepEqual(change, {
-    type: "view",
-    number: 2,
-    members: [0, 1],
-    joined: [],
-    pauseMs: 7,
-    left: [{ process: 2, why: "ended" }],
-  });
-  for (const peer of peers.slice(0, 2)) assert.ok(!peer.requests.includes("finish"));
-});
+ioTest(
+  "a group with view changes continues without a dead process, whose log still counts",
+  async () => {
+    await using stack = new AsyncDisposableStack();
+    const gone = Promise.withResolvers<void>();
+    const survive: PeerScript = async (say, { process }) => {
+      for (const reply of [PLAYS, RUNNING, ...ownMessage(process)]) await say(reply);
+      await gone.promise;
+      for (const reply of [view(2, [0, 1], [2]), END]) await say(reply);
+    };
+    const peers = await open(stack, [survive, survive, async (say, { process }) => {
+      for (const reply of [PLAYS, RUNNING, ...ownMessage(process)]) await say(reply);
+      await peers[2]![Symbol.asyncDispose]();
+      gone.resolve();
+    }]);
+    const { compared: { run: { journals, incomplete, cut }, problems }, news: events } = await run(
+      peers,
+    );
+    assert.deepEqual(journals.get(2)!.length, 1);
+    assert.deepEqual(journals.get(0)!.views.map(({ number }) => number), [2]);
+    assert.deepEqual([incomplete, cut], [new Set([2]), new Set([2])]);
+    assert.deepEqual(problems.map(({ process, culprit }) => [process, culprit]), [[2, true]]);
+    assert.deepEqual(events.map(({ type }) => type).sort(), ["gone", "view"]);
+    const change = events.find(({ type }) => type === "view");
+    assert.deepEqual(change, {
+      type: "view",
+      number: 2,
+      members: [0, 1],
+      joined: [],
+      pauseMs: 7,
+      left: [{ process: 2, why: "ended" }],
+    });
+    for (const peer of peers.slice(0, 2)) assert.ok(!peer.requests.includes("finish"));
+  },
+);
 
 ioTest(
   "no failure timeout is sent with an old member, without an order, or without logs",
@@ -147,7 +150,7 @@ ioTest(
   },
 );
 
-Deno.test("an older manager says of nobody whether it can go on", () => {
+Deno.test("an older manager doesn't report support for view changes", () => {
   const address = { host: "127.0.0.1", port: 1 };
   const member = { udp: address, control: address, region: null, ageMs: 0 };
   const outdated = (...members: (boolean | undefined)[]) =>
@@ -204,7 +207,7 @@ ioTest(
   },
 );
 
-ioTest("what is planned is asked of those whom it concerns", async () => {
+ioTest("planned faults are sent to the processes concerned", async () => {
   await using stack = new AsyncDisposableStack();
   const script: PeerScript = async (say, { process }) => {
     await say(PLAYS);
@@ -225,7 +228,7 @@ ioTest("what is planned is asked of those whom it concerns", async () => {
   assert.deepEqual(events.map(({ type }) => type).sort(), ["cut", "stop"]);
 });
 
-ioTest("who is left out when the others have finished is not waited for", async () => {
+ioTest("an excluded process isn't waited for once the others have finished", async () => {
   await using stack = new AsyncDisposableStack();
   const finish: PeerScript = async (say, { process }) => {
     for (const reply of [PLAYS, ...ownMessage(process), view(2, [0, 1], [2]), END]) {
@@ -243,7 +246,7 @@ ioTest("who is left out when the others have finished is not waited for", async 
   assert.ok(events.every(({ type }) => type !== "lost"), "the others have finished");
 });
 
-ioTest("a run ends soon if too few have survived, and says so", async () => {
+ioTest("a run without enough survivors ends soon, with an event", async () => {
   const survivors = async (dead: number) => {
     await using stack = new AsyncDisposableStack();
     const peers: FakePeer[] = await open(

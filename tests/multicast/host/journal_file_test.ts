@@ -24,7 +24,7 @@ function fullDisk(): Disposable {
   return { [Symbol.dispose]: () => Deno.FsFile.prototype.write = write };
 }
 
-ioTest("a run's events are in the file while it goes on, each once", async () => {
+ioTest("a run's events are written during the run, each once", async () => {
   using dir = new TemporaryFolder();
   const path = `${dir}/b.jsonl`;
   const log = await JournalFile.open(path, failOnWarning);
@@ -65,7 +65,7 @@ ioTest("views are in the file where they began, each once", async () => {
   assert.equal(await Deno.readTextFile(path), FIRST_LINE + lines + lastLine(true));
 });
 
-ioTest("a run goes on a line of its own behind what a killed process left", async () => {
+ioTest("a run starts on a new line after a killed process's partial line", async () => {
   using dir = new TemporaryFolder();
   const path = `${dir}/b.jsonl`;
   await Deno.writeTextFile(path, '{"event":"deli');
@@ -79,7 +79,7 @@ ioTest("a run goes on a line of its own behind what a killed process left", asyn
   );
 });
 
-ioTest("a full disk is reported for each run, and nobody waits for it", async () => {
+ioTest("a full disk is reported for each run, and blocks nothing", async () => {
   using dir = new TemporaryFolder();
   const path = `${dir}/b.jsonl`;
   const warnings: string[] = [];

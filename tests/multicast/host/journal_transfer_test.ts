@@ -46,7 +46,7 @@ Deno.test("an empty journal is sent as no chunk at all", () => {
   assert.deepEqual([...journalChunks(new Journal(0))], []);
 });
 
-Deno.test("journals of every length around the chunk's come back as they were", () => {
+Deno.test("journals of every length around the chunk size round-trip", () => {
   const around = [1, 2, MAX_LOG_EVENTS - 1, MAX_LOG_EVENTS, MAX_LOG_EVENTS + 1, 3 * MAX_LOG_EVENTS];
   for (const length of around) {
     const journal = new Journal(1);
@@ -59,7 +59,7 @@ Deno.test("journals of every length around the chunk's come back as they were", 
   }
 });
 
-Deno.test("a journal that is sent in parts comes back as it was, wherever it is cut", () => {
+Deno.test("a journal sent in parts round-trips, wherever it is split", () => {
   const length = 2 * MAX_LOG_EVENTS + 10;
   const journal = new Journal(1);
   for (let i = 1; i <= length; i++) journal.deliver(0, i, i, i / 4);
@@ -74,7 +74,7 @@ Deno.test("a journal that is sent in parts comes back as it was, wherever it is 
   assert.deepEqual([...journalChunks(journal, 7, 7)], []);
 });
 
-Deno.test("any journal comes back as it was", () => {
+Deno.test("any journal round-trips", () => {
   const event = fc.record({
     kind: fc.constantFrom(0, 1, 2),
     sender: fc.nat(2),
@@ -202,7 +202,7 @@ function grow(journal: Journal, events: number): void {
   for (let i = 0; i < events; i++) journal.deliver(0, journal.length + 1, i, i / 4);
 }
 
-Deno.test("what is sent along and the rest together are the journal", async () => {
+Deno.test("the streamed events and the rest add up to the journal", async () => {
   const journal = new Journal(1);
   const receiver = new Receiver();
   const transfer = new JournalTransfer(journal, receiver);
@@ -240,7 +240,7 @@ function byHand(): { tick(): void } & Disposable {
   };
 }
 
-Deno.test("nothing is added while the receiver doesn't take what was sent before", async () => {
+Deno.test("streaming pauses while the previous batch is pending", async () => {
   const journal = new Journal(1);
   const receiver = new Receiver();
   using clock = byHand();
@@ -293,7 +293,7 @@ function beginView(journal: Journal, number: number): ViewBegun {
   return { type: "view", ...view };
 }
 
-Deno.test("views come after the events before them, whenever those are sent", async () => {
+Deno.test("views follow their preceding events, whenever those are sent", async () => {
   const journal = new Journal(1);
   const receiver = new Receiver();
   const transfer = new JournalTransfer(journal, receiver);
@@ -347,7 +347,7 @@ Deno.test("a journal of which nothing is wanted early is sent afterwards", async
   assert.deepEqual(receiver.lengths, [2]);
 });
 
-Deno.test("a connection that ends during the transfer ends it", async () => {
+Deno.test("a closed connection aborts the transfer", async () => {
   const journal = new Journal(1);
   const receiver = new Receiver();
   grow(journal, 20_000);

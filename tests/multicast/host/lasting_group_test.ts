@@ -23,7 +23,7 @@ function haveDelivered(peers: readonly PeerProcess[], count: number): boolean {
   return peers.every(({ deliveredCount }) => deliveredCount >= count);
 }
 
-ioTest("one of five is killed under load, and the others go on", async () => {
+ioTest("one of five is killed under load, and the others continue", async () => {
   await using group = await PeerGroup.start(5, { messages: 2000, patienceMs: 20_000 });
   const killed = group.peers[2]!;
   const others = group.peers.filter((peer) => peer !== killed);
@@ -81,14 +81,17 @@ ioTest("a process pauses on request, and then continues", async () => {
   assertSameLogs(group.peers);
 });
 
-ioTest("who is cut off stops, says from whom, and comes back when the cut is over", async () => {
-  await using group = await PeerGroup.start(3, { messages: 100, patienceMs: 300 });
-  const [first, second, alone] = group.peers as [PeerProcess, PeerProcess, PeerProcess];
-  await group.until("group", () => haveDelivered(group.peers, 300));
-  alone.say({ type: "cut", from: [0, 1], ms: 4000 });
-  await group.until("view without it", () => isView([first, second], 0, 1));
-  await group.until("halt", () => alone.progress!.haltedBy?.join() === "0,1");
-  await group.until("view with all", () => isView(group.peers, 0, 1, 2));
-  await group.finish(group.peers);
-  assertSameLogs(group.peers);
-});
+ioTest(
+  "a partitioned process blocks, names the unreachable members, and rejoins after the cut",
+  async () => {
+    await using group = await PeerGroup.start(3, { messages: 100, patienceMs: 300 });
+    const [first, second, alone] = group.peers as [PeerProcess, PeerProcess, PeerProcess];
+    await group.until("group", () => haveDelivered(group.peers, 300));
+    alone.say({ type: "cut", from: [0, 1], ms: 4000 });
+    await group.until("view without it", () => isView([first, second], 0, 1));
+    await group.until("halt", () => alone.progress!.haltedBy?.join() === "0,1");
+    await group.until("view with all", () => isView(group.peers, 0, 1, 2));
+    await group.finish(group.peers);
+    assertSameLogs(group.peers);
+  },
+);

@@ -91,7 +91,7 @@ async function serve(member: Member, handler: ConnectionHandler) {
   return { untilAsked, close: () => server.close() };
 }
 
-ioTest("a process that is killed is known to have ended", async () => {
+ioTest("a killed process is proven to have exited", async () => {
   const member = memberAt(freePort());
   const process = new MemberProcess(member);
   await process.until(0);
@@ -145,27 +145,30 @@ for (const [what, identityOf] of Object.entries(UNPROVEN)) {
   });
 }
 
-ioTest("another program at the port proves nothing, nor does a port where nobody was", async () => {
-  const other = memberAt(freePort());
-  const { untilAsked, close } = await serve(other, async (connection) => {
-    await connection.receive();
-    await connection.send({ type: "error", reason: "What?" });
-  });
-  const absent: Member = { ...memberAt(freePort()), id: 2 };
-  const last: Member = { ...memberAt(freePort()), id: 3 };
-  const process = new MemberProcess(last);
-  await process.until(0);
-  await using watcher = new Watcher();
-  watcher.watch(other, absent, last);
-  await untilAsked(2);
-  await close();
-  await process.until(2);
-  await process.kill();
-  await watcher.untilEnded(last);
-  assert.deepEqual(watcher.ended, [last]);
-});
+ioTest(
+  "another program at the port proves nothing, nor does a port that was never open",
+  async () => {
+    const other = memberAt(freePort());
+    const { untilAsked, close } = await serve(other, async (connection) => {
+      await connection.receive();
+      await connection.send({ type: "error", reason: "What?" });
+    });
+    const absent: Member = { ...memberAt(freePort()), id: 2 };
+    const last: Member = { ...memberAt(freePort()), id: 3 };
+    const process = new MemberProcess(last);
+    await process.until(0);
+    await using watcher = new Watcher();
+    watcher.watch(other, absent, last);
+    await untilAsked(2);
+    await close();
+    await process.until(2);
+    await process.kill();
+    await watcher.untilEnded(last);
+    assert.deepEqual(watcher.ended, [last]);
+  },
+);
 
-ioTest("a process answers those who mean it, as soon as it is who they mean", async () => {
+ioTest("a process answers a watcher once it is the requested member", async () => {
   const member = memberAt(freePort());
   await using watched = new Watcher();
   await watched.lifelines.listen(member);

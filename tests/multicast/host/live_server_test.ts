@@ -159,7 +159,7 @@ function publishMuch(feed: LiveServer["feed"]): { readonly ids: number[]; readon
   return { ids, bytes: text.length * ids.length };
 }
 
-ioTest("who takes nothing is sent away", async () => {
+ioTest("a stalled viewer is dropped", async () => {
   await using live = await open({ stallMs: 2000 });
   const { server, feed, port } = live;
   using _ = await stall(port);
@@ -191,7 +191,7 @@ ioTest("a viewer that has read everything may wait indefinitely", async () => {
   await reader.cancel();
 });
 
-ioTest("who takes nothing holds nobody up", async () => {
+ioTest("a stalled viewer doesn't block the others", async () => {
   await using live = await open({ stallMs: 60_000 });
   const { server, feed, port } = live;
   using _ = await stall(port);
@@ -205,7 +205,7 @@ ioTest("who takes nothing holds nobody up", async () => {
   await reader.cancel();
 });
 
-ioTest("there is room for so many viewers, and then again when one has left", async () => {
+ioTest("viewers are limited, and a slot is freed when one leaves", async () => {
   await using live = await open();
   const { server, feed } = live;
   const places = Array.from({ length: 16 }, () => Viewer.open(server.url));
@@ -313,7 +313,7 @@ ioTest("the server closes in time although a viewer has stalled", async () => {
   await untilReaders(feed, 0);
 });
 
-ioTest("it ends when the last viewer has everything", async () => {
+ioTest("the server closes when the last viewer has everything", async () => {
   const server = await LiveServer.open(LOOPBACK, "");
   const viewer = await Viewer.open(server.url);
   server.feed.publish({ text: "x".repeat(5_000_000) });
@@ -339,7 +339,7 @@ ioTest("a port that is taken is named, and IPv6 addresses have their brackets", 
   await any.close(1000);
 });
 
-ioTest("in a closed group, only those who have the link see the page and its events", async () => {
+ioTest("in a closed group, the page and its events require the link's token", async () => {
   const server = await LiveServer.open(LOOPBACK, "<p>the page</p>", { isClosed: true });
   const { origin, pathname } = new URL(server.url);
   assert.match(pathname, /^\/[\w-]{22}\/$/);

@@ -25,7 +25,7 @@ function journalOf(process: number, seqs: number[]): Journal {
 const LINE = (process: number, seq = 1) =>
   `{"event":"deliver","process":${process},"sender":0,"seq":${seq}}\n`;
 
-ioTest("runs come back as they were written, one folder an order", async () => {
+ioTest("runs round-trip, with one folder per order", async () => {
   using dir = new TemporaryFolder();
   const journals = [journalOf(0, [1, 2]), journalOf(1, [1]), journalOf(2, [])];
   await writeRun(`${dir}`, "lamport", journals, FACTS);
@@ -76,7 +76,7 @@ const TRACE: NetworkTrace = {
   healedAt: null,
 };
 
-ioTest("what the network did stays beside the logs until there are others", async () => {
+ioTest("a network trace stays next to the logs until they are replaced", async () => {
   using dir = new TemporaryFolder();
   const folder = await writeRun(`${dir}`, "fifo", [journalOf(0, [1])], FACTS, TRACE);
   assert.deepEqual(await readTrace(folder, 3), TRACE);
@@ -85,7 +85,7 @@ ioTest("what the network did stays beside the logs until there are others", asyn
   assert.equal(await readTrace(folder, 3), null);
 });
 
-ioTest("what is no trace is one line that names it", async () => {
+ioTest("an invalid trace is reported in one line that names it", async () => {
   using dir = new TemporaryFolder();
   const file = `${dir}/network.json`;
   await Deno.writeTextFile(file, "{}");
@@ -128,7 +128,7 @@ ioTest("without run.json the highest number seen is the last process", async () 
   assert.equal((damaged as Set<number>).size, 0);
 });
 
-ioTest("a log that was cut off is damaged, and what it had is said", async () => {
+ioTest("a truncated log is damaged, and its event count is reported", async () => {
   using dir = new TemporaryFolder();
   const journals = [journalOf(0, [1, 2]), journalOf(1, [1, 2]), journalOf(2, [])];
   const folder = await writeRun(`${dir}`, "fifo", journals, { ...FACTS, incomplete: new Set() });
@@ -197,7 +197,7 @@ ioTest("a file without an identifiable process is reported, and the rest is read
   assert.equal(read!.unreadable, 1);
 });
 
-ioTest("what can't be checked is one line that names the culprit", async () => {
+ioTest("an uncheckable folder is reported in one line that names the cause", async () => {
   using dir = new TemporaryFolder();
   const fails = async (path: string, message: string) => {
     await assert.rejects(readRuns(path), { name: "Error", message });

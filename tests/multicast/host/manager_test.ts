@@ -59,7 +59,7 @@ async function names(address: Address): Promise<string[]> {
 /** However busy the machine is, nobody gives up. */
 const PATIENT = { timeoutMs: BOUND_MS, closeMs: BOUND_MS };
 
-ioTest("who registers is in the list, who deregisters isn't", async () => {
+ioTest("registering adds a process to the list, and deregistering removes it", async () => {
   const { manager, clock, address } = await stoppedManager();
   assert.deepEqual(await listMembers(address), []);
   const ada = await Registration.open(
@@ -87,7 +87,7 @@ ioTest("who registers is in the list, who deregisters isn't", async () => {
   await manager.close();
 });
 
-ioTest("many processes can register at once", async () => {
+ioTest("many processes can register concurrently", async () => {
   const { manager, address } = await stoppedManager();
   const group = await Promise.all(
     Array.from(
@@ -101,7 +101,7 @@ ioTest("many processes can register at once", async () => {
   await manager.close();
 });
 
-ioTest("a process that doesn't renew disappears when its lease ends", async () => {
+ioTest("a process that doesn't renew disappears when its lease expires", async () => {
   const changes = new Events<MembershipChange>();
   const { manager, clock, address } = await stoppedManager({ onChange: changes.push });
   await askManager(address, { type: "register", ...registrant("ada", 1000) });
@@ -131,7 +131,7 @@ ioTest("a process that doesn't renew disappears when its lease ends", async () =
   await manager.close();
 });
 
-ioTest("the end of a lease is noticed even if nobody asks", async () => {
+ioTest("a lease expires even without requests", async () => {
   const changes = new Events<MembershipChange>();
   const manager = await ManagerServer.listen(LOOPBACK, { leaseMs: 20, onChange: changes.push });
   await askManager(manager.address, { type: "register", ...registrant("ada", 1000) });
@@ -201,7 +201,7 @@ ioTest("a process that was paused beyond its lease registers again", async () =>
   await manager.close();
 });
 
-ioTest("the latest of two processes with one name wins, and the other gives up", async () => {
+ioTest("the later of two processes with one name wins, and the other stops renewing", async () => {
   const states = new Events<RegistrationState>();
   const { manager } = await stoppedManager({ leaseMs: 300 });
   const first = await Registration.open(manager.address, registrant("ada", 1000), {
@@ -231,7 +231,7 @@ ioTest("the latest of two processes behind one UDP address wins", async () => {
   await manager.close();
 });
 
-ioTest("an unspecified host becomes the one that the registration came from", async () => {
+ioTest("an unspecified host is replaced by the registration's source", async () => {
   for (const [listen, any] of [["127.0.0.1", "0.0.0.0"], ["::1", "::"]] as const) {
     const manager = await ManagerServer.listen({ host: listen, port: 0 });
     const registration = await Registration.open(manager.address, {
@@ -286,7 +286,7 @@ ioTest("a member with an unreachable address is warned once", async () => {
   }
 });
 
-ioTest("a full group says so, and a place that gets free can be taken", async () => {
+ioTest("a full group refuses registrations until a member leaves", async () => {
   const { manager, address } = await stoppedManager({ maxMembers: 1 });
   const ada = await Registration.open(address, registrant("ada", 1000));
   await assert.rejects(
@@ -300,7 +300,7 @@ ioTest("a full group says so, and a place that gets free can be taken", async ()
   await manager.close();
 });
 
-ioTest("where there is no manager, one line says so", async () => {
+ioTest("a missing manager is reported in one line", async () => {
   const { manager, address } = await stoppedManager();
   await manager.close();
   const message =
@@ -367,7 +367,7 @@ ioTest("a process whose lease has expired is listed as lost until it is replaced
 });
 
 ioTest(
-  "requests may be pipelined on one connection; a wrong one is answered and ends it",
+  "requests may be pipelined; an invalid one gets an error and closes the connection",
   async () => {
     const { manager, address } = await stoppedManager();
     const conn = await Deno.connect({ hostname: address.host, port: address.port });
@@ -388,7 +388,7 @@ ioTest(
   },
 );
 
-ioTest("garbage, silence and half a request at the manager's port disturb nobody", async () => {
+ioTest("garbage, silence and partial requests at the manager's port are harmless", async () => {
   const manager = await ManagerServer.listen(LOOPBACK);
   const { host: hostname, port } = manager.address;
   const inputs = [

@@ -6,7 +6,7 @@ function read(payload: Uint8Array): string {
   return new TextDecoder().decode(payload);
 }
 
-Deno.test("a payload names its sender and number, and goes on with text", () => {
+Deno.test("a payload has its sender, its number and filler text", () => {
   const payloads = new Payloads(40);
   assert.equal(read(payloads.make(3, 17)), "3:17 y dog and the lamp goes on and on; ");
   assert.equal(read(payloads.make(0, 1)), "0:1 he quick brown fox jumps over the la");

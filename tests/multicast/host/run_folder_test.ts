@@ -112,7 +112,7 @@ ioTest("a run without events replaces no other one, unless nothing was to be don
 });
 
 ioTest(
-  "of commands that write to the same folder at once, the last one's run is whole",
+  "of concurrent writers to one folder, the last one's run is complete",
   async () => {
     using dir = new TemporaryFolder();
     await Promise.all([

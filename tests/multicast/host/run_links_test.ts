@@ -25,7 +25,7 @@ function delays(source: LinkSource, self: number, regions: (string | null)[]) {
   return delaysOf(linksOf(source, self, regions), self, regions.length);
 }
 
-Deno.test("a process knows the least delays of its own links to the others", () => {
+Deno.test("a process reports the minimum delays of its links", () => {
   assert.deepEqual(delays(emulated, 0, [null, null, null]), [null, 35, 1]);
   assert.deepEqual(delays(emulated, 1, [null, null, "us"]), [35, null, 0]);
   const link = parseLinkSpec("delay=7ms");
@@ -52,7 +52,7 @@ Deno.test("no delays are reported if no link has one", () => {
   assert.equal(delays({ ...plain, link: wild }, 0, [null, null]), null, "it may take no time");
 });
 
-Deno.test("a process is in its own region, or in that whose turn it is", () => {
+Deno.test("a process is in its own region, or in one assigned in turn", () => {
   assert.equal(placeOf(emulated, 3), "us");
   assert.equal(placeOf({ ...emulated, region: "eu" }, 3), "eu");
   assert.equal(placeOf({ topology: null, region: null, link: null }, 3), null);

@@ -57,7 +57,7 @@ ioTest("a comparison server that stops sending its heartbeats loses its run", as
 });
 
 ioTest(
-  "one that says that it is there keeps its run, and so does one that promised nothing",
+  "a server that sends heartbeats keeps its run, and so does one that never promised any",
   async () => {
     await using open = await openPeer();
     using owner = await open.connect();
@@ -82,7 +82,7 @@ ioTest("of two that start a run at the same moment one gets the peer", async () 
 });
 
 ioTest(
-  "a comparison server says that it is there, but only to peers that understand it",
+  "a comparison server sends heartbeats only to peers that support them",
   async () => {
     const released = Promise.withResolvers<void>();
     await using knowing = await FakePeer.open("a", async (say) => {

@@ -55,7 +55,7 @@ class Pair {
   }
 }
 
-Deno.test("what is sent far away takes turns at all ports that answer", async () => {
+Deno.test("traffic on a long path rotates over all ports that answer", async () => {
   const pair = new Pair();
   const counts = await pair.send(1400, 900);
   assert.deepEqual(Object.keys(counts), ["7000", "7001", "7002"]);
@@ -63,7 +63,7 @@ Deno.test("what is sent far away takes turns at all ports that answer", async ()
   assert.deepEqual(pair.asked, [7000, 7001, 7002, 7003]);
 });
 
-Deno.test("a port that is closed later is given up, and used again when it answers", async () => {
+Deno.test("a port that closes is abandoned, and used again when it answers", async () => {
   const pair = new Pair();
   await pair.send(1400, 900);
   pair.open = [7002];
@@ -74,7 +74,7 @@ Deno.test("a port that is closed later is given up, and used again when it answe
   assert.deepEqual(Object.keys(await pair.send(1400, 900)), ["7000", "7001", "7002"]);
 });
 
-Deno.test("nothing goes to a side port that hasn't answered for a while, however little is sent", async () => {
+Deno.test("a silent side port isn't used, however little is sent", async () => {
   const pair = new Pair();
   await pair.send(1400, 900);
   for (let i = 0; i < 20; i++) {
@@ -83,7 +83,7 @@ Deno.test("nothing goes to a side port that hasn't answered for a while, however
   }
 });
 
-Deno.test("neighbours, and those who get little, are sent everything at one port", async () => {
+Deno.test("nearby and low-traffic members get everything at the main port", async () => {
   const near = new Pair();
   near.roundTripMs = 2;
   assert.deepEqual(await near.send(1400, 3000), { 7000: 1000 });
@@ -92,7 +92,7 @@ Deno.test("neighbours, and those who get little, are sent everything at one port
   assert.deepEqual([...near.asked, ...quiet.asked], []);
 });
 
-Deno.test("repairs go to the port where all is received, whatever has happened to the others", () => {
+Deno.test("repairs always go to the main port", () => {
   const members = [OWN, MAIN].map(({ hostname: host, port }, id) => {
     return { id, life: 0, name: `${id}`, host, port };
   });

@@ -117,7 +117,7 @@ ioTest(
   },
 );
 
-ioTest("a replaced member keeps reporting, and leaves the list when it ends", async () => {
+ioTest("a replaced member keeps reporting, and deregisters when it exits", async () => {
   await using manager = await listen({ leaseMs: 60, now: () => 0 });
   const replaced = Promise.withResolvers<void>();
   await using a = await open(manager.address, "a", 1, {
@@ -213,7 +213,7 @@ ioTest(
   },
 );
 
-ioTest("an operator's request is refused for a member that is heard", async () => {
+ioTest("an operator's request is refused for a member that still renews", async () => {
   const clock = { ms: 0 };
   await using manager = await listen({ now: () => clock.ms });
   await register(manager.address, "a", 1);
@@ -252,7 +252,7 @@ ioTest("a member of a group of programs waits for its manager, with one warning"
 });
 
 ioTest(
-  "the wait for a manager ends with the signal, or if another program has the port",
+  "the wait for a manager stops at the signal, or if another program has the port",
   async () => {
     const stop = new AbortController();
     const retry = { signal: stop.signal, onTrouble: () => stop.abort(new Error("stopped")) };

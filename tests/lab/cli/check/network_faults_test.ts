@@ -49,7 +49,7 @@ Deno.test("a closed port is named with both ends, and once if it is closed for a
   ]);
 });
 
-Deno.test("a name that others don't know is a fault of the inventory, whatever the port", () => {
+Deno.test("an unresolvable name is a fault of the inventory, regardless of the port", () => {
   assert.deepEqual(said((path) => />2/.test(path) ? "unknown" : undefined), [
     "all other hosts can't look up tokyo.test: write address=ADDR on the line of tokyo",
   ]);

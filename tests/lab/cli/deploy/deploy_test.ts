@@ -19,7 +19,7 @@ function test(name: string, count: number, fn: (site: DeployedHosts) => Promise<
   });
 }
 
-test("a deployment begins and ends with empty hosts, and has the run's code", 2, async (site) => {
+test("a deployment leaves the hosts empty, and exits with the run's code", 2, async (site) => {
   await site.atLogin("b", "printf 'and more'");
   const { stderr: early } = await site.deploy(1, "run");
   assert.match(early, /a: can't start a run: the manager isn't running \("up" starts it\)$/m);
@@ -49,7 +49,7 @@ test("a deployment begins and ends with empty hosts, and has the run's code", 2,
   await site.deploy(0, "down");
 });
 
-test("nothing changes under a run, and all who follow it get its results", 2, async (site) => {
+test("nothing changes during a run, and every follower gets its results", 2, async (site) => {
   const inventory = await site.hosts.read();
   await site.deploy(0, "up");
   const { stdout: status } = await site.deploy(0, "status");
@@ -97,7 +97,7 @@ test("nothing changes under a run, and all who follow it get its results", 2, as
   assert.equal(running, 1);
 });
 
-test("a run that is killed, stopped or left alone has its end and its results", 1, async (site) => {
+test("a killed, stopped or unattended run has an exit code and results", 1, async (site) => {
   await site.deploy(0, "up");
   await using run = site.start("run", ...WAITING);
   await run.output(/^option: 9$/m);
@@ -165,7 +165,7 @@ test("nothing is removed while the results of a run haven't been fetched", 1, as
   assert.equal(site.deployed(), "");
 });
 
-test("all takes down only what it has started itself", 3, async (site) => {
+test("deploy all takes down only the processes that it started", 3, async (site) => {
   const three = await site.hosts.read();
   const two = three.replace(/^c .*\n/m, "");
   await site.hosts.write(two);
@@ -194,7 +194,7 @@ test("all takes down only what it has started itself", 3, async (site) => {
   assert.equal(site.deployed(), "b");
 });
 
-test("inventories that share hosts touch only what is theirs", 3, async (site) => {
+test("inventories that share hosts touch only their own processes", 3, async (site) => {
   const three = await site.hosts.read();
   const [port] = /(?<=manager-port=)\d+/.exec(three)!;
   await site.hosts.write(three.replace(/^c .*\n/m, ""));
@@ -287,7 +287,7 @@ test("one secret closes a deployment, for later calls and hosts too", 3, async (
   assert.notEqual(await Deno.readTextFile(site.file("c", "run/peer.pid")), old);
 });
 
-test("calls that begin a deployment at once agree on its secret", 2, async (site) => {
+test("concurrent calls that start a deployment agree on its secret", 2, async (site) => {
   const calls = ["up", "up", "up"].map((verb) => site.start(verb));
   for (const call of calls) assert.equal((await call.end()).code, 0);
   const files = [["a", "manager"], ["a", "peer"], ["b", "peer"]] as const;
@@ -383,7 +383,7 @@ test(
   },
 );
 
-test("one at a time works on a host, and who has died is not waited for", 1, async (site) => {
+test("a host's lock admits one call at a time, and a dead holder is skipped", 1, async (site) => {
   await Deno.mkdir(site.file("a", "run"), { recursive: true });
   // The process that reused the PID is still running.
   await Deno.symlink(String(Deno.pid), site.file("a", "run/lock.0"));
@@ -400,7 +400,7 @@ test("one at a time works on a host, and who has died is not waited for", 1, asy
   assert.equal(site.deployed(), "");
 });
 
-test("nobody takes a run that is just starting for one that was killed", 1, async (site) => {
+test("a run that is just starting isn't reported as killed", 1, async (site) => {
   await site.deploy(0, "up");
   const slow = 'touch ~/starts; until [ -f ~/go ]; do sleep 0; done; exec /usr/bin/setsid "$@"';
   await site.hosts.plant("a", "setsid", slow);
@@ -453,7 +453,7 @@ test("hosts that don't answer yet are tried again with --wait", 1, async (site) 
   await site.deploy(1, "status", "--wait=60");
 });
 
-test("wrong words are refused in one line, before anything is connected", 1, async (site) => {
+test("invalid arguments are refused in one line, before connecting", 1, async (site) => {
   const cases: Readonly<Record<string, string | RegExp>> = {
     restart: /There is no verb "restart": use all, check, up/,
     "-x": /-x/,

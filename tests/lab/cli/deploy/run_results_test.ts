@@ -9,7 +9,7 @@ async function write(folder: string): Promise<void> {
   for (const name of "abc") await Deno.writeTextFile(`${folder}/${name}`, name);
 }
 
-ioTest("several that fetch the same results at once leave them once, and whole", async () => {
+ioTest("concurrent fetches of the same results leave one complete copy", async () => {
   const folder = await parent();
   for (let round = 0; round < 20; round++) {
     const kept = Array.from({ length: 5 }, () => keepResults(folder, "run", write));

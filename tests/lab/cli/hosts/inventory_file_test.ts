@@ -7,7 +7,7 @@ import {
 } from "../../../../src/lab/cli/hosts/inventory_file.ts";
 import { ioTest } from "../../../permissions.ts";
 
-Deno.test("hosts are read with their roles, and with what isn't said made up", async () => {
+Deno.test("hosts are read with their roles and defaults", async () => {
   const inventory = await parseInventory(
     "\uFEFF# HOST  REGION  ROLES\r\n\r\n" +
       "ubuntu@203.0.113.10\tus-east-1   manager,compare,peer  # the first\r\n" +
@@ -159,7 +159,7 @@ const REFUSED: Readonly<Record<string, string>> = {
   "a eu manager,compare": "f: no host is a peer",
 };
 
-Deno.test("what is wrong in an inventory is named with file and line", async () => {
+Deno.test("errors in an inventory are reported with file and line", async () => {
   for (const [text, message] of Object.entries(REFUSED)) {
     await assert.rejects(parseInventory(text, "f"), new SyntaxError(message), text);
   }

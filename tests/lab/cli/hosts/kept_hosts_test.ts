@@ -11,7 +11,7 @@ import { ioTest } from "../../../permissions.ts";
 
 const ignore = Deno.build.os === "windows";
 
-ioTest("a lab ends if only its comparison server's host is gone", { ignore }, async () => {
+ioTest("a lab exits if only its compare host is unreachable", { ignore }, async () => {
   using folder = new TemporaryFolder();
   const { hosts } = await parseInventory("a eu manager,compare,peer\nb us peer", "hosts.txt");
   const stop = new AbortController();

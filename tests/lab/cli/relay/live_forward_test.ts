@@ -12,7 +12,7 @@ async function serving(serve: (connection: Deno.TcpConn) => Promise<unknown>): P
   await checkForward(listener.addr.port).finally(() => served);
 }
 
-ioTest("a page that answers can be seen, whatever it says", async () => {
+ioTest("any response counts as a reachable page", async () => {
   await serving(async (connection) => {
     await connection.read(new Uint8Array(100));
     await connection.write(new TextEncoder().encode("HTTP/1.0 400 Bad Request\r\n\r\n"));

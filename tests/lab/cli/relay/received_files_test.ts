@@ -7,7 +7,7 @@ import { ioTest } from "../../../permissions.ts";
 
 const BYTES = new TextEncoder().encode("{}\n");
 
-ioTest("files that were asked for are written, in place of those of an older run", async () => {
+ioTest("requested files are written, replacing those of an older run", async () => {
   await inFolder(async (folder) => {
     const out = `${folder}/logs`;
     const report = `${folder}/report.html`;
@@ -54,7 +54,7 @@ const FOREIGN = [
   "lamport\\0.jsonl",
 ];
 
-ioTest("files that nobody asked for are not written, and the first is named", async () => {
+ioTest("unrequested files are not written, and the first is named", async () => {
   await inFolder(async (folder) => {
     for (const name of FOREIGN) {
       const wanted = { out: `${folder}/logs`, report: undefined, order: ["lamport"] };
@@ -71,7 +71,7 @@ ioTest("files that nobody asked for are not written, and the first is named", as
   });
 });
 
-ioTest("a report that can't be written is named, and the logs come all the same", async () => {
+ioTest("an unwritable report is named, and the logs still arrive", async () => {
   await inFolder(async (folder) => {
     const out = `${folder}/logs`;
     const report = `${folder}/no/report.html`;
@@ -86,7 +86,7 @@ ioTest("a report that can't be written is named, and the logs come all the same"
   });
 });
 
-ioTest("logs and reports take their place when they are complete", async () => {
+ioTest("logs and reports replace older ones only when they are complete", async () => {
   await inFolder(async (folder) => {
     const out = folder;
     const report = `${folder}/report.html`;

@@ -33,7 +33,7 @@ function frame(kind: FrameKind, text: string): number[] {
   return [...encodeFrames(kind, new TextEncoder().encode(text))];
 }
 
-Deno.test("what a terminal takes slowly comes in whole, and nothing else waits for it", async () => {
+Deno.test("output for a slow terminal arrives intact, and blocks nothing else", async () => {
   const { promise, resolve } = Promise.withResolvers<void>();
   const { terminal, shown } = slowTerminal(promise);
   const reading = read([...frame("stdout", "table\n"), ...frame("stderr", "\x1b]0;x")], terminal);
@@ -43,12 +43,12 @@ Deno.test("what a terminal takes slowly comes in whole, and nothing else waits f
   assert.equal(shown(), "table\n\\u001b]0;x");
 });
 
-Deno.test("how much has come is known", async () => {
+Deno.test("the reader reports how much of the output arrived", async () => {
   assert.equal(await read([]), "nothing");
   assert.equal(await read(frame("stdout", "x").slice(0, -1)), "a part");
 });
 
-Deno.test("messages that say nothing sensible are refused in one line, or passed over", async () => {
+Deno.test("invalid messages are refused in one line, or ignored", async () => {
   for (const message of ["null", "1", "{", '"\n"', ""]) {
     await assert.rejects(
       read(frame("message", message)),

@@ -4,7 +4,7 @@ import type { SshHost } from "../../../../src/lab/host/ssh/ssh_host.ts";
 import { readLines } from "../../../../src/lab/host/child_output.ts";
 import { ioTest } from "../../../permissions.ts";
 
-ioTest("a port that an earlier lab has is named with what ends that lab", {
+ioTest("a port held by an earlier lab is reported with the command that stops that lab", {
   ignore: Deno.build.os !== "linux",
 }, async () => {
   const folder = `${await Deno.makeTempDir()}/mpcomm-${crypto.randomUUID()}`;

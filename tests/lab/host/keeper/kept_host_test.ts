@@ -33,7 +33,7 @@ async function onHost(
 
 const ignore = Deno.build.os === "windows";
 
-ioTest("a process far away is heard to its end, over two connections", { ignore }, async () => {
+ioTest("a remote process's output arrives in full over two connections", { ignore }, async () => {
   await onHost(
     (folder) => Promise.resolve(new LocalConnection(folder)),
     async (host, first, folder) => {
@@ -59,7 +59,7 @@ ioTest("a process far away is heard to its end, over two connections", { ignore 
   );
 });
 
-ioTest("what nobody asks for any more ends by itself", { ignore }, async () => {
+ioTest("a supervisor without heartbeats stops by itself", { ignore }, async () => {
   await onHost(() => Promise.reject(new Error("no")), async (host, first, folder) => {
     const place = host.place("sh", "192.0.2.1");
     await place.begin!();
@@ -76,7 +76,7 @@ ioTest("what nobody asks for any more ends by itself", { ignore }, async () => {
 });
 
 ioTest(
-  "a host on which nothing was started waits for nothing in the end",
+  "closing an unused host doesn't wait",
   { ignore },
   async () => {
     await onHost(() => Promise.reject(new Error("no")), async (host, first, folder) => {

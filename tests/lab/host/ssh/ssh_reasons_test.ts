@@ -23,7 +23,7 @@ const SAID: Readonly<Record<string, string | null>> = {
     "/c: line 2: Bad configuration option: x",
 };
 
-Deno.test("of all that ssh says, one line has the reason and what to do", () => {
+Deno.test("ssh's stderr is reduced to one line with the reason and a fix", () => {
   for (const [said, reason] of Object.entries(SAID)) assert.equal(reasonOf(said), reason);
 });
 

@@ -41,7 +41,7 @@ for (const shell of SHELLS) {
   });
 }
 
-Deno.test("there is nothing in it that shells read in ways of their own", () => {
+Deno.test("a remote command has no characters that shells interpret differently", () => {
   const all = String.fromCharCode(...Array.from({ length: 127 }, (_, i) => i + 1));
   // csh takes no line breaks and sees history in "!", fish takes \\ and \' in quotes.
   assert.match(
@@ -61,7 +61,7 @@ async function isNotThere(shell: string): Promise<boolean> {
   }
 }
 
-Deno.test("what the user's configuration must not say is said to an ssh that knows it", () => {
+Deno.test("harmful user options are overridden if ssh supports them", () => {
   const known = ["OpenSSH_9.2p1 Debian-2, OpenSSL 3.0.19", "OpenSSH_8.7p1", "OpenSSH_10.0p2"];
   for (const version of [...known, "OpenSSH_for_Windows_9.5p1"]) {
     assert.ok(usualOptions(version).includes("StdinNull=no"), version);
