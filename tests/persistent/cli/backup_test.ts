@@ -205,7 +205,8 @@ for (
 
 ioTest("a backup that is copied over a crashed store doesn't get its write-ahead log", async () => {
   await using group = await PersistentGroup.startWithProcess();
-  const [backup, store] = [`${group.folder}/b.db`, `${group.folder}/messages.db`];
+  const backup = `${group.folder}/b.db`;
+  const store = `${group.folder}/messages.db`;
   const [ada] = await group.startAll("ada");
   await tell(ada!, "msend saved");
   await succeeds("backup", backup, "--store", store);
@@ -285,7 +286,8 @@ ioTest("a restore replaces a damaged store, and keeps its permissions", async ()
 
 ioTest("--coordinator needs the secret, and the very store that the coordinator uses", async () => {
   await using group = await PersistentGroup.startClosed();
-  const [backup, store] = [`${group.folder}/b.db`, `${group.folder}/messages.db`];
+  const backup = `${group.folder}/b.db`;
+  const store = `${group.folder}/messages.db`;
   const words = ["backup", backup, "--coordinator", group.place];
   const key = ["--secret-file", group.secretFile!];
   assert.notEqual((await runHere(["coordinator", ...words])).code, 0);

@@ -67,7 +67,9 @@ function contentsOf(path: string) {
 
 withServer("there and back again, nothing has changed", async (cluster, folder) => {
   for (const count of [0, 10_000]) {
-    const [path, back, url] = [`${folder}/${count}.db`, `${folder}/back.db`, cluster.url()];
+    const path = `${folder}/${count}.db`;
+    const back = `${folder}/back.db`;
+    const url = cluster.url();
     makeStore(path, count);
     const copied = { messages: Math.max(0, count - 300), members: 2, answers: count + 1 };
     for (const [from, to] of [[path, url], [url, back]] as const) {
@@ -121,7 +123,9 @@ withServer("participants go on, and nothing is stored twice", async (cluster, fo
 withServer(
   "a store is replaced only when asked, and nothing else ever",
   async (cluster, folder) => {
-    const [path, text, url] = [`${folder}/a.db`, `${folder}/notes.txt`, cluster.url()];
+    const path = `${folder}/a.db`;
+    const text = `${folder}/notes.txt`;
+    const url = cluster.url();
     makeStore(path, 10);
     Deno.writeTextFileSync(text, "notes");
     const refused = async (pattern: RegExp, ...words: [string, string, ...string[]]) => {

@@ -17,15 +17,28 @@ function words(cluster: NatsCluster, start = "nats://", name = ""): string[] {
   const store = `${start}${formatAddress(cluster.addresses[0]!)}${name}`;
   const monitor = formatAddress(cluster.monitors[0]!);
   return [
-    ...["coordinator", "--listen", "127.0.0.1:0", "--td", "60", "--json"],
-    ...["--store", store, "--monitor", monitor],
+    "coordinator",
+    "--listen",
+    "127.0.0.1:0",
+    "--td",
+    "60",
+    "--json",
+    "--store",
+    store,
+    "--monitor",
+    monitor,
   ];
 }
 
 ioTest("a coordinator waits for its servers, until it is told to stop", async () => {
   await using coordinator = startHere([
-    ...["coordinator", "--listen", "127.0.0.1:0", "--td", "60"],
-    ...["--store", `nats://127.0.0.1:${freePort()}`],
+    "coordinator",
+    "--listen",
+    "127.0.0.1:0",
+    "--td",
+    "60",
+    "--store",
+    `nats://127.0.0.1:${freePort()}`,
   ]);
   await coordinator.complaint(/no NATS server answers .*; trying again/);
   assert.equal((await coordinator.stop()).code, 143);

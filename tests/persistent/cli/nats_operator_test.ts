@@ -100,7 +100,8 @@ withGroup("only the messages of deleted entries are skipped", {}, async (scene) 
       if (messages.some(({ payload }) => new TextDecoder().decode(payload) === text)) return seq;
     }
   };
-  const [two, three] = [await indexOf("two"), await indexOf("three")];
+  const two = await indexOf("two");
+  const three = await indexOf("three");
   await streams.purge("mpcomm", { seq: two });
   await streams.deleteMessage("mpcomm", three);
   await tell(ada, "msend five");
@@ -128,7 +129,8 @@ withGroup("the bucket may be saved after the stream", {}, async (scene) => {
 withGroup("a participant is told why its requests get no answer", {}, async (scene) => {
   const { ada, ben, streams } = scene;
   await streams.update("mpcomm", { max_msg_size: 100 });
-  const [sent, joined] = [ask(ada, "msend two"), ask(ben, "join")];
+  const sent = ask(ada, "msend two");
+  const joined = ask(ben, "join");
   await ada.complaint(/the stream mpcomm has max_msg_size 100.*; trying again/);
   await ben.complaint(/the stream mpcomm has max_msg_size 100.*; trying again/);
   assert.match(String((await sent).reason), /the outcome is unknown\. .* has max_msg_size 100/);

@@ -22,8 +22,15 @@ ioTest("outbound members get everything through a follower and across leaders", 
   );
   const start = (id: string, coordinators: string) =>
     group.run([
-      ...["participant", "--id", id, "--log", group.logPath(id), "--no-listen", "--json"],
-      ...["--coordinator", coordinators],
+      "participant",
+      "--id",
+      id,
+      "--log",
+      group.logPath(id),
+      "--no-listen",
+      "--json",
+      "--coordinator",
+      coordinators,
     ]);
   const relayed = start("relayed", second!);
   const direct = start("direct", `${first},${third},${second}`);

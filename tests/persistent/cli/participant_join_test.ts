@@ -56,8 +56,16 @@ ioTest("without a coordinator, join waits, says so once, and can be told to stop
   using folder = new TemporaryFolder();
   const address = `127.0.0.1:${freePort()}`;
   const words = (id: string) => [
-    ...["participant", "--id", id, "--log", `${folder}/${id}.log`],
-    ...["--coordinator", address, "--json", "--exec", "join"],
+    "participant",
+    "--id",
+    id,
+    "--log",
+    `${folder}/${id}.log`,
+    "--coordinator",
+    address,
+    "--json",
+    "--exec",
+    "join",
   ];
   await using mia = startHere(words("mia"));
   await using noa = startHere(words("noa"));
@@ -65,7 +73,14 @@ ioTest("without a coordinator, join waits, says so once, and can be told to stop
   noa.kill("SIGTERM");
   assert.equal((await noa.end()).code, 143);
   await using _ = startHere([
-    ...["coordinator", "--listen", address, "--td", "9", "--store", ":memory:", "--json"],
+    "coordinator",
+    "--listen",
+    address,
+    "--td",
+    "9",
+    "--store",
+    ":memory:",
+    "--json",
   ]);
   await mia.event("ok");
   assert.equal(warnings(mia).length, 1);
@@ -148,8 +163,16 @@ ioTest("a store restored from an older copy loses nothing that is sent from then
   };
   const participant = (id: string) =>
     startHere([
-      ...["participant", "--id", id, "--log", `${folder}/${id}.log`, "--coordinator", place],
-      ...["--json", "--exec", "join"],
+      "participant",
+      "--id",
+      id,
+      "--log",
+      `${folder}/${id}.log`,
+      "--coordinator",
+      place,
+      "--json",
+      "--exec",
+      "join",
     ]);
   await using mia = participant("mia");
   {
@@ -193,7 +216,13 @@ ioTest("a restore doesn't end the session of a participant that is online", asyn
   };
   const participant = (id: string) =>
     startHere([
-      ...["participant", "--id", id, "--log", `${folder}/${id}.log`, "--coordinator", place],
+      "participant",
+      "--id",
+      id,
+      "--log",
+      `${folder}/${id}.log`,
+      "--coordinator",
+      place,
       "--json",
     ]);
   await using mia = participant("mia");

@@ -81,8 +81,16 @@ ioTest("a queue that can't be sent holds back msend, fails quit, and is tried ag
   await using programs = new Programs();
   const start = (script: string) =>
     programs.run([
-      ...["participant", "--id", "a", "--log", `${programs.folder}/a.log`, "--json"],
-      ...["--coordinator", formatAddress(coordinator.address), "--exec", script],
+      "participant",
+      "--id",
+      "a",
+      "--log",
+      `${programs.folder}/a.log`,
+      "--json",
+      "--coordinator",
+      formatAddress(coordinator.address),
+      "--exec",
+      script,
     ]);
   const { code, events } = await start("join; disconnect; msend one; join; msend two; quit").end();
   const reason = "1 queued message couldn't be sent: Not stored: disk full";

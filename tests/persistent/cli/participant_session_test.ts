@@ -24,8 +24,8 @@ const STATUS = {
 /** A session whose participant notes what it is told, and refuses all of it unless `more` does better. */
 function makeSession(more: Partial<ParticipantPort> = {}) {
   const did: unknown[][] = [];
-  const note = (command: string) => (...told: unknown[]) => {
-    did.push([command, ...told]);
+  const note = (command: string) => (...calls: unknown[]) => {
+    did.push([command, ...calls]);
     return Promise.resolve({ ok: false, reason: "noted" } as const);
   };
   const port = {
@@ -49,7 +49,7 @@ function makeSession(more: Partial<ParticipantPort> = {}) {
 }
 
 /** What a participant is told for a line. */
-async function toldBy(line: string): Promise<unknown[][]> {
+async function callsFor(line: string): Promise<unknown[][]> {
   const { session, did } = makeSession();
   await session.feed(line);
   return did;
@@ -66,15 +66,15 @@ async function refusalOf(line: string): Promise<string> {
 
 Deno.test("commands are read with blanks around them, and ports where they may stand", async () => {
   for (const command of ["deregister", "disconnect", "status"]) {
-    assert.deepEqual(await toldBy(`  ${command} `), [[command]]);
+    assert.deepEqual(await callsFor(`  ${command} `), [[command]]);
   }
   for (const command of ["join", "register", "reconnect"]) {
-    assert.deepEqual(await toldBy(command), [[command, undefined]]);
-    assert.deepEqual(await toldBy(`${command}  4001 `), [[command, 4001]]);
-    assert.deepEqual(await toldBy(`${command} 0`), [[command, 0]]);
+    assert.deepEqual(await callsFor(command), [[command, undefined]]);
+    assert.deepEqual(await callsFor(`${command}  4001 `), [[command, 4001]]);
+    assert.deepEqual(await callsFor(`${command} 0`), [[command, 0]]);
     for (const port of ["65536", "-1", "x", "1.5", "1 2"]) await refusalOf(`${command} ${port}`);
   }
-  for (const line of ["", " ", "\t"]) assert.deepEqual(await toldBy(line), []);
+  for (const line of ["", " ", "\t"]) assert.deepEqual(await callsFor(line), []);
   const { session, streams } = makeSession();
   await session.feed("  quit ");
   await session.quit;
@@ -82,10 +82,10 @@ Deno.test("commands are read with blanks around them, and ports where they may s
 });
 
 Deno.test("what follows msend and one space is the message, whatever it says", async () => {
-  assert.deepEqual(await toldBy("msend"), [["msend", ""]]);
+  assert.deepEqual(await callsFor("msend"), [["msend", ""]]);
   await fc.assert(fc.asyncProperty(fc.string({ unit: ANY_CHARACTER }), async (text) => {
-    assert.deepEqual(await toldBy(`msend ${text}`), [["msend", text]]);
-    assert.deepEqual(await toldBy(`  msend ${text}`), [["msend", text]]);
+    assert.deepEqual(await callsFor(`msend ${text}`), [["msend", text]]);
+    assert.deepEqual(await callsFor(`  msend ${text}`), [["msend", text]]);
   }));
   for (const line of ["msend\thello", "msends", "Msend x"]) await refusalOf(line);
 });

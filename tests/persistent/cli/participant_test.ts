@@ -120,7 +120,8 @@ ioTest("the port is free after disconnect and deregister, and a new one is used"
   await using group = await PersistentGroup.start();
   const a = group.start("a");
   const [b] = await group.startAll("b");
-  const [first, second] = [freePort(), freePort()];
+  const first = freePort();
+  const second = freePort();
   await tell(a, `register ${first}`, "disconnect");
   Deno.listen({ hostname: "127.0.0.1", port: first }).close();
   await tell(b!, "msend missed");
@@ -293,8 +294,17 @@ ioTest(
     const manager = await ManagerServer.listen({ host: "127.0.0.1", port: 0 });
     await using _ = { [Symbol.asyncDispose]: () => manager.close() };
     const words = (address: string) => [
-      ...["participant", "--id", "a", "--log", `${folder}/a.log`, "--coordinator", address],
-      ...["--timeout", "3s", "--exec", "register; quit"],
+      "participant",
+      "--id",
+      "a",
+      "--log",
+      `${folder}/a.log`,
+      "--coordinator",
+      address,
+      "--timeout",
+      "3s",
+      "--exec",
+      "register; quit",
     ];
     const nobody = await runHere(words("127.0.0.1:1"));
     assert.equal(nobody.code, 1);

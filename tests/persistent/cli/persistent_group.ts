@@ -178,8 +178,16 @@ export class PersistentGroup extends Programs {
   /** Starts the coordinator. */
   async #begin(start: (args: readonly string[]) => Program): Promise<this> {
     this.#coordinator = start([
-      ...["coordinator", "--listen", this.place, "--td", String(this.#tdSeconds)],
-      ...["--store", `${this.folder}/messages.db`, "--json", "--quiet", ...this.key],
+      "coordinator",
+      "--listen",
+      this.place,
+      "--td",
+      String(this.#tdSeconds),
+      "--store",
+      `${this.folder}/messages.db`,
+      "--json",
+      "--quiet",
+      ...this.key,
     ]);
     await this.#coordinator.event("listening");
     return this;

@@ -74,12 +74,12 @@ ioTest("strangers who hold connections at a participant's port don't cut it off"
   await b!.event("unconnected");
   using held = new DisposableStack();
   const since = performance.now();
-  const strangers: Deno.TcpConn[] = [];
-  for (let i = 0; i < 40; i++) strangers.push(held.use(await connect(port)));
+  const attackers: Deno.TcpConn[] = [];
+  for (let i = 0; i < 40; i++) attackers.push(held.use(await connect(port)));
   await group.restartCoordinator();
   await tell(a!, "msend who is there?");
   await got(b!, "who is there?");
-  const isOpen = await Promise.all(strangers.map(isAnswered));
+  const isOpen = await Promise.all(attackers.map(isAnswered));
   // On a slow machine all of them are closed for their silence before there is a coordinator.
   const isLate = performance.now() - since > 10_000;
   assert.ok(isLate || isOpen.includes(true), "it had to wait until the last stranger was closed");

@@ -152,7 +152,8 @@ export class Load implements AsyncDisposable {
       const number = ++this.#sent;
       const text = `${number} ${"x".repeat(this.#random.below(200))}`;
       const reply = await this.#stream.send({
-        ...{ type: "msend", request: `${this.#prefix}-${number}` },
+        type: "msend",
+        request: `${this.#prefix}-${number}`,
         id: this.#ids[number % this.#ids.length]!,
         payload: new TextEncoder().encode(text),
       });

@@ -86,29 +86,35 @@ class Sender {
   async absence(id: string, offsetMs: number): Promise<Absence> {
     const address = { host: "127.0.0.1", port: 1 };
     const { seq: begin, request: session } = await this.#ask({
-      ...{ type: "register", id, address, takeOver: false },
+      type: "register",
+      id,
+      address,
+      takeOver: false,
     });
     const [gone] = await this.#between({ type: "disconnect", id, session });
     await until(performance.now() + TD_MS + offsetMs);
     const [back, cursor] = await this.#between({
-      ...{ type: "reconnect", id, address, takeOver: false },
+      type: "reconnect",
+      id,
+      address,
+      takeOver: false,
     });
     return { id, offsetMs, begin, gone, back, cursor };
   }
 
   /** What is sent together is handled together, so the messages around a request tell its time. */
-  async #between(wish: Wish): Promise<[Bracket, number]> {
+  async #between(fields: Wish): Promise<[Bracket, number]> {
     const [before, reply, after] = await Promise.all([
       this.send("before"),
-      this.#ask(wish),
+      this.#ask(fields),
       this.send("after"),
     ]);
     return [{ before, after }, reply.seq];
   }
 
-  async #ask(wish: Wish): Promise<Reply & { readonly type: "ok" }> {
+  async #ask(fields: Wish): Promise<Reply & { readonly type: "ok" }> {
     const request = `${this.#prefix}-${++this.#count}`;
-    const reply = await this.#stream.send({ ...wish, request } as Request);
+    const reply = await this.#stream.send({ ...fields, request } as Request);
     assert.ok(reply.type === "ok", JSON.stringify(reply));
     return reply;
   }
@@ -121,20 +127,20 @@ function judge(
 ): string {
   const awayAtMost = at(log, back.after) - at(log, gone.before);
   const awayAtLeast = at(log, back.before) - at(log, gone.after);
-  const story = `${id}, aimed at ${offsetMs}, away for ${awayAtLeast} to ${awayAtMost} ms, has ` +
+  const summary = `${id}, aimed at ${offsetMs}, away for ${awayAtLeast} to ${awayAtMost} ms, has ` +
     `what is above ${cursor}`;
   const everything = cursor === begin;
   const cutOff = cursor >= Math.max(begin, cut(log, at(log, back.before))) &&
     cursor <= Math.max(begin, cut(log, at(log, back.after)));
   if (awayAtMost <= TD_MS) {
-    assert.ok(everything, `${story}: it was away for at most td`);
+    assert.ok(everything, `${summary}: it was away for at most td`);
     return "within";
   }
   if (awayAtLeast > TD_MS) {
-    assert.ok(cutOff, `${story}: it was away for longer`);
+    assert.ok(cutOff, `${summary}: it was away for longer`);
     return "beyond";
   }
-  assert.ok(everything || cutOff, story);
+  assert.ok(everything || cutOff, summary);
   return "between";
 }
 

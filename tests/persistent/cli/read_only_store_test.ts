@@ -67,11 +67,9 @@ for (const [what, { apply, reason, code }] of Object.entries(PROTECTIONS)) {
       using scratch = new TemporaryFolder();
       using cleanup = new DisposableStack();
       const folder = `${scratch}/protected`;
-      const [original, store, backup] = [
-        `${scratch}/s.db`,
-        `${folder}/s.db`,
-        `${scratch}/backup.db`,
-      ];
+      const original = `${scratch}/s.db`;
+      const store = `${folder}/s.db`;
+      const backup = `${scratch}/backup.db`;
       mkdirSync(folder);
       cleanup.defer(() => chmodSync(folder, 0o755));
       using log = SqliteMessageLog.open(original);

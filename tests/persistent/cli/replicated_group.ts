@@ -40,8 +40,13 @@ export class ReplicatedGroup extends PersistentGroup {
   /** Starts a coordinator that doesn't run, with the group's store or another. Resolves when it listens. */
   async startCoordinator(i: number, store = this.#words.slice(2)): Promise<RunningProcess> {
     const coordinator = this.coordinators[i] = this.runProcess([
-      ...["coordinator", "--listen", formatAddress(this.addresses[i]!), "--json", ...this.key],
-      ...[...this.#words.slice(0, 2), ...store],
+      "coordinator",
+      "--listen",
+      formatAddress(this.addresses[i]!),
+      "--json",
+      ...this.key,
+      ...this.#words.slice(0, 2),
+      ...store,
     ]);
     await coordinator.event("listening");
     return coordinator;

@@ -64,14 +64,20 @@ export async function killReplicated(
   await group.caughtUp(...IDS);
   const victims: Victim[] = [
     ...[0, 1, 2].flatMap((i): Victim[] => [{
-      ...{ kind: "coordinator", name: `${i + 1}`, process: () => group.coordinators[i]! },
+      kind: "coordinator",
+      name: `${i + 1}`,
+      process: () => group.coordinators[i]!,
       restart: async () => coordinators.push(await group.startCoordinator(i)),
     }, {
-      ...{ kind: "server", name: `${i + 1}`, process: () => cluster.servers[i]! },
+      kind: "server",
+      name: `${i + 1}`,
+      process: () => cluster.servers[i]!,
       restart: () => cluster.startServer(i),
     }]),
     ...IDS.map((id): Victim => ({
-      ...{ kind: "participant", name: id, process: () => participants.get(id)! },
+      kind: "participant",
+      name: id,
+      process: () => participants.get(id)!,
       restart: () => participants.set(id, join(id)).get(id)!.complaint(/join/),
     })),
   ];

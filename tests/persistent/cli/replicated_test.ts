@@ -129,8 +129,8 @@ withServer("a closed group is closed at each of them", async (cluster) => {
   const [ada] = await group.startAll("ada");
   await tell(ada!, "msend hello");
   await got(ada!, "hello");
-  const stranger = await runHere(["coordinator", "status", "--coordinator", group.place]);
-  assert.equal(stranger.code, 1);
+  const outsider = await runHere(["coordinator", "status", "--coordinator", group.place]);
+  assert.equal(outsider.code, 1);
 });
 
 withServer("without servers nothing is acknowledged, and status says why", async (cluster) => {
@@ -218,7 +218,13 @@ withServer("--fresh empties a store, but not under another coordinator", async (
   await group.startCoordinator(0);
   await tell((await group.startAll("ada"))[0]!, "disconnect");
   const refused = await runHere([
-    ...["coordinator", "--listen", "127.0.0.1:0", "--td", "1", "--fresh", ...store],
+    "coordinator",
+    "--listen",
+    "127.0.0.1:0",
+    "--td",
+    "1",
+    "--fresh",
+    ...store,
   ]);
   assert.equal(refused.code, 2);
   assert.match(refused.stderr, /--fresh: the coordinator at 127\S+ is using this store/);

@@ -5,7 +5,7 @@ const parse = (text: string) => parseNatsPlace("--store", text, () => undefined)
 
 Deno.test("the URL of a replicated store is read as people write it", () => {
   for (
-    const [text, usual] of [
+    const [text, defaults] of [
       ["nats://a:1,b:2,c:3", "nats://a:1,b:2,c:3"],
       ["nats://a:1,nats://b:2, nats://c:3", "nats://a:1,b:2,c:3"],
       ["NATS://a, b/", "nats://a:4222,b:4222"],
@@ -13,7 +13,7 @@ Deno.test("the URL of a replicated store is read as people write it", () => {
       ["tls://[::1],[::2]:5/mpcomm", "tls://[::1]:4222,[::2]:5"],
       ["nats://u:p@a:1,nats://u:p@b:2", "nats://a:1,b:2"],
     ]
-  ) assert.equal(formatNatsPlace(parse(text!)!), usual);
+  ) assert.equal(formatNatsPlace(parse(text!)!), defaults);
   for (const path of ["group.db", ":memory:", "nats.db", "./nats://a", "C:\\a.db"]) {
     assert.equal(parse(path), null);
   }

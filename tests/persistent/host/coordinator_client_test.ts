@@ -22,14 +22,14 @@ function requestsOf(coordinator: FakeCoordinator): string[] {
 
 ioTest("a request without an answer is sent again with the same ID", async () => {
   await using coordinator = await FakeCoordinator.start(BUSY);
-  const troubles: string[] = [];
+  const warnings: string[] = [];
   const reply = await new CoordinatorClient(coordinator.address).ask(msend("x"), {
-    onTrouble: (reason) => troubles.push(reason),
+    onTrouble: (reason) => warnings.push(reason),
   });
   assert.deepEqual(reply, ok({ request: "x" }, 2));
   assert.deepEqual(requestsOf(coordinator), ["x", "x"]);
-  assert.equal(troubles.length, 1);
-  assert.match(troubles[0]!, /^No answer from the coordinator at 127\.0\.0\.1:\d+ \(/);
+  assert.equal(warnings.length, 1);
+  assert.match(warnings[0]!, /^No answer from the coordinator at 127\.0\.0\.1:\d+ \(/);
 });
 
 ioTest("a request waits for a coordinator that comes back", async () => {
@@ -118,16 +118,16 @@ ioTest("a stream sends again what has no answer, in order, and only that", async
   await using coordinator = await FakeCoordinator.start((request, number) =>
     number === 3 ? null : ok(request, number)
   );
-  const troubles: string[] = [];
+  const warnings: string[] = [];
   const stream = new RequestStream(coordinator.address, {
-    onTrouble: (reason) => troubles.push(reason),
+    onTrouble: (reason) => warnings.push(reason),
   });
   const names = ["r1", "r2", "r3", "r4", "r5"];
   const replies = await Promise.all(names.map((name) => stream.send(msend(name))));
   assert.deepEqual(replies.map(({ request }) => request), names);
   // What the connection brought after the third request was not read.
   assert.deepEqual(requestsOf(coordinator), ["r1", "r2", "r3", "r3", "r4", "r5"]);
-  assert.deepEqual([coordinator.connections, troubles.length], [2, 1]);
+  assert.deepEqual([coordinator.connections, warnings.length], [2, 1]);
   await stream.close();
 });
 
@@ -169,17 +169,17 @@ ioTest("a stream whose patience is over fails what waits, and what comes later",
 ioTest("a stream without requests needs no coordinator, and finds it again", async () => {
   const first = await FakeCoordinator.start((request) => ok(request, 1));
   const { address } = first;
-  const troubles: string[] = [];
+  const warnings: string[] = [];
   const stream = new RequestStream(address, {
     patienceMs: 2000,
-    onTrouble: (reason) => troubles.push(reason),
+    onTrouble: (reason) => warnings.push(reason),
   });
   assert.deepEqual(await stream.send(msend("x")), ok({ request: "x" }, 1));
   await first[Symbol.asyncDispose]();
   await using second = await FakeCoordinator.start((request) => ok(request, 2), address.port);
   assert.deepEqual(await stream.send(msend("y")), ok({ request: "y" }, 2));
   assert.deepEqual(requestsOf(second), ["y"]);
-  assert.ok(troubles.length <= 1, "it may have noticed only when it sent");
+  assert.ok(warnings.length <= 1, "it may have noticed only when it sent");
   await stream.close();
 });
 

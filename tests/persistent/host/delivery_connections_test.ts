@@ -15,7 +15,9 @@ ioTest(
     const connections = new DeliveryConnections({
       awaits: () => false,
       linkOpened: () => opened++,
-      ...{ linkFailed() {}, acknowledged() {}, linkClosed() {} },
+      linkFailed() {},
+      acknowledged() {},
+      linkClosed() {},
     });
     const participant = await TcpServer.listen(
       { host: "127.0.0.1", port: 0 },

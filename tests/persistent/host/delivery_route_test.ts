@@ -25,7 +25,7 @@ function unusedAddress(): Address {
 /** A participant, and all that it has reported. */
 class Member {
   readonly events: ParticipantEvent[] = [];
-  readonly #news = new News(() => JSON.stringify(this.events));
+  readonly #changed = new News(() => JSON.stringify(this.events));
   host!: ParticipantHost;
 
   get warnings(): string[] {
@@ -40,7 +40,7 @@ class Member {
 
   note(event: ParticipantEvent): void {
     this.events.push(event);
-    this.#news.tell();
+    this.#changed.tell();
   }
 
   count(type: ParticipantEvent["type"]): number {
@@ -48,13 +48,13 @@ class Member {
   }
 
   async reports(type: ParticipantEvent["type"], count = 1): Promise<void> {
-    await this.#news.until(type, () => this.count(type) >= count);
+    await this.#changed.until(type, () => this.count(type) >= count);
   }
 
   /** Multicasts, and waits until the message has come back. */
   async echo(text: string): Promise<void> {
     assert.equal((await this.host.msend(new TextEncoder().encode(text))).ok, true);
-    await this.#news.until(text, () => this.texts.includes(text));
+    await this.#changed.until(text, () => this.texts.includes(text));
   }
 }
 

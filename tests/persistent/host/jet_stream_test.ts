@@ -117,7 +117,8 @@ for (const server of [NATS_SERVER, OLD_SERVER]) {
     await put("third", 1);
     assert.equal(await put("fourth", 1), false);
     assert.deepEqual(await until({ type: "getCheckpoint" }), {
-      ...{ checkpoint: checkpoint("third"), revision: 2 },
+      checkpoint: checkpoint("third"),
+      revision: 2,
     });
     assert.equal(await until({ type: "ping", name: "nobody" }), null);
   });

@@ -47,19 +47,19 @@ function numbersIn(path: string): string {
 
 async function openLog(folder: string, onTrouble: (reason: string) => void = assert.fail) {
   const log = await ParticipantLog.open(`${folder}/mia.log`, "mia");
-  const told: number[] = [];
+  const reported: number[] = [];
   log.follow({
     onDurable() {},
-    onLogged: (messages) => told.push(...messages.map(({ seq }) => seq)),
+    onLogged: (messages) => reported.push(...messages.map(({ seq }) => seq)),
     onTrouble,
   });
-  return { log, told, path: `${folder}/mia.log` };
+  return { log, told: reported, path: `${folder}/mia.log` };
 }
 
 for (const { what, act, old } of MEDDLING) {
   ioTest(`a log that is ${what} goes on under its name, and knows where`, async () => {
     using folder = new TemporaryFolder();
-    const { log, told, path } = await openLog(`${folder}`);
+    const { log, told: reported, path } = await openLog(`${folder}`);
     log.remark([{ type: "store", store: STORE, after: 40, id: "mia" }]);
     log.append([41, 42, 43].map(message));
     await log.flush();
@@ -70,7 +70,7 @@ for (const { what, act, old } of MEDDLING) {
     if (old !== undefined) assert.equal(numbersIn(`${path}.1`), old);
     log.append([message(45)]);
     await log.close();
-    assert.deepEqual(told, [41, 42, 43, 44, 45]);
+    assert.deepEqual(reported, [41, 42, 43, 44, 45]);
     const again = await ParticipantLog.open(path, "mia");
     const { at } = message(45);
     assert.deepEqual(again.state, { store: STORE, logged: 45, isMember: true, at });
@@ -82,22 +82,22 @@ for (const { what, act, old } of MEDDLING) {
 ioTest("what can't go under the log's name is not acknowledged until it can", async () => {
   using folder = new TemporaryFolder();
   Deno.mkdirSync(`${folder}/mount`);
-  const trouble = Promise.withResolvers<string>();
-  const { log, told, path } = await openLog(`${folder}/mount`, trouble.resolve);
+  const warning = Promise.withResolvers<string>();
+  const { log, told: reported, path } = await openLog(`${folder}/mount`, warning.resolve);
   log.remark([{ type: "store", store: STORE, after: 0, id: "mia" }]);
   log.append([message(1)]);
   await log.flush();
   Deno.renameSync(`${folder}/mount`, `${folder}/gone`);
   log.append([message(2)]);
   assert.match(
-    await trouble.promise,
+    await warning.promise,
     /^Cannot write .*: no such file or folder; the coordinator keeps/,
   );
-  assert.deepEqual(told, [1]);
+  assert.deepEqual(reported, [1]);
   assert.equal(numbersIn(`${folder}/gone/mia.log`), "1");
   Deno.renameSync(`${folder}/gone`, `${folder}/mount`);
   await log.flush();
-  assert.deepEqual(told, [1, 2]);
+  assert.deepEqual(reported, [1, 2]);
   assert.equal(numbersIn(path), "1 2");
   await log.close();
 });

@@ -9,8 +9,8 @@ import { ioTest } from "../../permissions.ts";
 /** A process that logs so many further messages, each in a write of its own. Returns its warnings. */
 async function logMore(path: string, count: number, rotation?: Rotation): Promise<string[]> {
   const log = await ParticipantLog.open(path, "a", rotation);
-  const troubles: string[] = [];
-  log.follow({ onDurable() {}, onLogged: () => {}, onTrouble: (reason) => troubles.push(reason) });
+  const warnings: string[] = [];
+  log.follow({ onDurable() {}, onLogged: () => {}, onTrouble: (reason) => warnings.push(reason) });
   if (!log.state.isMember) log.remark([{ type: "store", store: "s", after: 0, id: "a" }]);
   for (let i = 0; i < count; i++) {
     const payload = new Uint8Array(300).fill(120);
@@ -18,7 +18,7 @@ async function logMore(path: string, count: number, rotation?: Rotation): Promis
     await log.flush();
   }
   await log.close();
-  return troubles;
+  return warnings;
 }
 
 async function numbersIn(path: string): Promise<number[]> {
@@ -89,8 +89,8 @@ ioTest("a log that can't be rotated says so once, and goes on", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/a.log`;
   await Deno.mkdir(`${path}.rotating/in the way`, { recursive: true });
-  const troubles = await logMore(path, 8, 1024);
-  assert.match(troubles.join("\n"), /^Cannot rotate .*; it goes on in the same file$/);
+  const warnings = await logMore(path, 8, 1024);
+  assert.match(warnings.join("\n"), /^Cannot rotate .*; it goes on in the same file$/);
   assert.deepEqual([await listParts(path), await numbersIn(path)], [[], upTo(8)]);
 });
 

@@ -120,8 +120,10 @@ ioTest("what is acknowledged is in the log, and what comes again is dropped", as
   next.deliver(1, "one", "two", "three");
   await acknowledges(next, 3);
   assert.deepEqual(stage.logged, ["one", "two", "three"]);
-  const told = stage.events.flatMap((event) => event.type === "message" ? event.message.seq : []);
-  assert.deepEqual(told, [1, 2, 3]);
+  const reported = stage.events.flatMap((event) =>
+    event.type === "message" ? event.message.seq : []
+  );
+  assert.deepEqual(reported, [1, 2, 3]);
 });
 
 ioTest("a sign of life is given while nothing is to be said", async () => {

@@ -107,10 +107,10 @@ Deno.test("messages of different times have their own", () => {
 testLog("what waits for its turn to be written is written when the log is closed", async (path) => {
   const log = await ParticipantLog.open(path, "a");
   log.remark([{ type: "store", store: STORE, after: 0, id: "a" }]);
-  const told: number[] = [];
+  const reported: number[] = [];
   log.follow({
     onDurable() {},
-    onLogged: (messages) => told.push(...messages.map(({ seq }) => seq)),
+    onLogged: (messages) => reported.push(...messages.map(({ seq }) => seq)),
     onTrouble: assert.fail,
   });
   log.append([message(1)]);
@@ -118,7 +118,7 @@ testLog("what waits for its turn to be written is written when the log is closed
   log.append([message(2)]);
   log.append([message(3)]);
   await log.close();
-  assert.deepEqual(told, [1, 2, 3]);
+  assert.deepEqual(reported, [1, 2, 3]);
   const lines = (await Deno.readTextFile(path)).split("\n").slice(1, -1);
   assert.deepEqual(lines, [1, 2, 3].map((seq) => formatMessageLine(message(seq)).trimEnd()));
 });
@@ -345,28 +345,28 @@ testLog(
 
 testLog("the frames of one push wait for the disk together", async (path) => {
   const log = await ParticipantLog.open(path, "a");
-  const told: number[] = [];
+  const reported: number[] = [];
   log.follow({
     onDurable() {},
-    onLogged: ({ length }) => told.push(length),
+    onLogged: ({ length }) => reported.push(length),
     onTrouble: assert.fail,
   });
   log.remark([{ type: "store", store: STORE, after: 0, id: "a" }]);
   for (const seq of [1, 2, 3]) log.append([await Promise.resolve(message(seq))]);
   await log.close();
-  assert.deepEqual(told, [3]);
+  assert.deepEqual(reported, [3]);
 });
 
 testLog("messages are told of once they are in the file, each once and in order", async (path) => {
   const log = await ParticipantLog.open(path, "a");
-  const told: number[] = [];
+  const reported: number[] = [];
   log.follow({
     onDurable() {},
     onLogged: (messages) => {
       const text = Deno.readTextFileSync(path);
       for (const each of messages) {
         assert.ok(text.includes(formatMessageLine(each)));
-        told.push(each.seq);
+        reported.push(each.seq);
       }
     },
     onTrouble: assert.fail,
@@ -378,7 +378,7 @@ testLog("messages are told of once they are in the file, each once and in order"
     if (number % 7 === 0) await log.flush();
   }
   await log.flush();
-  assert.deepEqual(told, numbers);
+  assert.deepEqual(reported, numbers);
   await log.close();
 });
 

@@ -32,7 +32,7 @@ export class Receiver implements AsyncDisposable {
   acknowledges = true;
   /** How many signs of life have come, which it asks for. */
   signs = 0;
-  readonly #news = new News(() => `${this.texts.length} messages have come`);
+  readonly #changed = new News(() => `${this.texts.length} messages have come`);
   #server!: TcpServer;
   #isConnected = false;
   #seq = 0;
@@ -66,7 +66,7 @@ export class Receiver implements AsyncDisposable {
 
   /** Resolves when this holds; looks whenever something has come. */
   async until(isSo: () => boolean): Promise<void> {
-    await this.#news.until("such messages", isSo);
+    await this.#changed.until("such messages", isSo);
   }
 
   /** Waits for so many texts, which must be these. */
@@ -104,7 +104,7 @@ export class Receiver implements AsyncDisposable {
         if (this.acknowledges) this.#acknowledged = this.#seq;
         if (this.acknowledges) acknowledge();
       }
-      this.#news.tell();
+      this.#changed.tell();
     }
     clearInterval(signs);
   }

@@ -19,7 +19,7 @@ const LOOPBACK = { host: "127.0.0.1", port: 0 };
 
 /** Runs a coordinator on a store. Ada sends some messages, after `newcomer` has registered. Returns what
  * it has found to be lost, as `after` and `upTo`. */
-async function run(path: string, messages = 0, newcomer?: string, fresh = false) {
+async function run(path: string, messages = 0, joiner?: string, fresh = false) {
   const events: CoordinatorEvent[] = [];
   const host = await CoordinatorHost.listen(LOOPBACK, {
     tdMs: 60_000,
@@ -28,10 +28,10 @@ async function run(path: string, messages = 0, newcomer?: string, fresh = false)
   });
   try {
     const client = new CoordinatorClient(host.address);
-    if (newcomer !== undefined) {
+    if (joiner !== undefined) {
       const address = { host: "127.0.0.1", port: 1 };
       const request = newRequestId();
-      await client.ask({ type: "register", request, id: newcomer, address, takeOver: false });
+      await client.ask({ type: "register", request, id: joiner, address, takeOver: false });
     }
     for (let i = 0; i < messages; i++) {
       const payload = new Uint8Array(1);
@@ -60,7 +60,8 @@ async function run(path: string, messages = 0, newcomer?: string, fresh = false)
 function withCopy(name: string, test: (path: string, copy: string) => Promise<void>): void {
   ioTest(`a store's marker: ${name}`, async () => {
     using folder = new TemporaryFolder();
-    const [path, copy] = [`${folder}/store.db`, `${folder}/copy.db`];
+    const path = `${folder}/store.db`;
+    const copy = `${folder}/copy.db`;
     await run(path, 2, "ada");
     copyFileSync(path, copy);
     await test(path, copy);

@@ -27,7 +27,8 @@ Deno.test("a request is committed, then answered, then performed", () => {
 
 Deno.test("what one turn brought is one batch: all are answered, then all is pushed at once", () => {
   const host = new CoordinatorHost();
-  const [a, b] = [host.join("A"), host.join("B", "register", 2)];
+  const a = host.join("A");
+  const b = host.join("B", "register", 2);
   host.takeWords();
   for (const id of ["A", "B", "A"]) host.ask({ type: "msend", id });
   host.endTurn();
@@ -340,7 +341,8 @@ Deno.test("and in bytes", () => {
 
 Deno.test("one batch that is larger than the window goes out in pieces that are the same for all", () => {
   const host = new CoordinatorHost({ windowMessages: 256 });
-  const [a, b] = [host.join("A"), host.join("B", "register", 2)];
+  const a = host.join("A");
+  const b = host.join("B", "register", 2);
   for (let i = 0; i < 1000; i++) host.ask({ type: "msend", id: "A", text: String(i) });
   host.endTurn();
   for (let seq = 64; seq <= 1024; seq += 64) {
@@ -727,7 +729,8 @@ Deno.test("a clock that was set forward counts as time that has passed", () => {
 
 Deno.test("what everybody has acknowledged is cleaned away", () => {
   const host = new CoordinatorHost();
-  const [a, b] = [host.join("A"), host.join("B", "register", 2)];
+  const a = host.join("A");
+  const b = host.join("B", "register", 2);
   for (let i = 0; i < 5; i++) host.send("A", "m");
   host.acknowledge(a, 5);
   host.acknowledge(b, 3);

@@ -145,7 +145,8 @@ ioTest("two copies to one name don't mix", async () => {
 
 ioTest("a truncated or damaged backup is refused, unless its contents are intact", async () => {
   using folder = new TemporaryFolder();
-  const [path, contents] = [`${folder}/a.db`, contentsWith(200)];
+  const path = `${folder}/a.db`;
+  const contents = contentsWith(200);
   await writeStoreFile(path, sourceOf(contents), AS_BACKUP);
   const whole = Deno.readFileSync(path);
   const isRefused = async (bytes: Uint8Array) => {

@@ -124,7 +124,8 @@ async function served(jetStream: JetStream): Promise<Contents | null> {
 }
 
 withServer("an interrupted restore leaves the old store or a refused one", async (jetStream) => {
-  const [old, backup] = [contentsWith(5), contentsWith(3)];
+  const old = contentsWith(5);
+  const backup = contentsWith(3);
   const restore = (calls: number) =>
     writeReplicatedStore(killedAfter(jetStream, calls), sourceOf(backup), UNWATCHED)
       .then(() => true, (error) => {

@@ -36,8 +36,13 @@ function longId(i: number): string {
 
 function recordOf(id: string, request: string, host: string, seq = LARGE): MemberRecord {
   return {
-    ...{ id, address: { host, port: 65_535 }, state: "offline", session: request },
-    ...{ cursor: LARGE, offlineSince: LARGE, queued: { request, seq } },
+    id,
+    address: { host, port: 65_535 },
+    state: "offline",
+    session: request,
+    cursor: LARGE,
+    offlineSince: LARGE,
+    queued: { request, seq },
   };
 }
 
@@ -88,7 +93,8 @@ Deno.test("the longest records of all members fit, after a message of any length
 
 Deno.test("the longest message from a queue is in one entry with the record that says so", () => {
   const batch = newBatch();
-  const [id, request] = ["a".repeat(MAX_ID), crypto.randomUUID()];
+  const id = "a".repeat(MAX_ID);
+  const request = crypto.randomUUID();
   const seq = append(batch, id, request, MAX_TEXT_BYTES);
   batch.change(id, recordOf(id, request, "2001:db8:ffff:ffff:ffff:ffff:ffff:ffff", seq));
   assert.equal(entriesOf(batch).length, 1);

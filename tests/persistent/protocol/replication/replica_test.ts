@@ -31,7 +31,8 @@ function withBenAway(stage: Stage): Actor {
 
 Deno.test("a follower takes over from a leader that has ended, and knows its answers", () => {
   const stage = new Stage();
-  const [one, two] = [stage.start("one"), stage.start("two")];
+  const one = stage.start("one");
+  const two = stage.start("two");
   assert.equal(two.leader?.name, "one");
   one.ask("register", "ada");
   assert.equal(one.ask("msend", "ada", "first"), 1);
@@ -44,7 +45,8 @@ Deno.test("a follower takes over from a leader that has ended, and knows its ans
 Deno.test("the next leader continues the time, whatever its machine's clock shows", () => {
   for (const aheadMs of [-60_000, 60_000]) {
     const stage = new Stage();
-    const [one, two] = [stage.start("one"), stage.start("two", aheadMs)];
+    const one = stage.start("one");
+    const two = stage.start("two", aheadMs);
     one.ask("register", "ada");
     one.ask("msend", "ada");
     one.kill();
@@ -72,7 +74,8 @@ Deno.test("an entry whose answer is lost is stored once", () => {
 
 Deno.test("a leader that has been replaced doesn't even refuse", () => {
   const stage = new Stage();
-  const [one, two] = [stage.start("one"), stage.start("two")];
+  const one = stage.start("one");
+  const two = stage.start("two");
   two.outcomeOf = (call) => call.type === "ping" ? null : stage.perform(call);
   stage.pass(400);
   two.ask("register", "ada");
@@ -108,7 +111,8 @@ Deno.test("requests that keep coming don't keep a turn from ending", () => {
 
 Deno.test("a replaced leader ends its term when what it looks for was deleted by the next", () => {
   const stage = new Stage({ replication: { marksKept: 2, upkeepMs: 1e6 } });
-  const [one, two] = [stage.start("one"), stage.start("two")];
+  const one = stage.start("one");
+  const two = stage.start("two");
   one.ask("register", "ada", "session");
   send(one, 20);
   two.outcomeOf = (call) => call.type === "ping" ? null : stage.perform(call);
@@ -136,7 +140,8 @@ Deno.test("a leader that has nothing to write says when the servers answer again
 
 Deno.test("a follower that was stopped knows no leader until what waited for it is closed", () => {
   const stage = new Stage();
-  const [_, two] = [stage.start("one"), stage.start("two")];
+  stage.start("one");
+  const two = stage.start("two");
   two.stop(3000);
   stage.pass(3001);
   assert.equal(two.leader, null);
@@ -148,7 +153,8 @@ Deno.test("a follower that was stopped knows no leader until what waited for it 
 
 Deno.test("nor does it take over until then", () => {
   const stage = new Stage();
-  const [one, two] = [stage.start("one"), stage.start("two")];
+  const one = stage.start("one");
+  const two = stage.start("two");
   two.stop(3000);
   one.kill();
   stage.pass(5100);
@@ -167,7 +173,8 @@ Deno.test("a leader that was stopped, and not replaced, goes on at once", () => 
 
 Deno.test("a server that lags doesn't make a follower read everything anew", () => {
   const stage = new Stage();
-  const [one, two] = [stage.start("one"), stage.start("two")];
+  const one = stage.start("one");
+  const two = stage.start("two");
   const before = stage.states.latest;
   one.ask("register", "ada");
   stage.pass(400);
@@ -182,7 +189,8 @@ Deno.test("a server that lags doesn't make a follower read everything anew", () 
 
 Deno.test("servers that have lost entries do", () => {
   const stage = new Stage();
-  const [one, two] = [stage.start("one"), stage.start("two")];
+  const one = stage.start("one");
+  const two = stage.start("two");
   one.ask("register", "ada");
   const syncedAt = stage.time.nowMs;
   send(one, 3);

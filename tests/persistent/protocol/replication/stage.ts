@@ -121,7 +121,8 @@ export class Actor {
     const ignore = () => {};
     const outbox: CoordinatorOutbox = {
       reply: (_, reply) => this.replies.push(reply),
-      ...{ connect: ignore, closeLink: ignore },
+      connect: ignore,
+      closeLink: ignore,
       deliver: (link, messages) => {
         this.delivered.push(...messages.map(({ seq }) => seq));
         this.sent.set(link, messages.at(-1)!.seq);
