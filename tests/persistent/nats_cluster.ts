@@ -79,8 +79,10 @@ export class NatsCluster implements AsyncDisposable {
     this.#routes = addresses();
   }
 
-  /** Now and then, new servers of 2.10 form a cluster without one of them, and never let it in. They
-   * tell no event of that, so they are asked. */
+  /**
+   * Occasionally, new 2.10 servers form a cluster without one of them and never admit it. No event
+   * reports that, so poll them.
+   */
   async #isWhole(): Promise<boolean> {
     for (let looksWithLeader = 0; looksWithLeader < 50; await pause(100)) {
       for (const monitor of this.monitors) {
@@ -133,7 +135,7 @@ export class NatsCluster implements AsyncDisposable {
     return `${this.#folder}/n${i + 1}`;
   }
 
-  /** Ends a server by force. */
+  /** Kills a server. */
   async killServer(i: number): Promise<void> {
     await this.servers[i]![Symbol.asyncDispose]();
   }

@@ -96,7 +96,7 @@ export function hasInnerCr(line: string): boolean {
   return /^(?:#|\d+\t)[^\r]*\r+[^\r]/.test(line);
 }
 
-/** Whether a text could be the start of a line whose remainder was never written. */
+/** Whether a text could be the start of a line whose rest was never written. */
 export function isLinePrefix(text: string): boolean {
   if (text.startsWith("#")) return !/[\t\r]/.test(text) && text.lastIndexOf("# store ") <= 0;
   return /^\d+(?:\t[\d+:.TZ-]*(?:\t[^\t\r]*){0,2})?$/.test(text);

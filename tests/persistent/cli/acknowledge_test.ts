@@ -9,7 +9,7 @@ import { ioTest } from "../../permissions.ts";
 const COORDINATOR = ["coordinator", "--listen", "127.0.0.1:0", "--td", "60"];
 const WITH_SERVER = { ignore: NATS_SERVER === null };
 
-ioTest("a store in memory is refused where more is asked for", async () => {
+ioTest("an in-memory store is refused if --acknowledge requires more", async () => {
   for (const level of ["disk", "majority"]) {
     const words = [...COORDINATOR, "--store", ":memory:", "--acknowledge", level];
     const { code, stderr } = await runHere(words);
@@ -48,7 +48,7 @@ ioTest(
   },
 );
 
-ioTest("a server isn't taken to sync without its word", { ignore: !CAN_SYNC }, async () => {
+ioTest("a server isn't assumed to sync unless it reports that", { ignore: !CAN_SYNC }, async () => {
   await using cluster = await NatsCluster.start({ size: 1 });
   const monitor = `127.0.0.1:${freePort()}`;
   await using group = new ReplicatedGroup(["--store", cluster.url(), "--monitor", monitor], 1);
@@ -61,7 +61,7 @@ ioTest("a server isn't taken to sync without its word", { ignore: !CAN_SYNC }, a
 });
 
 ioTest(
-  "what a server has said doesn't count after a restart",
+  "a server's sync setting is queried again after a restart",
   { ignore: !CAN_SYNC },
   async () => {
     await using cluster = await NatsCluster.start({ size: 1 });
@@ -75,7 +75,7 @@ ioTest(
   },
 );
 
-ioTest("disk is demanded of every server that is there", { ignore: !CAN_SYNC }, async () => {
+ioTest("--acknowledge disk applies to every running server", { ignore: !CAN_SYNC }, async () => {
   await using cluster = await NatsCluster.start();
   await using group = new ReplicatedGroup([...cluster.words(), "--acknowledge", "disk"], 1);
   await (await group.startCoordinator(0)).complaint(/are on disk at 2 or more of 3 servers/);
@@ -93,10 +93,14 @@ ioTest("disk is demanded of every server that is there", { ignore: !CAN_SYNC }, 
   assert.match(stderr, /disk was asked for, but .* runs without sync_interval: always\n$/);
 });
 
-ioTest("A silent monitoring endpoint is not wrong usage", { ignore: !CAN_SYNC }, async () => {
-  await using cluster = await NatsCluster.start({ size: 1 });
-  const store = ["--store", cluster.url(), "--monitor", `127.0.0.1:${freePort()}`];
-  const { code, stderr } = await runHere([...COORDINATOR, ...store, "--acknowledge", "disk"]);
-  assert.match(stderr, /whether n1 syncs is unknown/);
-  assert.equal(code, 1);
-});
+ioTest(
+  "an unreachable monitoring endpoint isn't a usage error",
+  { ignore: !CAN_SYNC },
+  async () => {
+    await using cluster = await NatsCluster.start({ size: 1 });
+    const store = ["--store", cluster.url(), "--monitor", `127.0.0.1:${freePort()}`];
+    const { code, stderr } = await runHere([...COORDINATOR, ...store, "--acknowledge", "disk"]);
+    assert.match(stderr, /whether n1 syncs is unknown/);
+    assert.equal(code, 1);
+  },
+);

@@ -130,7 +130,7 @@ ioTest("a backup keeps the gap of a trimmed stream, once it is recorded", NEEDS_
   assert.match(Deno.readTextFileSync(group.logPath("ben")), /^# deleted/m);
 });
 
-ioTest("every way to restore a backup is recorded, under a name of its own", async () => {
+ioTest("every way to restore a backup is recorded, under a new store name", async () => {
   using folder = new TemporaryFolder();
   const [backup, restored, migrated, copied] = ["b", "r", "m", "c"].map((one) =>
     `${folder}/${one}`
@@ -165,7 +165,7 @@ ioTest("a migration over a later state of the same store is a restore", async ()
   assert.equal((await succeeds("migrate", ...words)).lostUpTo, 25);
 });
 
-/** What a coordinator finds in a store. */
+/** Returns what a coordinator finds in a store. */
 function loadedFrom(path: string) {
   using log = SqliteMessageLog.open(path);
   const messages: Message[] = [];
@@ -183,7 +183,7 @@ for (
     ),
   ]
 ) {
-  ioTest(`a released store is backed up whole, and stays as it is: ${fixture[0]}`, async () => {
+  ioTest(`a released store is backed up completely and left unchanged: ${fixture[0]}`, async () => {
     using stores = new TemporaryFolder();
     using folder = new TemporaryFolder();
     for (const [i, name] of fixture.entries()) {
@@ -284,7 +284,7 @@ ioTest("a restore replaces a damaged store, and keeps its permissions", async ()
   assert.deepEqual((await contentsOf(fileSource(store))).messages, contentsWith(10).messages);
 });
 
-ioTest("--coordinator needs the secret, and the very store that the coordinator uses", async () => {
+ioTest("--coordinator needs the secret, and the same store that the coordinator uses", async () => {
   await using group = await PersistentGroup.startClosed();
   const backup = `${group.folder}/b.db`;
   const store = `${group.folder}/messages.db`;

@@ -75,7 +75,7 @@ for (
     ],
   ] as const
 ) {
-  ioTest(`coordinator check: a group goes on after its file has lost ${what}`, async () => {
+  ioTest(`coordinator check: a group continues after its file has lost ${what}`, async () => {
     using folder = new TemporaryFolder();
     const path = `${folder}/group.db`;
     await using group = new ReplicatedGroup(["--store", path], 1);
@@ -99,30 +99,36 @@ for (
   });
 }
 
-ioTest("coordinator check: what is no store is neither whole nor repaired", async () => {
-  using folder = new TemporaryFolder();
-  Deno.writeTextFileSync(`${folder}/empty`, "");
-  Deno.writeTextFileSync(`${folder}/text`, "Dear Ada,\n".repeat(2000));
-  execute(`${folder}/other`, "CREATE TABLE cookies (name TEXT); INSERT INTO cookies VALUES ('a')");
-  makeStore(`${folder}/newer`);
-  execute(`${folder}/newer`, "PRAGMA user_version = 9");
-  const files = filesIn(`${folder}`);
-  for (const more of [[], ["--repair"]]) {
-    const words = (store: string) => ["coordinator", "check", store, ...more];
-    await refuses(words(`${folder}/missing`), /missing: no such file/);
-    await refuses(words(`${folder}`), /not a file/);
-    await refuses(words(`${folder}/other`), /the database of another program/);
-    await refuses(words(`${folder}/newer`), /another version/);
-    await refuses(words(":memory:"), /in memory can't be checked/);
-    for (const name of ["empty", "text"]) {
-      assert.match(
-        (await check(2, `${folder}/${name}`, ...more)).text,
-        /nothing in it can be saved/,
-      );
+ioTest(
+  "coordinator check: a file that isn't a store is neither accepted nor repaired",
+  async () => {
+    using folder = new TemporaryFolder();
+    Deno.writeTextFileSync(`${folder}/empty`, "");
+    Deno.writeTextFileSync(`${folder}/text`, "Dear Ada,\n".repeat(2000));
+    execute(
+      `${folder}/other`,
+      "CREATE TABLE cookies (name TEXT); INSERT INTO cookies VALUES ('a')",
+    );
+    makeStore(`${folder}/newer`);
+    execute(`${folder}/newer`, "PRAGMA user_version = 9");
+    const files = filesIn(`${folder}`);
+    for (const more of [[], ["--repair"]]) {
+      const words = (store: string) => ["coordinator", "check", store, ...more];
+      await refuses(words(`${folder}/missing`), /missing: no such file/);
+      await refuses(words(`${folder}`), /not a file/);
+      await refuses(words(`${folder}/other`), /the database of another program/);
+      await refuses(words(`${folder}/newer`), /another version/);
+      await refuses(words(":memory:"), /in memory can't be checked/);
+      for (const name of ["empty", "text"]) {
+        assert.match(
+          (await check(2, `${folder}/${name}`, ...more)).text,
+          /nothing in it can be saved/,
+        );
+      }
     }
-  }
-  assert.deepEqual(filesIn(`${folder}`), files);
-});
+    assert.deepEqual(filesIn(`${folder}`), files);
+  },
+);
 
 ioTest("coordinator check: a repaired backup is still a backup", async () => {
   using folder = new TemporaryFolder();
@@ -174,7 +180,7 @@ const STREAM_DAMAGE: Record<string, [(manager: JetStreamManager) => Promise<unkn
 };
 
 for (const [what, [damage, texts]] of Object.entries(STREAM_DAMAGE)) {
-  ioTest(`coordinator check: a group goes on after ${what}`, NEEDS_NATS, async () => {
+  ioTest(`coordinator check: a group continues after ${what}`, NEEDS_NATS, async () => {
     await using cluster = await NatsCluster.start({ size: 1 });
     const url = cluster.url();
     await using group = new ReplicatedGroup(cluster.words(), 1);

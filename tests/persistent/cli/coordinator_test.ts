@@ -13,7 +13,7 @@ import { ioTest } from "../../permissions.ts";
 
 const IN_MEMORY = ["--td", "2", "--store", ":memory:"];
 
-/** The words that make a program a coordinator. */
+/** The arguments that start a coordinator. */
 function words(...args: string[]): string[] {
   return ["coordinator", "--listen", "127.0.0.1:0", "--json", ...args];
 }
@@ -27,7 +27,7 @@ async function clientOf(coordinator: Program): Promise<CoordinatorClient> {
   return new CoordinatorClient({ host: host!, port: Number(port) });
 }
 
-/** Nobody listens there: the member is online, and not connected. */
+/** Nothing listens there, so the member is online but not connected. */
 const NOWHERE: Address = { host: "127.0.0.1", port: 1 };
 
 async function register(client: CoordinatorClient, id = "ada"): Promise<Reply> {
@@ -93,7 +93,7 @@ ioTest("coordinator status prints a table, or one event", async () => {
   assert.deepEqual(json.events.map(({ event, tdMs }) => [event, tdMs]), [["status", 2000]]);
 });
 
-ioTest("the end of stdin doesn't end a coordinator, and a signal does", async () => {
+ioTest("a signal stops a coordinator, but the end of stdin doesn't", async () => {
   await using coordinator = RunningProcess.start(words(...IN_MEMORY));
   const client = await clientOf(coordinator);
   await coordinator.closeInput();
@@ -105,7 +105,7 @@ ioTest("the end of stdin doesn't end a coordinator, and a signal does", async ()
 });
 
 ioTest(
-  "after kill -9 a coordinator goes on where it was, and with --fresh it doesn't",
+  "after kill -9 a coordinator resumes, unless --fresh is given",
   () =>
     inFolder(async (dir) => {
       const store = ["--td", "2", "--store", `${dir}/s.db`];
@@ -132,7 +132,7 @@ ioTest(
     }),
 );
 
-ioTest("what a coordinator can't use is refused in one line", () =>
+ioTest("unusable arguments are refused with a one-line error", () =>
   inFolder(async (dir) => {
     await Deno.writeTextFile(`${dir}/notes.txt`, "not a store\n".repeat(20));
     const cases: [args: string[], line: RegExp][] = [

@@ -110,7 +110,7 @@ ioTest("a wrong file gets one line with the cause", async () => {
   }
 });
 
-ioTest("a closed pipe ends the reading without a word", async () => {
+ioTest("a closed pipe stops the command silently", async () => {
   using folder = new TemporaryFolder();
   const lines = Array.from({ length: 50_000 }, (_, i) => line(i + 1));
   await Deno.writeTextFile(`${folder}/a.log`, `${HEAD}${lines.join("")}never reached\n`);

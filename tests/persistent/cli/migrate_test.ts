@@ -27,7 +27,7 @@ function migrate(from: string, to: string, ...more: string[]) {
   return runToEnd(["coordinator", "migrate", "--from", from, "--to", to, "--json", ...more]);
 }
 
-/** A store with all that one can have. */
+/** A store with every kind of data. */
 function makeStore(path: string, messages: number): void {
   using log = SqliteMessageLog.open(path);
   for (let seq = 1; seq <= messages; seq++) {

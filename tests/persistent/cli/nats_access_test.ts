@@ -30,7 +30,7 @@ function words(cluster: NatsCluster, start = "nats://", name = ""): string[] {
   ];
 }
 
-ioTest("a coordinator waits for its servers, until it is told to stop", async () => {
+ioTest("a coordinator waits for its servers until it is stopped", async () => {
   await using coordinator = startHere([
     "coordinator",
     "--listen",
@@ -161,13 +161,13 @@ function withStore(store: string): string[] {
   return ["coordinator", "--listen", "127.0.0.1:0", "--td", "60", "--store", store];
 }
 
-ioTest("A server that ends during the TLS handshake is waited for", async () => {
+ioTest("a server that exits during the TLS handshake is waited for", async () => {
   using server = fakeServer({ tls_required: true });
   await using coordinator = RunningProcess.start(withStore(`tls://127.0.0.1:${server.addr.port}`));
   await coordinator.complaint(/no NATS server answers .*; trying again/);
 });
 
-ioTest("A server that has disabled JetStream is not wrong usage", async () => {
+ioTest("a server that has disabled JetStream isn't a usage error", async () => {
   using server = fakeServer({ jetstream: false, max_payload: 2 ** 20 });
   const { code, stderr } = await runToEnd(withStore(`nats://127.0.0.1:${server.addr.port}`));
   assert.match(stderr, /the server runs without JetStream/);

@@ -21,7 +21,7 @@ const WITH_SERVER = { ignore: NATS_SERVER === null };
 
 type Env = Record<string, string>;
 
-/** The words of a coordinator whose servers are at these addresses. */
+/** The arguments of a coordinator whose servers are at these addresses. */
 function words(servers: readonly Address[], scheme = "nats://"): string[] {
   const store = `${scheme}${servers.map(formatAddress)}`;
   const monitor = `127.0.0.1:${freePort()}`;
@@ -29,7 +29,7 @@ function words(servers: readonly Address[], scheme = "nats://"): string[] {
   return ["coordinator", ...options.split(" ")];
 }
 
-/** Asserts that a coordinator's process gets in; returns all that it has printed. */
+/** Asserts that a coordinator can log in. Returns its output. */
 async function getsIn({ addresses }: NatsCluster, env: Env): Promise<string> {
   await using coordinator = RunningProcess.start(words(addresses), { env });
   await coordinator.event("role");

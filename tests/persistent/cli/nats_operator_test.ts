@@ -54,7 +54,7 @@ async function bensTextsUpTo({ group, ben }: Scene, last: string): Promise<strin
   return group.texts("ben");
 }
 
-/** Saves a stream as `nats stream backup` does. Returns what restores it. */
+/** Saves a stream as `nats stream backup` does. Returns a function that restores it. */
 async function snapshot({ connection }: Scene, name: string): Promise<() => Promise<void>> {
   const request = async (subject: string, body: unknown) => {
     const data = body instanceof Uint8Array ? body : JSON.stringify(body);

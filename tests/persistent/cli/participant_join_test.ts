@@ -1,5 +1,6 @@
 /**
- * `join`, which starts a participant each time: nothing that was missed is lost, or not without a word.
+ * `join`, the command that always starts a participant: missed messages are either delivered or
+ * reported as lost.
  */
 
 import assert from "node:assert/strict";
@@ -24,21 +25,24 @@ async function join(group: PersistentGroup, id: string, ...more: string[]): Prom
   return participant;
 }
 
-ioTest("join makes a member, and brings back one with all that it missed", async () => {
-  await using group = await PersistentGroup.start();
-  const mia = await join(group, "mia");
-  const noa = await join(group, "noa");
-  await tell(mia, "msend 1");
-  await group.caughtUp("mia", "noa");
-  await tell(noa, "quit");
-  for (const text of ["2", "3"]) await tell(mia, `msend ${text}`);
-  const again = await join(group, "noa");
-  await tell(mia, "msend 4");
-  await again.event("message", ({ text }) => text === "4");
-  assert.deepEqual(group.texts("noa"), ["1", "2", "3", "4"]);
-  assert.deepEqual(warnings(again), []);
-  assert.match(String((await ask(again, "join")).reason), /^noa is already online$/);
-});
+ioTest(
+  "join registers a new member, and delivers the missed messages to an existing one",
+  async () => {
+    await using group = await PersistentGroup.start();
+    const mia = await join(group, "mia");
+    const noa = await join(group, "noa");
+    await tell(mia, "msend 1");
+    await group.caughtUp("mia", "noa");
+    await tell(noa, "quit");
+    for (const text of ["2", "3"]) await tell(mia, `msend ${text}`);
+    const again = await join(group, "noa");
+    await tell(mia, "msend 4");
+    await again.event("message", ({ text }) => text === "4");
+    assert.deepEqual(group.texts("noa"), ["1", "2", "3", "4"]);
+    assert.deepEqual(warnings(again), []);
+    assert.match(String((await ask(again, "join")).reason), /^noa is already online$/);
+  },
+);
 
 ioTest("register is refused while messages are waiting, with their number", async () => {
   await using group = await PersistentGroup.start();
@@ -52,7 +56,7 @@ ioTest("register is refused while messages are waiting, with their number", asyn
   assert.deepEqual(group.texts("noa"), []);
 });
 
-ioTest("without a coordinator, join waits, says so once, and can be told to stop", async () => {
+ioTest("without a coordinator, join waits, warns once, and can be stopped", async () => {
   using folder = new TemporaryFolder();
   const address = `127.0.0.1:${freePort()}`;
   const words = (id: string) => [
@@ -90,34 +94,41 @@ ioTest("without a coordinator, join waits, says so once, and can be told to stop
   );
 });
 
-ioTest("join says what a log lacks that is new, cut or older than the store", async () => {
-  await using group = await PersistentGroup.start();
-  const mia = await join(group, "mia");
-  const away = async (id: string, meddle: (log: string) => void) => {
-    await tell(await join(group, id), "quit");
-    await tell(mia, "msend missed");
-    const last = (await group.status()).lastSeq;
-    meddle(group.logPath(id));
-    const back = await join(group, id);
-    await back.event("message", ({ seq }) => seq === last);
-    assert.equal(group.log(id).at(-1)!.seq, last);
-    return warnings(back);
-  };
-  assert.deepEqual(await away("ida", () => {}), []);
-  const [fresh, ...more] = await away("noa", (log) => Deno.removeSync(log));
-  assert.match(String(fresh), /noa\.log is new: what noa got before, up to message 1, is in/);
-  assert.deepEqual(more, []);
-  // It has number 2 and 3, and its log is one of before.
-  const old = (log: string) => {
-    const text = Deno.readTextFileSync(log);
-    Deno.writeTextFileSync(log, text.replace(/after \d+/, "after 1"));
-  };
-  assert.match(String(await away("kim", old)), /kim\.log lacks message 2: older than td, or remo/);
-  const another = (log: string) => Deno.writeTextFileSync(log, "# store former after 9 for pia\n");
-  assert.match(String(await away("pia", another)), /the coordinator has a different store/);
-});
+ioTest(
+  "join reports the gaps in a log that is new, truncated or older than the store",
+  async () => {
+    await using group = await PersistentGroup.start();
+    const mia = await join(group, "mia");
+    const away = async (id: string, meddle: (log: string) => void) => {
+      await tell(await join(group, id), "quit");
+      await tell(mia, "msend missed");
+      const last = (await group.status()).lastSeq;
+      meddle(group.logPath(id));
+      const back = await join(group, id);
+      await back.event("message", ({ seq }) => seq === last);
+      assert.equal(group.log(id).at(-1)!.seq, last);
+      return warnings(back);
+    };
+    assert.deepEqual(await away("ida", () => {}), []);
+    const [fresh, ...more] = await away("noa", (log) => Deno.removeSync(log));
+    assert.match(String(fresh), /noa\.log is new: what noa got before, up to message 1, is in/);
+    assert.deepEqual(more, []);
+    // It has received messages 2 and 3, but its log is an earlier copy.
+    const old = (log: string) => {
+      const text = Deno.readTextFileSync(log);
+      Deno.writeTextFileSync(log, text.replace(/after \d+/, "after 1"));
+    };
+    assert.match(
+      String(await away("kim", old)),
+      /kim\.log lacks message 2: older than td, or remo/,
+    );
+    const another = (log: string) =>
+      Deno.writeTextFileSync(log, "# store former after 9 for pia\n");
+    assert.match(String(await away("pia", another)), /the coordinator has a different store/);
+  },
+);
 
-ioTest("a member that the coordinator has forgotten joins anew, and says so", async () => {
+ioTest("a member that the coordinator has forgotten registers again, and reports it", async () => {
   await using group = await PersistentGroup.start();
   const mia = await join(group, "mia");
   const noa = await join(group, "noa");
@@ -137,19 +148,22 @@ ioTest("a member that the coordinator has forgotten joins anew, and says so", as
   );
 });
 
-ioTest("while another process has the log, join waits for its end and goes on there", async () => {
-  await using group = await PersistentGroup.start();
-  const first = await join(group, "noa");
-  const second = group.start("noa", "--exec", "join");
-  await second.complaint(/--log: Cannot use .*noa\.log: another process is using it/);
-  await tell(first, "msend 1");
-  await first.event("message");
-  await tell(first, "quit");
-  assert.equal((await second.event("ok")).after, 1);
-  await tell(second, "msend 2");
-  await second.event("message");
-  assert.deepEqual(group.texts("noa"), ["1", "2"]);
-});
+ioTest(
+  "while another process has the log, join waits for it to exit and continues the log",
+  async () => {
+    await using group = await PersistentGroup.start();
+    const first = await join(group, "noa");
+    const second = group.start("noa", "--exec", "join");
+    await second.complaint(/--log: Cannot use .*noa\.log: another process is using it/);
+    await tell(first, "msend 1");
+    await first.event("message");
+    await tell(first, "quit");
+    assert.equal((await second.event("ok")).after, 1);
+    await tell(second, "msend 2");
+    await second.event("message");
+    assert.deepEqual(group.texts("noa"), ["1", "2"]);
+  },
+);
 
 ioTest("a store restored from an older copy loses nothing that is sent from then on", async () => {
   using folder = new TemporaryFolder();
@@ -245,7 +259,7 @@ ioTest("a restore doesn't end the session of a participant that is online", asyn
   await noa.event("message", ({ text }) => text === "new");
 });
 
-ioTest("a member's first message is stored after a restore that nothing shows", async () => {
+ioTest("a member's first message is stored after an undetectable restore", async () => {
   using folder = new TemporaryFolder();
   const place = `127.0.0.1:${freePort()}`;
   const store = `${folder}/group.db`;

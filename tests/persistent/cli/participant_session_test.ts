@@ -21,7 +21,7 @@ const STATUS = {
   coordinator: null,
 };
 
-/** A session whose participant notes what it is told, and refuses all of it unless `more` does better. */
+/** A session whose participant records all calls, and refuses them unless `more` overrides that. */
 function makeSession(more: Partial<ParticipantPort> = {}) {
   const did: unknown[][] = [];
   const note = (command: string) => (...calls: unknown[]) => {
@@ -48,14 +48,14 @@ function makeSession(more: Partial<ParticipantPort> = {}) {
   return { session: new ParticipantSession(port, output), did, streams };
 }
 
-/** What a participant is told for a line. */
+/** Returns the participant calls that a line causes. */
 async function callsFor(line: string): Promise<unknown[][]> {
   const { session, did } = makeSession();
   await session.feed(line);
   return did;
 }
 
-/** What is said of a line that is no command, which does nothing. */
+/** Returns the error for a line that isn't a command and has no effect. */
 async function refusalOf(line: string): Promise<string> {
   const { session, did, streams } = makeSession();
   await session.feed(line);
@@ -64,7 +64,7 @@ async function refusalOf(line: string): Promise<string> {
   return `${command}: ${reason}`;
 }
 
-Deno.test("commands are read with blanks around them, and ports where they may stand", async () => {
+Deno.test("commands may have surrounding spaces, and a port where one is allowed", async () => {
   for (const command of ["deregister", "disconnect", "status"]) {
     assert.deepEqual(await callsFor(`  ${command} `), [[command]]);
   }
@@ -81,7 +81,7 @@ Deno.test("commands are read with blanks around them, and ports where they may s
   assert.deepEqual(streams.events, [{ event: "ok", command: "quit" }]);
 });
 
-Deno.test("what follows msend and one space is the message, whatever it says", async () => {
+Deno.test("everything after msend and one space is the message", async () => {
   assert.deepEqual(await callsFor("msend"), [["msend", ""]]);
   await fc.assert(fc.asyncProperty(fc.string({ unit: ANY_CHARACTER }), async (text) => {
     assert.deepEqual(await callsFor(`msend ${text}`), [["msend", text]]);
@@ -90,7 +90,7 @@ Deno.test("what follows msend and one space is the message, whatever it says", a
   for (const line of ["msend\thello", "msends", "Msend x"]) await refusalOf(line);
 });
 
-Deno.test("an unknown command is answered with what may be meant", async () => {
+Deno.test("an unknown command gets a suggestion", async () => {
   assert.equal(
     await refusalOf("recconect 5"),
     'recconect: no command "recconect": did you mean reconnect?',
@@ -102,7 +102,7 @@ Deno.test("an unknown command is answered with what may be meant", async () => {
   assert.equal(await refusalOf("quit now"), "quit: quit takes nothing after it");
 });
 
-Deno.test("help says what each command does", async () => {
+Deno.test("help describes each command", async () => {
   const { session, streams } = makeSession();
   await session.feed("help");
   assert.deepEqual(streams.events, [{ event: "ok", command: "help" }]);
@@ -110,7 +110,7 @@ Deno.test("help says what each command does", async () => {
   assert.doesNotMatch(streams.err, /undefined/);
 });
 
-Deno.test("a lost connection isn't blamed on the coordinator, and its return is said once", () => {
+Deno.test("a lost connection isn't blamed on the coordinator, and its recovery is reported once", () => {
   const streams = new FakeStreams();
   const output = new ParticipantOutput(new Terminal({ command: "mpcomm", streams }), "a");
   output.report({ type: "connected" });
@@ -141,7 +141,7 @@ Deno.test("a program gets each message's exact bytes", async () => {
   );
 });
 
-Deno.test("semicolons and line breaks cut commands, unless a backslash stands before", () => {
+Deno.test("semicolons and line breaks separate commands unless they are escaped", () => {
   const cases: readonly (readonly [script: string, lines: readonly string[]])[] = [
     ["", []],
     [" ; ;; ", []],
@@ -164,7 +164,7 @@ Deno.test("any messages can be written in --exec", () => {
   }));
 });
 
-Deno.test("who has joined joins again if the coordinator gives it up, but not if it is replaced", async () => {
+Deno.test("a member rejoins if the coordinator marks it offline, but not if it is replaced", async () => {
   let joined = 0;
   const { session } = makeSession({
     join: () => Promise.resolve({ ok: true, seq: ++joined }),

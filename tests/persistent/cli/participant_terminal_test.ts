@@ -12,7 +12,7 @@ import { ioTest } from "../../permissions.ts";
 
 const person = new Onlooker(PORTS);
 
-ioTest("on a terminal, answers stand below the commands, and messages above what is typed", {
+ioTest("on a terminal, responses appear below the commands, and messages above the input line", {
   ignore: !await hasTerminal(),
 }, async () => {
   await using group = await PersistentGroup.start();
@@ -29,7 +29,7 @@ ioTest("on a terminal, answers stand below the commands, and messages above what
   screen += "1 b: hi\n";
   await person.sees(a, `${screen}a> msend hel`);
   await a.type("lo\r");
-  // Whether the answer or the message comes first is open: both are on their way at once.
+  // The response and the message race, so either may come first.
   await a.output(/ok: message 2 is stored/);
   await a.output(/2 a: hello/);
   await a.type("\x04");

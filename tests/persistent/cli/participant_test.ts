@@ -24,7 +24,7 @@ async function memberOf(group: PersistentGroup, id: string) {
   return (await group.status()).members.find((member) => member.id === id);
 }
 
-ioTest("what one sends stands in the logs of all, and what comes later too", async () => {
+ioTest("a message reaches every member's log, and so do later ones", async () => {
   await using group = await PersistentGroup.start();
   const all = ["a", "b", "c"].map((id) => group.start(id));
   const [a, b, c] = all;
@@ -40,7 +40,7 @@ ioTest("what one sends stands in the logs of all, and what comes later too", asy
   for (const id of ["a", "b", "c"]) assert.deepEqual(logged(group, id), log);
 });
 
-ioTest("all after msend and one space is the message, and none of it a command", async () => {
+ioTest("a message is never interpreted as a command", async () => {
   await using group = await PersistentGroup.start();
   const [a] = await group.startAll("a");
   const texts = [
@@ -69,7 +69,7 @@ ioTest("all after msend and one space is the message, and none of it a command",
   ]);
 });
 
-ioTest("a command at the wrong time is answered with why not, and nothing is sent", async () => {
+ioTest("a command in the wrong state is refused with the reason, and nothing is sent", async () => {
   await using group = await PersistentGroup.start();
   const a = group.start("a");
   const refuses = async (line: string, reason: RegExp) => {
@@ -98,7 +98,7 @@ ioTest("a command at the wrong time is answered with why not, and nothing is sen
   assert.deepEqual(textsOf(a), ["hello"]);
 });
 
-ioTest("a busy port is told of before the coordinator is asked", async () => {
+ioTest("a busy port is reported before the coordinator is contacted", async () => {
   await using group = await PersistentGroup.start();
   using busy = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = busy.addr;
@@ -132,7 +132,7 @@ ioTest("the port is free after disconnect and deregister, and a new one is used"
   Deno.listen({ hostname: "127.0.0.1", port: second }).close();
 });
 
-ioTest("a participant that was killed goes on where its log ends", async () => {
+ioTest("a killed participant resumes where its log ends", async () => {
   await using group = await PersistentGroup.start();
   const [killed] = await group.startProcesses("a");
   const [b] = await group.startAll("b");
@@ -183,7 +183,7 @@ ioTest(
   },
 );
 
-ioTest("lines of stdin are refused for who isn't online", async () => {
+ioTest("lines of stdin are refused for a member that isn't online", async () => {
   await using group = await PersistentGroup.start();
   const words = group.words("a", "msend", "--stdin");
   const send = async (lines: string) => {
@@ -221,7 +221,7 @@ ioTest("the longest message arrives, and a longer one is refused", async () => {
   assert.deepEqual(group.texts("a"), [long]);
 });
 
-ioTest("--exec does commands, and its exit code says whether all could be done", async () => {
+ioTest("--exec runs commands, and the exit code shows whether all succeeded", async () => {
   await using group = await PersistentGroup.start();
   const script = "register; msend one\\; two;msend  \\\\\nbogus ; msend three ;quit; msend four";
   const failed = await runHere(group.words("a", "--json", "--exec", script));
@@ -248,7 +248,7 @@ ioTest("--exec does commands, and its exit code says whether all could be done",
   assert.deepEqual(group.texts("a"), ["one; two", " \\\\", "three "]);
 });
 
-ioTest("the end of a script ends only who isn't online; a signal disconnects", async () => {
+ioTest("the end of a script exits only an offline participant; a signal disconnects", async () => {
   await using group = await PersistentGroup.start();
   const idle = await runHere(group.words("idle"), "status\n");
   assert.equal(idle.code, 0);
@@ -262,7 +262,7 @@ ioTest("the end of a script ends only who isn't online; a signal disconnects", a
   assert.equal((await memberOf(group, "a"))?.state, "offline");
 });
 
-ioTest("without --json, stdout has messages and answers, and stderr what went wrong", async () => {
+ioTest("without --json, stdout has messages and responses, and stderr has errors", async () => {
   await using group = await PersistentGroup.start();
   await using a = startHere(group.words("a"));
   await a.type("msend early\nregister\nmsend hello\x1b[2J\n");
@@ -288,7 +288,7 @@ ioTest("without --json, stdout has messages and answers, and stderr what went wr
 });
 
 ioTest(
-  "a coordinator that isn't there is told of after a while, and so is what is none",
+  "an absent coordinator is reported after a while, and so is another kind of server",
   async () => {
     using folder = new TemporaryFolder();
     const manager = await ManagerServer.listen({ host: "127.0.0.1", port: 0 });
@@ -318,7 +318,7 @@ ioTest(
   },
 );
 
-ioTest("a config file does what the options do, and what is wrong with it is said", async () => {
+ioTest("a config file is equivalent to the options, and its errors are reported", async () => {
   await using group = await PersistentGroup.start();
   const path = `${group.folder}/a.conf`;
   for (const address of [group.place, group.place.replace(":", " \t")]) {
@@ -350,9 +350,9 @@ ioTest("a config file does what the options do, and what is wrong with it is sai
   );
 });
 
-ioTest("a coordinator that is called by this machine's own name is here", async () => {
+ioTest("a coordinator addressed by this machine's name counts as local", async () => {
   await using group = await PersistentGroup.start();
-  const coordinator = group.place.replace("127.0.0.1", "0x7f000001"); // Such a name, for everybody.
+  const coordinator = group.place.replace("127.0.0.1", "0x7f000001"); // A name for this machine that works everywhere.
   const words = ["--id", "a", "--log", group.logPath("a"), "--coordinator", coordinator];
   const { code, stderr } = await runHere(["participant", ...words, "--exec", "join; quit"]);
   assert.deepEqual([code, stderr], [0, "this log belongs to no member; type join to begin\n"]);

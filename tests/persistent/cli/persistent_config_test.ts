@@ -109,7 +109,7 @@ const REFUSED: Readonly<Record<string, string>> = {
   "7\ncaf\uFFFD.log\nh 1": ':2: "caf\uFFFD.log" has a character that isn\'t valid UTF-8',
 };
 
-ioTest("what is wrong with a config file is said with its line", () =>
+ioTest("an error in a config file is reported with its line", () =>
   inFolder(async (folder) => {
     const path = `${folder}/p.conf`;
     for (const [text, complaint] of Object.entries(REFUSED)) {
@@ -121,8 +121,8 @@ ioTest("what is wrong with a config file is said with its line", () =>
     await assert.rejects(loadParticipantConfig(path), /p\.conf:2: not a text file in UTF-8/);
   }));
 
-Deno.test("a file of the greatest length is refused at once, whatever is between its words", async () => {
-  // A pattern that tries each place for the end of the name would take hours.
+Deno.test("a maximum-length file is refused quickly, whatever separates its words", async () => {
+  // A pattern that tried every position for the end of the name would take hours.
   const text = `a b${" ".repeat(2 ** 20)}c\u2028d`;
   await assert.rejects(parseCoordinatorConfig(text, "f"), SyntaxError);
   await assert.rejects(parseParticipantConfig(text, "f"), SyntaxError);

@@ -4,7 +4,7 @@ import { PersistentGroup, tell } from "./persistent_group.ts";
 import { Receiver } from "../host/receiver.ts";
 import { ioTest } from "../../permissions.ts";
 
-// How fast it is says bench/persistent_crowd.ts.
+// bench/persistent_crowd.ts measures the speed.
 ioTest("of 50 participants one is stopped and one dead: all others get everything", async () => {
   await using group = await PersistentGroup.start();
   const [a] = await group.startAll("a");
@@ -30,7 +30,7 @@ ioTest("of 50 participants one is stopped and one dead: all others get everythin
   for (const id of ["a", "stopped", "dead"]) assert.deepEqual(group.texts(id), texts);
 });
 
-ioTest("a stopped participant delays nobody, and its backlog stays in the store", async () => {
+ioTest("a stopped participant delays no others, and its backlog stays in the store", async () => {
   await using group = await PersistentGroup.start();
   const [a] = await group.startAll("a");
   const [slow] = await group.startProcesses("slow");
@@ -46,7 +46,7 @@ ioTest("a stopped participant delays nobody, and its backlog stays in the store"
   }
   for (const { type } of await Promise.all(answers)) assert.equal(type, "ok");
   await a!.count("message", count);
-  // 4 MB; at most about one of them is on its way to who doesn't take it.
+  // 4 MB, of which at most about 1 MB is in flight to the stopped participant.
   const { members } = await group.settled(({ members }) =>
     members.some(({ id, backlog }) => id === "a" && backlog === 0)
   );

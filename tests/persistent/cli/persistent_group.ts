@@ -1,8 +1,6 @@
 /**
- * A coordinator and participants beside a test. They run in the test's own process, but for those that a
- * test kills, stops or judges as processes.
- *
- * @module
+ * A coordinator and participants for a test. They run in the test's own process, unless the test
+ * needs to kill, stop or inspect them as processes.
  */
 
 import assert from "node:assert/strict";
@@ -27,16 +25,16 @@ export interface LoggedMessage {
   readonly text: string;
 }
 
-/** A request that still wants its name. */
+/** A request without its ID. */
 export type Wish = Request extends infer R ? R extends Request ? Omit<R, "request"> : never : never;
 
 /** A persistent multicast on this machine. */
 export class PersistentGroup extends Programs {
-  /** The coordinator's. */
+  /** The coordinator's address. */
   readonly address: Address = { host: "127.0.0.1", port: freePort() };
-  /** Those of all coordinators. */
+  /** The addresses of all coordinators. */
   readonly addresses: readonly Address[] = [this.address];
-  /** Only those who have it can take part; null if anybody can. */
+  /** The group's secret, or null for an open group. */
   secretFile: string | null = null;
   readonly #tdSeconds: number;
   #door?: Door;
@@ -47,12 +45,12 @@ export class PersistentGroup extends Programs {
     return await new PersistentGroup(tdSeconds).#begin(startHere);
   }
 
-  /** The same with a coordinator that can be killed. */
+  /** Like `start`, with a coordinator that can be killed. */
   static async startWithProcess(tdSeconds = 3600): Promise<PersistentGroup> {
     return await new PersistentGroup(tdSeconds).#begin(RunningProcess.start);
   }
 
-  /** The same for members with a secret only. */
+  /** Like `start`, for a closed group. */
   static async startClosed(): Promise<PersistentGroup> {
     const group = new PersistentGroup(3600);
     await group.makeSecret();
@@ -62,11 +60,11 @@ export class PersistentGroup extends Programs {
   protected constructor(tdSeconds: number) {
     super();
     this.#tdSeconds = tdSeconds;
-    // The participants say goodbye to it.
+    // The participants disconnect from it.
     this.defer(async () => await this.#coordinator?.[Symbol.asyncDispose]());
   }
 
-  /** Closes the group for whoever starts from now on. */
+  /** Closes the group for all processes that start from now on. */
   async makeSecret(): Promise<void> {
     this.secretFile = `${this.folder}/group.key`;
     const { stdout } = await runHere(["secret"]);
@@ -84,7 +82,7 @@ export class PersistentGroup extends Programs {
     return this.addresses.map(formatAddress).join(",");
   }
 
-  /** Ends the coordinator's process by force. */
+  /** Kills the coordinator's process. */
   async killCoordinator(): Promise<void> {
     assert.ok(this.#coordinator instanceof RunningProcess, "only a process can be killed");
     this.#coordinator.kill("SIGKILL");
@@ -96,8 +94,10 @@ export class PersistentGroup extends Programs {
     await this.#begin(RunningProcess.start);
   }
 
-  /** The words that make a program a participant, whose log is that of its ID unless `args` say
-   * otherwise. */
+  /**
+   * Returns the arguments that start a participant. Its log is named after its ID unless `args`
+   * override that.
+   */
   words(id: string, ...args: string[]): string[] {
     const log = args.includes("--log") ? [] : ["--log", this.logPath(id)];
     return ["participant", "--id", id, "--coordinator", this.place, ...log, ...this.key, ...args];
@@ -108,7 +108,7 @@ export class PersistentGroup extends Programs {
     return this.run(this.words(id, "--json", ...args));
   }
 
-  /** Starts a participant that is a process. */
+  /** Starts a participant as a separate process. */
   startProcess(id: string, ...args: string[]): RunningProcess {
     return this.runProcess(this.words(id, "--json", ...args));
   }
@@ -123,12 +123,12 @@ export class PersistentGroup extends Programs {
     return await registered(ids.map((id) => this.startProcess(id, "--exec", "register")));
   }
 
-  /** The name of a participant's log. */
+  /** Returns the path of a participant's log. */
   logPath(id: string): string {
     return `${this.folder}/${id}.log`;
   }
 
-  /** What is in a participant's log. */
+  /** Returns the contents of a participant's log. */
   log(id: string): LoggedMessage[] {
     return Deno.readTextFileSync(this.logPath(id)).split("\n").slice(0, -1)
       .filter((line) => !line.startsWith("#"))
@@ -143,19 +143,23 @@ export class PersistentGroup extends Programs {
     return this.log(id).map(({ text }) => text);
   }
 
-  /** Resolves when a participant has logged the message of this number, now or in an earlier life. */
+  /**
+   * Resolves when a participant has logged the message `seq`, in this or an earlier incarnation.
+   */
   async logged(id: string, participant: Program, last: number): Promise<void> {
     if (this.log(id).at(-1)?.seq === last) return;
     await participant.event("message", ({ seq }) => seq === last);
   }
 
-  /** What the coordinator says. */
+  /** Returns the coordinator's status. */
   async status(): Promise<CoordinatorStatus> {
     return await new CoordinatorClient(this.addresses, this.#door).status({ patienceMs: BOUND_MS });
   }
 
-  /** Resolves when the coordinator's status is as it should be: one answer after the other is looked
-   * at, so whoever waits for long should wait for what participants print first. */
+  /**
+   * Resolves when the coordinator's status satisfies a condition. This polls, so for a long wait,
+   * first wait for the participants' output.
+   */
   async settled(holds: (status: CoordinatorStatus) => boolean): Promise<CoordinatorStatus> {
     for (const end = performance.now() + BOUND_MS;;) {
       const status = await this.status();
@@ -194,7 +198,9 @@ export class PersistentGroup extends Programs {
   }
 }
 
-/** Tells a participant to do things that must work, one after the other. Returns the last answer. */
+/**
+ * Runs commands on a participant in order, all of which must succeed. Returns the last response.
+ */
 export async function tell(participant: Program, ...commands: string[]): Promise<PrintedEvent> {
   let answer: PrintedEvent;
   for (const command of commands) {
@@ -211,7 +217,7 @@ export async function got(participant: Program, text: string): Promise<void> {
 
 /** Resolves when these have registered and are connected. */
 async function registered<P extends Program>(participants: P[]): Promise<P[]> {
-  // Which of the two comes first is open.
+  // Either event may come first.
   await Promise.all(participants.map((participant) => participant.event("ok")));
   await Promise.all(participants.map((participant) => participant.event("connected")));
   return participants;

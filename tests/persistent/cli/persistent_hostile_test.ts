@@ -8,7 +8,7 @@ import { ask } from "../../core/cli/nodes.ts";
 import { joined } from "../../core/wire/hex.ts";
 import { ioTest } from "../../permissions.ts";
 
-ioTest("hostile input at the coordinator's and participants' ports harms nobody", async () => {
+ioTest("hostile input at the coordinator's and participants' ports does no harm", async () => {
   await using group = await PersistentGroup.start();
   const [a, b] = await group.startAll("a", "b");
   const port = Number(String((await b!.event("listening")).address).split(":")[1]);
@@ -27,7 +27,7 @@ ioTest("hostile input at the coordinator's and participants' ports harms nobody"
   await tell(a!, "msend in spite of it");
   await got(b!, "in spite of it");
 
-  // What can be understood, and isn't true.
+  // Well-formed but false messages.
   const { members, store } = await group.status();
   const session = crypto.randomUUID();
   const payload = new TextEncoder().encode("forged");
@@ -65,11 +65,11 @@ ioTest("hostile input at the coordinator's and participants' ports harms nobody"
   assert.doesNotMatch(stderr, /^ +at /m, "no stack trace");
 });
 
-ioTest("strangers who hold connections at a participant's port don't cut it off", async () => {
+ioTest("attackers that hold connections to a participant's port don't cut it off", async () => {
   await using group = await PersistentGroup.startWithProcess();
   const [a, b] = await group.startAll("a", "b");
   const port = Number(String((await b!.event("listening")).address).split(":")[1]);
-  // The one connection that counts is lost, and has to find a place among theirs.
+  // The coordinator's connection is lost, and must get past the attackers' connections.
   await group.killCoordinator();
   await b!.event("unconnected");
   using held = new DisposableStack();
@@ -132,7 +132,7 @@ ioTest(
   },
 );
 
-/** A frame that announces more than comes. */
+/** A frame that is shorter than its header announces. */
 const HALF_A_FRAME = new Uint8Array([0, 0, 1, 0, 0x81, 0xa4]);
 
 function* nonsense(random: Random): Generator<Uint8Array> {
@@ -163,7 +163,7 @@ function* nonsense(random: Random): Generator<Uint8Array> {
   for (let i = 0; i < 30; i++) {
     yield Uint8Array.from({ length: 1 + random.below(100) }, () => random.below(256));
   }
-  // Whole frames of anything.
+  // Complete frames with random contents.
   for (let i = 0; i < 30; i++) {
     const length = 1 + random.below(50);
     const bytes = Uint8Array.from({ length }, () => random.below(256));
@@ -171,7 +171,7 @@ function* nonsense(random: Random): Generator<Uint8Array> {
   }
 }
 
-/** Says something, and that it is all. Returns what the other side answers until it closes. */
+/** Sends bytes and half-closes the connection. Returns the peer's response. */
 async function converse(port: number, bytes: Uint8Array): Promise<Record<string, unknown>[]> {
   using connection = await connect(port);
   const values: Record<string, unknown>[] = [];
@@ -194,13 +194,13 @@ async function converse(port: number, bytes: Uint8Array): Promise<Record<string,
   return values;
 }
 
-/** Whether a connection on which nothing was said yet is open: then what makes no sense is answered. */
+/** Whether an unused connection is still open, in which case it answers a malformed message. */
 async function isAnswered(connection: Deno.TcpConn): Promise<boolean> {
   try {
     await connection.write(encodeFrame({ type: "no such type" }));
     return await connection.read(new Uint8Array(1)) !== null;
   } catch {
-    return false; // It was closed, and so what we sent was not welcome.
+    return false; // The connection was closed, so the write failed.
   }
 }
 

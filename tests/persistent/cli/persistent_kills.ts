@@ -1,9 +1,7 @@
 /**
- * Kills and stops the coordinator and participants of a persistent multicast at random moments under
- * load, and judges the logs. `deno run -A tests/persistent/cli/persistent_kills.ts [--rounds 200]
- * [--seed S]` is a campaign of its own; the tests run a few rounds.
- *
- * @module
+ * Kills and pauses the coordinator and participants of a persistent multicast at random moments
+ * under load, and checks the logs. `deno run -A tests/persistent/cli/persistent_kills.ts [--rounds
+ * 200] [--seed S]` runs a long campaign; the tests run a few rounds.
  */
 
 import assert from "node:assert/strict";
@@ -16,19 +14,21 @@ import type { RunningProcess } from "../../core/cli/processes.ts";
 
 const IDS = ["a", "b", "c"] as const;
 
-/** So many messages are sent ahead of their acknowledgements. */
+/** The number of messages in flight. */
 const WINDOW = 300;
 
-/** Between two kills come so many acknowledgements at most. */
+/** The maximum number of acknowledgements between two kills. */
 const ACKNOWLEDGEMENTS_MAX = 1500;
 
-/** How long a process stands still: usually not long enough to be missed, sometimes so long that it is
- * given up. */
+/**
+ * How long a process is paused: usually too short to be suspected, sometimes long enough to time
+ * out.
+ */
 const STOP_MAX_MS = 300;
 const LONG_STOP_MS = 11_000;
 const LONG_STOPS = 0.02;
 
-/** What a campaign came to. */
+/** The results of a campaign. */
 export interface CampaignResult {
   readonly coordinatorKills: number;
   readonly participantKills: number;
@@ -38,10 +38,11 @@ export interface CampaignResult {
 }
 
 /**
- * Kills or stops somebody in each round, and lets who was killed start again, as the documentation says.
+ * Kills or pauses one process in each round, and restarts killed ones as the documentation
+ * describes.
  *
- * @throws {AssertionError} if a promise is broken: every acknowledged message is in every log, once,
- * and all logs are the same.
+ * @throws {AssertionError} unless every acknowledged message is in every log exactly once, and all
+ * logs are the same.
  */
 export async function disturbUnderLoad(
   rounds: number,
@@ -92,7 +93,7 @@ export async function disturbUnderLoad(
   return { ...counts, acknowledged: load.acknowledged.size };
 }
 
-/** Sends without a pause, in the names of all. */
+/** Sends continuously on behalf of all members. */
 export class Load implements AsyncDisposable {
   readonly #ids: readonly string[];
   readonly #stream: RequestStream;
@@ -113,7 +114,7 @@ export class Load implements AsyncDisposable {
     this.#stream = new RequestStream(group.addresses, { patienceMs: 120_000 });
     this.#random = new Random([random.below(1 << 30)]);
     this.#sending = Promise.all(Array.from({ length: WINDOW }, () => this.#send()));
-    this.#sending.catch(() => {}); // Whoever waits for more is told of it.
+    this.#sending.catch(() => {}); // The failure is reported to any caller that waits for more.
   }
 
   /** The highest number of a message that was acknowledged. */
@@ -128,7 +129,7 @@ export class Load implements AsyncDisposable {
     return ms;
   }
 
-  /** Resolves after so many more acknowledgements. */
+  /** Resolves after this many more acknowledgements. */
   async more(count: number): Promise<void> {
     this.#enough = this.acknowledged.size + count;
     await Promise.race([new Promise<void>((resolve) => this.#wake = resolve), this.#sending]);
@@ -140,7 +141,7 @@ export class Load implements AsyncDisposable {
     await this.#sending;
   }
 
-  /** Gives up. */
+  /** Abandons the pending messages. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isFinished = true;
     await this.#stream.close();

@@ -7,7 +7,7 @@ import { ioTest } from "../../permissions.ts";
 /** Few by default. */
 const ROUNDS = effort(1) > 1 ? 200 : 5;
 
-ioTest("kills and stops under load lose nothing acknowledged and double nothing", async () => {
+ioTest("kills and pauses under load neither lose nor duplicate acknowledged messages", async () => {
   const result = await disturbUnderLoad(ROUNDS, 3);
   const { coordinatorKills, participantKills, stops, acknowledged } = result;
   assert.ok(coordinatorKills > 0 && participantKills > 0 && stops > 0, JSON.stringify(result));
@@ -15,7 +15,7 @@ ioTest("kills and stops under load lose nothing acknowledged and double nothing"
 });
 
 ioTest(
-  "after a loss of power everybody comes back, and nobody is in the way of itself",
+  "after a power failure all members rejoin, and none conflicts with its old session",
   async () => {
     await using group = await PersistentGroup.startWithProcess();
     const ids = ["a", "b", "c"];

@@ -81,7 +81,7 @@ test("join falls back when a firewall begins to reject, and loses nothing", NO_N
   assert.deepEqual(textsOf(ben), sent);
 });
 
-test("participants whose machine gets a new address go on there", NO_NAMESPACES, async () => {
+test("participants whose machine gets a new address continue there", NO_NAMESPACES, async () => {
   await using network = await NamedMachines.create(2);
   const [first, second] = network.all;
   network.point("laptop.test", second!.address);

@@ -26,7 +26,7 @@ ciphers = [*map(Cipher, hkdf(handshake.chain, b"", 2))]
 for i, text in enumerate(texts[2:]): print(ciphers[i % 2].seal(text).hex())
 `;
 
-/** Whether there is a Python with this module; says so if not. */
+/** Whether a Python with this module is installed. Prints a notice if not. */
 async function hasModule(name: string): Promise<boolean> {
   if (!HAS_PERMISSIONS) return false;
   try {

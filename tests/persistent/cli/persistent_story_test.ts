@@ -5,9 +5,9 @@ import { ioTest } from "../../permissions.ts";
 
 const TD_MS = 5000;
 
-/** The assignment's own story, from end to end, with real processes. */
+/** The assignment's scenario, end to end, with real processes. */
 ioTest(
-  "who is away, comes late or leaves gets what the td rule promises, and no more",
+  "members that disconnect, join late or leave get exactly what the td rule promises",
   async () => {
     await using group = await PersistentGroup.startWithProcess(TD_MS / 1000);
     const [a, b, c] = await group.startProcesses("a", "b", "c");
@@ -24,8 +24,8 @@ ioTest(
     listener.close();
     assert.notEqual(String(c!.events("listening")[1]!.address), `127.0.0.1:${old}`);
 
-    // Away for longer than td, which is time and no event. On a machine that stands still even the young one would be old: then
-    // once more.
+    // Stay away for longer than td, which requires a real wait. If the machine stalls, even the
+    // recent message gets too old, so try again.
     for (let attempt = 1, isOver = false; !isOver; attempt++) {
       await tell(c!, "disconnect");
       await tell(b!, `msend old ${attempt}`);
@@ -60,7 +60,7 @@ ioTest(
   },
 );
 
-/** Whatever two have logged, they have in one sequence, and each once. */
+/** Any two logs have their common messages in the same order, and each only once. */
 function assertOneOrder(group: PersistentGroup, ids: readonly string[]): void {
   const texts = new Map<number, string>();
   for (const id of ids) {

@@ -6,8 +6,10 @@ import { ioTest } from "../../permissions.ts";
 
 const TD_MS = 2000;
 
-/** When members come back, in milliseconds after td is over. The first two are in time on a machine
- * that lets all wait for a second, too. */
+/**
+ * When members reconnect, in milliseconds after td has passed. The first two are in time even on a
+ * machine that stalls for a second.
+ */
 const OFFSETS_MS = [
   ...[-1900, -1000, -200, -100, -50, -20, -10, -5, -3, -2, -1, 0],
   ...[1, 2, 3, 5, 10, 20, 50, 100, 200],
@@ -23,11 +25,11 @@ interface Bracket {
 interface Absence {
   readonly id: string;
   readonly offsetMs: number;
-  /** Messages above this number were meant for it when it went. */
+  /** The member's cursor when it disconnected. */
   readonly begin: number;
   readonly gone: Bracket;
   readonly back: Bracket;
-  /** Messages above this number will come. */
+  /** Delivery resumes after this number. */
   readonly cursor: number;
 }
 
@@ -66,7 +68,7 @@ ioTest("td - 200 ms, td, td + 200 ms: to the millisecond, on the coordinator's c
   assert.deepEqual(group.log("c").slice(1), log.filter(({ seq }) => seq > Number(after)));
 });
 
-/** Sends for the watcher, and lets other members come and go. */
+/** Sends on behalf of the watcher, while other members disconnect and reconnect. */
 class Sender {
   readonly #stream: RequestStream;
   readonly #prefix = crypto.randomUUID();
@@ -82,7 +84,10 @@ class Sender {
     return (await this.#ask({ type: "msend", id: "watcher", payload })).seq;
   }
 
-  /** A member registers, goes, and comes back so long after td is over. Nobody is at its address. */
+  /**
+   * A member registers, disconnects, and reconnects this long after td has passed. Nothing listens
+   * at its address.
+   */
   async absence(id: string, offsetMs: number): Promise<Absence> {
     const address = { host: "127.0.0.1", port: 1 };
     const { seq: begin, request: session } = await this.#ask({
@@ -102,7 +107,10 @@ class Sender {
     return { id, offsetMs, begin, gone, back, cursor };
   }
 
-  /** What is sent together is handled together, so the messages around a request tell its time. */
+  /**
+   * Requests that are sent together are handled together, so the messages around a request reveal
+   * its time.
+   */
   async #between(fields: Wish): Promise<[Bracket, number]> {
     const [before, reply, after] = await Promise.all([
       this.send("before"),
@@ -153,7 +161,7 @@ function at(log: readonly LoggedMessage[], seq: number): number {
   return log[seq - log[0]!.seq]!.at;
 }
 
-/** Waits for a time of the local clock, as closely as it can be had: td is time, and no event. */
+/** Waits for a time on the local clock, as precisely as possible. No event marks the end of td. */
 async function until(time: number): Promise<void> {
   for (let rest = time - performance.now(); rest > 0; rest = time - performance.now()) {
     await new Promise((resolve) =>

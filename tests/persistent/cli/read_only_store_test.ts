@@ -1,4 +1,4 @@
-/** A store that can't be written can be checked and backed up. Other commands say why they fail. */
+/** A read-only store can be checked and backed up. Other commands report why they fail. */
 
 import assert from "node:assert/strict";
 import { hash } from "node:crypto";

@@ -1,8 +1,4 @@
-/**
- * Several coordinators on real NATS servers, and their participants, beside a test.
- *
- * @module
- */
+/** Several coordinators on real NATS servers, and their participants, for a test. */
 
 import { type Address, formatAddress } from "../../../src/core/protocol/address.ts";
 import type { RunningProcess } from "../../core/cli/processes.ts";
@@ -58,7 +54,7 @@ export class ReplicatedGroup extends PersistentGroup {
     return this.addresses.findIndex((address) => formatAddress(address) === leader);
   }
 
-  /** Ends a coordinator by force. */
+  /** Kills a coordinator. */
   async kill(i: number): Promise<void> {
     await this.coordinators[i]![Symbol.asyncDispose]();
   }

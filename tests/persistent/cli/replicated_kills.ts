@@ -1,9 +1,7 @@
 /**
  * Kills one of three coordinators, three NATS servers and five participants at random moments under
- * load, and judges the logs. `deno run -A tests/persistent/cli/replicated_kills.ts [--rounds 100]
- * [--seed S] [--stops]` is a campaign of its own; the tests run a few rounds.
- *
- * @module
+ * load, and checks the logs. `deno run -A tests/persistent/cli/replicated_kills.ts [--rounds 100]
+ * [--seed S] [--stops]` runs a long campaign; the tests run a few rounds.
  */
 
 import { parseArgs } from "node:util";
@@ -16,10 +14,10 @@ import { ReplicatedGroup } from "./replicated_group.ts";
 
 const IDS = ["a", "b", "c", "d", "e"];
 
-/** Between two kills come so many acknowledgements at most. */
+/** The maximum number of acknowledgements between two kills. */
 const ACKNOWLEDGEMENTS_MAX = 3000;
 
-/** How long a process stands still at most: longer than it takes to replace it. */
+/** The longest pause of a process, which is longer than it takes to replace it. */
 const STOP_MAX_MS = 8000;
 
 /** One of the processes. */
@@ -30,7 +28,7 @@ interface Victim {
   restart(): Promise<unknown>;
 }
 
-/** What a campaign came to. */
+/** The results of a campaign. */
 export interface ReplicatedResult {
   readonly kills: Record<Victim["kind"], number>;
   readonly stops: number;
@@ -40,12 +38,12 @@ export interface ReplicatedResult {
 }
 
 /**
- * Kills somebody in each round. Half of them start again at once, the others only when the group has gone
- * on without them.
+ * Kills one process in each round. Half of them restart immediately, the others only after the
+ * group has continued without them.
  *
- * @param withStops Whether a third of the rounds stop a process for a while instead.
- * @throws {AssertionError} if a promise is broken: every acknowledged message is in every log, once,
- * and all logs are the same.
+ * @param withStops Whether a third of the rounds pause a process instead.
+ * @throws {AssertionError} unless every acknowledged message is in every log exactly once, and all
+ * logs are the same.
  */
 export async function killReplicated(
   rounds: number,
@@ -57,7 +55,7 @@ export async function killReplicated(
   await using group = await ReplicatedGroup.startOn(cluster);
   const random = new Random([seed]);
   const coordinators = [...group.coordinators];
-  // Nobody keeps what they print: that would be millions of lines.
+  // Discard their output, which would be millions of lines.
   const prefix = ["sh", "-c", 'exec "$@" >/dev/null', "sh"];
   const join = (id: string) => group.runProcess(group.words(id, "--exec", "join"), { prefix });
   const participants = new Map(IDS.map((id) => [id, join(id)]));

@@ -106,7 +106,7 @@ withServer("the largest messages go through a follower, and outlive all", async 
 withServer("a follower treats a client as the leader does", async (cluster) => {
   await using group = await ReplicatedGroup.startOn(cluster, 2);
   const address = group.addresses[1 - await group.leader()]!;
-  // It names no host, and says no more after its request.
+  // The client names no host, and half-closes after its request.
   using conn = await Deno.connect({ hostname: address.host, port: address.port });
   const register = { type: "register", request: "r", id: "a", address: { host: "::", port: 9 } };
   await conn.write(encodeFrame(register));

@@ -44,7 +44,7 @@ ioTest("a request waits for a coordinator that comes back", async () => {
   await (await started.promise)[Symbol.asyncDispose]();
 });
 
-ioTest("patience ends, and a signal ends it earlier", async () => {
+ioTest("a request times out, and a signal cancels it earlier", async () => {
   await using coordinator = await FakeCoordinator.start(() => null);
   const client = new CoordinatorClient(coordinator.address);
   const noAnswer = /^Error: No (?:answer from the )?coordinator at 127\.0\.0\.1:\d+ \(/;
@@ -58,7 +58,7 @@ ioTest("patience ends, and a signal ends it earlier", async () => {
   await assert.rejects(asked);
 });
 
-ioTest("a coordinator that says nothing is given up too", async () => {
+ioTest("a request to a silent coordinator times out too", async () => {
   const arrived = Promise.withResolvers<void>();
   await using coordinator = await FakeCoordinator.start(({ request }) => {
     if (request === "y") arrived.resolve();
@@ -73,7 +73,7 @@ ioTest("a coordinator that says nothing is given up too", async () => {
   await assert.rejects(asked, /^Error: given up$/);
 });
 
-ioTest("an answer that makes no sense ends it at once", async () => {
+ioTest("an invalid reply fails the request immediately", async () => {
   const answers: readonly unknown[] = [
     { type: "list", members: [] },
     { type: "ok", request: "other", seq: 1, store: "s" },
@@ -114,7 +114,7 @@ ioTest("a stream sends all it has without waiting, over one connection", async (
   await stream.close();
 });
 
-ioTest("a stream sends again what has no answer, in order, and only that", async () => {
+ioTest("a stream resends exactly the unanswered requests, in order", async () => {
   await using coordinator = await FakeCoordinator.start((request, number) =>
     number === 3 ? null : ok(request, number)
   );
@@ -131,7 +131,7 @@ ioTest("a stream sends again what has no answer, in order, and only that", async
   await stream.close();
 });
 
-ioTest("a stream has room for so many requests and bytes", async () => {
+ioTest("a stream's window limits requests and bytes", async () => {
   const gate = Promise.withResolvers<void>();
   await using coordinator = await FakeCoordinator.start(async (request) => {
     await gate.promise;
@@ -153,7 +153,7 @@ ioTest("a stream has room for so many requests and bytes", async () => {
   }
 });
 
-ioTest("a stream whose patience is over fails what waits, and what comes later", async () => {
+ioTest("a stream that has timed out fails pending and later requests", async () => {
   await using coordinator = await FakeCoordinator.start(() => SILENCE);
   const stream = new RequestStream(coordinator.address, { patienceMs: 200 });
   const [one, two] = await Promise.allSettled([stream.send(msend("1")), stream.send(msend("2"))]);
@@ -199,7 +199,7 @@ function askers(addresses: readonly Address[], patienceMs: number) {
 }
 
 ioTest(
-  "a request goes from coordinator to coordinator, and the next to the one that answered",
+  "a request fails over between coordinators, and the next goes to the one that answered",
   async () => {
     await using closing = await FakeCoordinator.start(() => null);
     await using strange = await FakeCoordinator.start(() => "hello");
@@ -219,7 +219,7 @@ ioTest(
   },
 );
 
-ioTest("a stream goes on at the next coordinator with what has no answer", async () => {
+ioTest("a stream resends its unanswered requests to the next coordinator", async () => {
   await using one = await FakeCoordinator.start((request, n) => n === 3 ? null : ok(request));
   await using other = await FakeCoordinator.start((request) => ok(request));
   const stream = new RequestStream([one.address, other.address], { onTrouble: assert.fail });
@@ -243,7 +243,7 @@ ioTest("if no coordinator answers, each is named with its reason", async () => {
 });
 
 ioTest(
-  "that no coordinator leads is shown as it was said, unless another one knows better",
+  "a missing leader is reported verbatim, unless another coordinator answers",
   async () => {
     const reason = "No coordinator leads: the store can't be reached";
     await using lost = await FakeCoordinator.start(() => ({ type: "error", request: "", reason }));
@@ -256,7 +256,7 @@ ioTest(
   },
 );
 
-ioTest("the own address is one that coordinators on other machines can reach", async () => {
+ioTest("the local address is one that coordinators on other machines can reach", async () => {
   await using near = await FakeCoordinator.start(() => null);
   assert.equal(await new CoordinatorClient([nowhere(), near.address]).localHost(), "127.0.0.1");
   const [host] = outwardHosts();

@@ -20,7 +20,7 @@ import { ioTest } from "../../permissions.ts";
 
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
 
-/** A coordinator with a store in memory, unless told otherwise, and a connection to it. */
+/** A coordinator, by default with an in-memory store, and a connection to it. */
 class World implements AsyncDisposable {
   static async begin(options: Partial<CoordinatorHostOptions> = {}): Promise<World> {
     const events: CoordinatorEvent[] = [];
@@ -71,37 +71,40 @@ class World implements AsyncDisposable {
   }
 }
 
-ioTest("a coordinator brings each message to all who are online, the sender included", async () => {
-  await using world = await World.begin();
-  await using ada = await Receiver.listen();
-  await using ben = await Receiver.listen();
-  await world.register("ada", ada);
-  const { request: session } = await world.register("ben", ben);
-  assert.equal((await world.msend("ada", "one")).seq, 1);
-  assert.equal((await world.msend("ben", "two")).seq, 2);
-  await ada.has(["one", "two"]);
-  await ben.has(["one", "two"]);
-  // His acknowledgement takes another connection, which the next request might overtake.
-  while (world.host.status().members[1]!.backlog > 0) await world.ask({ type: "status" });
-  await world.ok({ type: "disconnect", id: "ben", session });
-  await ben.until(() => ben.closes.length > 0);
-  assert.deepEqual(ben.closes, ["left"]);
-  await world.msend("ada", "three");
-  await using again = await Receiver.listen();
-  const { seq } = await world.ok({ type: "reconnect", id: "ben", address: again.address });
-  assert.equal(seq, 2);
-  await again.has(["three"]);
-  assert.deepEqual(ben.texts, ["one", "two"]);
-  const members = world.events.filter(({ type }) => type !== "connected" && type !== "lost");
-  assert.deepEqual(members, [
-    { type: "register", id: "ada" },
-    { type: "register", id: "ben" },
-    { type: "disconnect", id: "ben" },
-    { type: "reconnect", id: "ben" },
-  ]);
-});
+ioTest(
+  "a coordinator delivers each message to all online members, including the sender",
+  async () => {
+    await using world = await World.begin();
+    await using ada = await Receiver.listen();
+    await using ben = await Receiver.listen();
+    await world.register("ada", ada);
+    const { request: session } = await world.register("ben", ben);
+    assert.equal((await world.msend("ada", "one")).seq, 1);
+    assert.equal((await world.msend("ben", "two")).seq, 2);
+    await ada.has(["one", "two"]);
+    await ben.has(["one", "two"]);
+    // His acknowledgement takes another connection, which the next request might overtake.
+    while (world.host.status().members[1]!.backlog > 0) await world.ask({ type: "status" });
+    await world.ok({ type: "disconnect", id: "ben", session });
+    await ben.until(() => ben.closes.length > 0);
+    assert.deepEqual(ben.closes, ["left"]);
+    await world.msend("ada", "three");
+    await using again = await Receiver.listen();
+    const { seq } = await world.ok({ type: "reconnect", id: "ben", address: again.address });
+    assert.equal(seq, 2);
+    await again.has(["three"]);
+    assert.deepEqual(ben.texts, ["one", "two"]);
+    const members = world.events.filter(({ type }) => type !== "connected" && type !== "lost");
+    assert.deepEqual(members, [
+      { type: "register", id: "ada" },
+      { type: "register", id: "ben" },
+      { type: "disconnect", id: "ben" },
+      { type: "reconnect", id: "ben" },
+    ]);
+  },
+);
 
-ioTest("a request that comes again gets the same answer, and is stored once", async () => {
+ioTest("a duplicate request gets the same answer, and is stored once", async () => {
   await using world = await World.begin();
   await using ada = await world.join("ada");
   const msend = { type: "msend", id: "ada", request: "same", payload: new Uint8Array([65]) };
@@ -134,21 +137,24 @@ ioTest("pipelined requests are answered in their order, status among them", asyn
   await ada.has(texts);
 });
 
-ioTest("who sends one request and ends its direction gets the answer and the end", async () => {
-  await using world = await World.begin();
-  await using _ada = await world.join("ada");
-  const { host: hostname, port } = world.host.address;
-  const conn = await Deno.connect({ hostname, port });
-  const msend = { type: "msend", request: "once", id: "ada", payload: new Uint8Array([65]) };
-  await conn.write(encodeFrame(msend));
-  await conn.closeWrite();
-  const bytes = new Uint8Array(await new Response(conn.readable).arrayBuffer());
-  const reply = decodeCoordinatorReply(decodeValue(bytes.subarray(4)));
-  assert.ok(reply.type === "ok" && reply.seq === 1);
-});
+ioTest(
+  "a client that half-closes after one request gets the reply, and then the close",
+  async () => {
+    await using world = await World.begin();
+    await using _ada = await world.join("ada");
+    const { host: hostname, port } = world.host.address;
+    const conn = await Deno.connect({ hostname, port });
+    const msend = { type: "msend", request: "once", id: "ada", payload: new Uint8Array([65]) };
+    await conn.write(encodeFrame(msend));
+    await conn.closeWrite();
+    const bytes = new Uint8Array(await new Response(conn.readable).arrayBuffer());
+    const reply = decodeCoordinatorReply(decodeValue(bytes.subarray(4)));
+    assert.ok(reply.type === "ok" && reply.seq === 1);
+  },
+);
 
 ioTest(
-  "what is no request is answered after the ones before it, and ends the connection",
+  "a malformed request is answered after the earlier ones, and closes the connection",
   async () => {
     await using world = await World.begin();
     await using ada = await world.join("ada");
@@ -166,7 +172,7 @@ ioTest(
   },
 );
 
-ioTest("an address without a host is that of the one who asks", async () => {
+ioTest("an address without a host gets the client's host", async () => {
   await using world = await World.begin();
   await using ada = await Receiver.listen();
   const address = { host: "0.0.0.0", port: ada.address.port };
@@ -176,7 +182,7 @@ ioTest("an address without a host is that of the one who asks", async () => {
   assert.deepEqual(world.host.status().members[0]!.address, ada.address);
 });
 
-ioTest("a member that doesn't acknowledge delays nobody, and gets the rest later", async () => {
+ioTest("a member that doesn't acknowledge delays no others, and catches up later", async () => {
   await using world = await World.begin();
   await using ada = await Receiver.listen();
   await using slow = await Receiver.listen();
@@ -199,7 +205,7 @@ ioTest("a member that doesn't acknowledge delays nobody, and gets the rest later
   await slow.has(texts);
 });
 
-ioTest("a coordinator that starts again goes on, and connects by itself", async () => {
+ioTest("a restarted coordinator resumes, and reconnects to its members", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/store.db`;
   await using ada = await Receiver.listen();
@@ -216,7 +222,7 @@ ioTest("a coordinator that starts again goes on, and connects by itself", async 
   await ada.has(["one", "two"]);
 });
 
-ioTest("a busy port is one line, and leaves the store to others", async () => {
+ioTest("a busy port gives a one-line error, and releases the store", async () => {
   await using world = await World.begin();
   using folder = new TemporaryFolder();
   const path = `${folder}/store.db`;
@@ -227,7 +233,7 @@ ioTest("a busy port is one line, and leaves the store to others", async () => {
   SqliteMessageLog.open(path).close();
 });
 
-ioTest("participants that watch for it get a sign of life each second", async () => {
+ioTest("participants that ask for heartbeats get one each second", async () => {
   await using world = await World.begin();
   await using ada = await world.join("ada");
   await ada.until(() => ada.signs > 0);

@@ -76,14 +76,18 @@ ioTest("a refusal doesn't prove that a participant has exited", async () => {
   }
 });
 
-ioTest("the local kernel does", { ignore: ownIdentity() === null }, async () => {
-  const child = new Deno.Command("true").spawn();
-  await child.status;
-  assert.equal(await isGoneAfter({ ...ownIdentity(), pid: child.pid }, "close"), true);
-});
+ioTest(
+  "the local kernel proves that a participant has exited",
+  { ignore: ownIdentity() === null },
+  async () => {
+    const child = new Deno.Command("true").spawn();
+    await child.status;
+    assert.equal(await isGoneAfter({ ...ownIdentity(), pid: child.pid }, "close"), true);
+  },
+);
 
 ioTest(
-  "also for a participant that connects itself",
+  "the local kernel also proves the exit of an outbound participant",
   { ignore: ownIdentity() === null },
   async () => {
     const child = new Deno.Command("true").spawn();

@@ -144,7 +144,7 @@ ioTest("register doesn't fall back: it names the cause, and suggests join", asyn
   assert.equal((await ada.host.status()).outbound, false);
 });
 
-ioTest("an outbound member goes on after a restart and after a restore", async () => {
+ioTest("an outbound member continues after a restart and after a restore", async () => {
   await using stage = await Stage.start();
   const ada = await stage.member({ noListen: true });
   await ada.host.join();

@@ -1,8 +1,4 @@
-/**
- * A coordinator as a test wants it: it answers what it is told to.
- *
- * @module
- */
+/** A fake coordinator with scripted replies. */
 
 import type { Address } from "../../../src/core/protocol/address.ts";
 import type { TcpConnection } from "../../../src/core/host/tcp_connection.ts";
@@ -15,21 +11,20 @@ import {
   type DeliveryReply,
 } from "../../../src/persistent/wire/persistent_messages.ts";
 
-/** No answer, though the connection stays. */
+/** No reply, although the connection stays open. */
 export const SILENCE = Symbol("silence");
 
-/** What to do with a request: number 1 is the first that came. Null ends the connection. */
+/** Returns the reply to a request; requests are numbered from 1. Null closes the connection. */
 export type Answerer = (
   request: CoordinatorRequest & { readonly request?: string },
   number: number,
 ) => unknown | Promise<unknown>;
 
-/** The usual answer. */
+/** The default reply. */
 export function ok(request: { readonly request?: string }, seq = 0): unknown {
   return { type: "ok", request: request.request, seq, store: "store-1" };
 }
 
-/** A server that hears requests. */
 export class FakeCoordinator implements AsyncDisposable {
   static async start(answer: Answerer, port = 0): Promise<FakeCoordinator> {
     const requests: CoordinatorRequest[] = [];
@@ -48,7 +43,7 @@ export class FakeCoordinator implements AsyncDisposable {
     );
   }
 
-  /** @param requests All of them, in the sequence in which they came. */
+  /** @param requests All requests, in order of arrival. */
   private constructor(
     private readonly server: TcpServer,
     readonly requests: CoordinatorRequest[],
@@ -76,7 +71,6 @@ export class FakeLink implements Disposable {
 
   private constructor(private readonly connection: TcpConnection) {}
 
-  /** Says something. */
   say(message: unknown): void {
     void this.connection.send(message);
   }
@@ -88,7 +82,7 @@ export class FakeLink implements Disposable {
     this.say({ type: "deliver", first, messages });
   }
 
-  /** What the participant says next; null if it has closed the connection. */
+  /** Returns the participant's next message, or null if it has closed the connection. */
   async hear(): Promise<DeliveryReply | null> {
     const message = await this.connection.receive();
     return message === undefined ? null : decodeDeliveryReply(message);

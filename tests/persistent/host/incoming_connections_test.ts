@@ -49,26 +49,29 @@ ioTest(
   },
 );
 
-ioTest("receive without the member's session gets nothing, and disturbs nobody", async () => {
-  await using coordinator = await startCoordinator();
-  const ada = await coordinator.member("ada").register();
-  using link = await ada.connect();
-  const wrong = [
-    [{ session: "guessed" }, /ada isn't online with this session/],
-    [{ session: ada.address.host.split(".")[0] }, /ada isn't online with this session/],
-    [{ id: "ben" }, /ben isn't online with this session/],
-    [{ session: null }, /Field session/],
-  ] as const;
-  for (const [fields, reason] of wrong) {
-    using other = await ada.offer(fields);
-    assert.match((await other.receive() as { reason: string }).reason, reason);
-    assert.equal(await other.receive(), undefined);
-  }
-  await coordinator.msend("ada", "hello");
-  assert.deepEqual(await delivered(link), ["hello"]);
-});
+ioTest(
+  "receive without the member's session gets nothing, and disturbs no other connection",
+  async () => {
+    await using coordinator = await startCoordinator();
+    const ada = await coordinator.member("ada").register();
+    using link = await ada.connect();
+    const wrong = [
+      [{ session: "guessed" }, /ada isn't online with this session/],
+      [{ session: ada.address.host.split(".")[0] }, /ada isn't online with this session/],
+      [{ id: "ben" }, /ben isn't online with this session/],
+      [{ session: null }, /Field session/],
+    ] as const;
+    for (const [fields, reason] of wrong) {
+      using other = await ada.offer(fields);
+      assert.match((await other.receive() as { reason: string }).reason, reason);
+      assert.equal(await other.receive(), undefined);
+    }
+    await coordinator.msend("ada", "hello");
+    assert.deepEqual(await delivered(link), ["hello"]);
+  },
+);
 
-ioTest("a session's new connection replaces one that the coordinator takes for alive", async () => {
+ioTest("a session's new connection replaces one that the coordinator considers alive", async () => {
   await using coordinator = await startCoordinator();
   const ada = await coordinator.member("ada").register();
   using unanswered = await ada.offer();

@@ -50,7 +50,7 @@ Deno.test("a missing permission for inboxes has the same reason each time", () =
   assert.match(explain(error), /for a subscription on _INBOX\.>$/);
 });
 
-ioTest("another program at a server's port is no NATS server", async () => {
+ioTest("another program at a server's port is recognized as not being NATS", async () => {
   await assert.rejects(connectTo((socket) => socket.end("SSH-2.0-OpenSSH\r\n")), (error: Error) => {
     assert.match(error.message, /^the program at this port isn't a NATS server/);
     return !(error instanceof Unusable);
@@ -61,7 +61,7 @@ for (const server of [NATS_SERVER, OLD_SERVER]) {
   if (server === null || server !== NATS_SERVER && server.version === NATS_SERVER?.version) {
     continue;
   }
-  Deno.test(`three servers of NATS ${server.version} do what is relied on`, async () => {
+  Deno.test(`three servers of NATS ${server.version} provide the required guarantees`, async () => {
     await using cluster = await NatsCluster.start({ ...server, syncs: false });
     const place = { servers: cluster.addresses, name: "mpcomm", isTls: false };
     const jetStream = await JetStream.connect(place);

@@ -39,7 +39,7 @@ for (
     { type: "disconnect", request: "first", id: "ben", session: "session" } as const,
   ]
 ) {
-  ioTest(`${late.type} that was given up doesn't take effect after the next msend`, async () => {
+  ioTest(`an abandoned ${late.type} doesn't take effect after the next msend`, async () => {
     await using group = await startGroup();
     const pass = async (request: unknown) => {
       using connection = await connectTcp("coordinator", group.host.address);

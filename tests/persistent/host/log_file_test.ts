@@ -6,8 +6,10 @@ import { ioTest } from "../../permissions.ts";
 
 const STORE = "store-5";
 
-/** What others do with a log while messages come, and what is in the files afterwards: the numbers in
- * the old file, if there is one, and those under the name. */
+/**
+ * What other programs do to a log while messages arrive, and the expected sequence numbers in the
+ * old file, if there is one, and at the log's path.
+ */
 const MEDDLING: readonly {
   readonly what: string;
   readonly act: (path: string) => void;
@@ -57,7 +59,7 @@ async function openLog(folder: string, onTrouble: (reason: string) => void = ass
 }
 
 for (const { what, act, old } of MEDDLING) {
-  ioTest(`a log that is ${what} goes on under its name, and knows where`, async () => {
+  ioTest(`a log that is ${what} continues at its path, and records where`, async () => {
     using folder = new TemporaryFolder();
     const { log, told: reported, path } = await openLog(`${folder}`);
     log.remark([{ type: "store", store: STORE, after: 40, id: "mia" }]);
@@ -79,7 +81,7 @@ for (const { what, act, old } of MEDDLING) {
   });
 }
 
-ioTest("what can't go under the log's name is not acknowledged until it can", async () => {
+ioTest("messages aren't acknowledged until they can be written at the log's path", async () => {
   using folder = new TemporaryFolder();
   Deno.mkdirSync(`${folder}/mount`);
   const warning = Promise.withResolvers<string>();
@@ -102,7 +104,7 @@ ioTest("what can't go under the log's name is not acknowledged until it can", as
   await log.close();
 });
 
-ioTest("a log that people have saved in an editor goes on, but not one in UTF-16", async () => {
+ioTest("a log that was saved in an editor continues, unless it is in UTF-16", async () => {
   using folder = new TemporaryFolder();
   const { log, path } = await openLog(`${folder}`);
   log.remark([{ type: "store", store: STORE, after: 0, id: "mia" }]);

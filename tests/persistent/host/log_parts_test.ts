@@ -6,7 +6,7 @@ import { failFolderSyncs } from "../../failing_disk.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
 
-/** A process that logs so many further messages, each in a write of its own. Returns its warnings. */
+/** Logs this many more messages, each in a separate write. Returns the warnings. */
 async function logMore(path: string, count: number, rotation?: Rotation): Promise<string[]> {
   const log = await ParticipantLog.open(path, "a", rotation);
   const warnings: string[] = [];
@@ -30,7 +30,7 @@ const upTo = (last: number) => Array.from({ length: last }, (_, i) => i + 1);
 const namesIn = (folder: TemporaryFolder) =>
   [...Deno.readDirSync(`${folder}`)].map(({ name }) => name).sort();
 
-ioTest("a log is rotated before it exceeds its size, and goes on without its parts", async () => {
+ioTest("a log is rotated before it exceeds its size, and continues without its parts", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/a.log`;
   await Deno.writeTextFile(path, "", { mode: 0o600 });
@@ -85,7 +85,7 @@ ioTest("a crash at any step of a rotation loses and repeats nothing", async () =
   }
 });
 
-ioTest("a log that can't be rotated says so once, and goes on", async () => {
+ioTest("a log that can't be rotated warns once, and continues", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/a.log`;
   await Deno.mkdir(`${path}.rotating/in the way`, { recursive: true });

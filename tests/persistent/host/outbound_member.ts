@@ -48,7 +48,7 @@ export class OutboundMember {
   }
 }
 
-/** What the coordinator says next; null if it has closed the connection. */
+/** Returns the coordinator's next message, or null if it has closed the connection. */
 export async function hear(connection: TcpConnection): Promise<DeliveryMessage | null> {
   const message = await connection.receive();
   return message === undefined ? null : decodeDeliveryMessage(message);

@@ -11,7 +11,7 @@ import { TemporaryFolder } from "../../temporary_folder.ts";
 import { FakeCoordinator, FakeLink, ok } from "./fake_coordinator.ts";
 import { ioTest } from "../../permissions.ts";
 
-/** A participant, and a coordinator that the test speaks for. */
+/** A participant, and a coordinator that the test controls. */
 class Stage implements AsyncDisposable {
   static async open(
     answer: (request: { readonly type: string; readonly request?: string }) => unknown = (
@@ -103,7 +103,7 @@ ioTest("the port is open before the coordinator is asked", async () => {
   assert.deepEqual(heard, { type: "opened", id: "a", session, logged: 0, process });
 });
 
-ioTest("what is acknowledged is in the log, and what comes again is dropped", async () => {
+ioTest("acknowledged messages are in the log, and duplicates are dropped", async () => {
   await using stage = await Stage.open();
   await stage.host.register();
   using link = await stage.opened();
@@ -113,7 +113,7 @@ ioTest("what is acknowledged is in the log, and what comes again is dropped", as
   using next = await stage.link();
   const opened = await next.hear();
   assert.deepEqual(opened?.type === "opened" ? opened.logged : opened, 2);
-  // The connection before is closed, perhaps after a sign of life.
+  // The previous connection is closed, possibly after a heartbeat.
   for (let last; (last = await link.hear()) !== null;) {
     assert.deepEqual(last, { type: "logged", seq: 2 });
   }
@@ -126,14 +126,14 @@ ioTest("what is acknowledged is in the log, and what comes again is dropped", as
   assert.deepEqual(reported, [1, 2, 3]);
 });
 
-ioTest("a sign of life is given while nothing is to be said", async () => {
+ioTest("an idle participant sends heartbeats", async () => {
   await using stage = await Stage.open();
   await stage.host.register();
   using link = await stage.opened(5);
   for (let i = 0; i < 2; i++) assert.deepEqual(await link.hear(), { type: "logged", seq: 5 });
 });
 
-ioTest("who asks for another ID or session, or makes no sense, is turned away", async () => {
+ioTest("an open for another ID or session, or a malformed one, is refused", async () => {
   await using stage = await Stage.open();
   await stage.host.register();
   for (const words of [{ id: "b" }, { session: "old" }]) {
@@ -155,7 +155,7 @@ ioTest("who asks for another ID or session, or makes no sense, is turned away", 
   assert.deepEqual(stage.logged, ["one"]);
 });
 
-ioTest("another store's numbers begin anew, and the log says so", async () => {
+ioTest("another store's sequence numbers restart, and the log records that", async () => {
   await using stage = await Stage.open();
   await stage.host.register();
   using link = await stage.opened();
@@ -170,7 +170,7 @@ ioTest("another store's numbers begin anew, and the log says so", async () => {
   assert.match(await Deno.readTextFile(stage.log), /\n# store store-2 after 0 for a\n1\t/);
 });
 
-ioTest("who is told that another has its place is offline, and its port is free", async () => {
+ioTest("a replaced participant goes offline and closes its port", async () => {
   await using stage = await Stage.open();
   await stage.host.register();
   const { address } = stage.session;
@@ -185,7 +185,7 @@ ioTest("who is told that another has its place is offline, and its port is free"
   assert.equal((await stage.host.reconnect(address.port)).ok, true);
 });
 
-ioTest("a coordinator that refuses leaves all as it was", async () => {
+ioTest("a refusal leaves the state unchanged", async () => {
   const reason = "a is already online at 10.0.0.1:5";
   await using stage = await Stage.open((request) => ({
     type: "error",
@@ -200,7 +200,7 @@ ioTest("a coordinator that refuses leaves all as it was", async () => {
   assert.equal(await Deno.readTextFile(stage.log), "");
 });
 
-/** What a coordinator says that has no members, or only a. */
+/** The status of a coordinator that has no members, or only a. */
 function status(state?: "online" | "offline", port = 1, host = "127.0.0.1"): object {
   const address = { host, port };
   const numbers = { backlog: 0, inFlight: 0, lastAckAgeMs: null };
@@ -232,7 +232,7 @@ for (const [said, state] of [[undefined, "unregistered"], ["offline", "offline"]
   );
 }
 
-ioTest("a process at the same port of another machine has taken its place", async () => {
+ioTest("a process at the same port of another machine counts as a replacement", async () => {
   let host = "127.0.0.1";
   await using stage = await Stage.open((request) =>
     request.type === "status" ? status("online", stage.session.address.port, host) : ok(request)
@@ -243,41 +243,47 @@ ioTest("a process at the same port of another machine has taken its place", asyn
   assert.equal((await stage.host.status()).state, "offline");
 });
 
-ioTest("where it listens on all addresses, the coordinator says which it has seen", async () => {
-  await using stage = await Stage.open(
-    (request) =>
-      request.type === "status" ? status("online", stage.session.address.port) : ok(request),
-    { listen: { host: "0.0.0.0", port: 0 } },
-  );
-  await stage.host.register();
-  assert.equal((await stage.host.status()).state, "online");
-});
+ioTest(
+  "a participant that listens on all addresses accepts the one that the coordinator saw",
+  async () => {
+    await using stage = await Stage.open(
+      (request) =>
+        request.type === "status" ? status("online", stage.session.address.port) : ok(request),
+      { listen: { host: "0.0.0.0", port: 0 } },
+    );
+    await stage.host.register();
+    assert.equal((await stage.host.status()).state, "online");
+  },
+);
 
-ioTest("who is online and not connected asks by itself, until it is connected", async () => {
-  const changed = Promise.withResolvers<void>();
-  const warnings: string[] = [];
-  let said: "online" | undefined = "online";
-  let asked = 0;
-  await using stage = await Stage.open((request) => {
-    if (request.type !== "status") return ok(request);
-    if (++asked === 2) said = undefined;
-    return status(said, stage.session.address.port);
-  }, {
-    unconnectedMs: 20,
-    onEvent: (event) => {
-      if (event.type === "warning") warnings.push(event.reason);
-      if (event.type === "changed") changed.resolve();
-    },
-  });
-  await stage.host.register();
-  const { port } = stage.session.address;
-  await changed.promise;
-  assert.deepEqual([stage.host.state, asked], ["unregistered", 2]);
-  assert.deepEqual(warnings, [
-    `the coordinator can't connect to 127.0.0.1:${port}, so no messages come: open a TCP port to ` +
-    "this machine, and name it with --listen, or behind NAT with --advertise too",
-  ]);
-});
+ioTest(
+  "an online participant without a connection polls the status until it is connected",
+  async () => {
+    const changed = Promise.withResolvers<void>();
+    const warnings: string[] = [];
+    let said: "online" | undefined = "online";
+    let asked = 0;
+    await using stage = await Stage.open((request) => {
+      if (request.type !== "status") return ok(request);
+      if (++asked === 2) said = undefined;
+      return status(said, stage.session.address.port);
+    }, {
+      unconnectedMs: 20,
+      onEvent: (event) => {
+        if (event.type === "warning") warnings.push(event.reason);
+        if (event.type === "changed") changed.resolve();
+      },
+    });
+    await stage.host.register();
+    const { port } = stage.session.address;
+    await changed.promise;
+    assert.deepEqual([stage.host.state, asked], ["unregistered", 2]);
+    assert.deepEqual(warnings, [
+      `the coordinator can't connect to 127.0.0.1:${port}, so no messages come: open a TCP port to ` +
+      "this machine, and name it with --listen, or behind NAT with --advertise too",
+    ]);
+  },
+);
 
 for (const acceptsMove of [true, undefined]) {
   const what = acceptsMove ? "tells a coordinator" : "doesn't tell a released coordinator";
@@ -298,27 +304,30 @@ for (const acceptsMove of [true, undefined]) {
   });
 }
 
-ioTest("who is put offline can come back at once, with the same port", async () => {
-  const back = Promise.withResolvers<unknown>();
-  let asked = 0;
-  await using stage: Stage = await Stage.open(
-    (request) => {
-      if (request.type !== "status") return ok(request);
-      return ++asked === 1 ? status("offline") : status("online", stage.session.address.port);
-    },
-    {
-      unconnectedMs: 20,
-      listen: { host: "127.0.0.1", port: freePort() },
-      onEvent: ({ type }) => type === "changed" && back.resolve(stage.host.join()),
-    },
-  );
-  await stage.host.register();
-  await stage.host.status();
-  assert.deepEqual(await back.promise, { ok: true, seq: 0 });
-});
+ioTest(
+  "a participant that is marked offline can reconnect immediately on the same port",
+  async () => {
+    const back = Promise.withResolvers<unknown>();
+    let asked = 0;
+    await using stage: Stage = await Stage.open(
+      (request) => {
+        if (request.type !== "status") return ok(request);
+        return ++asked === 1 ? status("offline") : status("online", stage.session.address.port);
+      },
+      {
+        unconnectedMs: 20,
+        listen: { host: "127.0.0.1", port: freePort() },
+        onEvent: ({ type }) => type === "changed" && back.resolve(stage.host.join()),
+      },
+    );
+    await stage.host.register();
+    await stage.host.status();
+    assert.deepEqual(await back.promise, { ok: true, seq: 0 });
+  },
+);
 
 ioTest(
-  "who hears that the coordinator connects to another port than its own is offline",
+  "a participant goes offline if the coordinator has a different port for it",
   async () => {
     await using stage = await Stage.open((request) =>
       request.type === "status" ? status("online") : ok(request)
@@ -328,7 +337,7 @@ ioTest(
   },
 );
 
-ioTest("a reconnection says from where messages will really come", async () => {
+ioTest("a reconnection reports where delivery really resumes", async () => {
   await using stage = await Stage.open((request) => ok(request));
   await stage.host.register();
   using link = await stage.opened();
@@ -339,7 +348,7 @@ ioTest("a reconnection says from where messages will really come", async () => {
   assert.deepEqual(await stage.host.reconnect(), { ok: true, seq: 2 });
 });
 
-ioTest("a coordinator that promises signs of life and gives none is gone", async () => {
+ioTest("a coordinator that promises heartbeats and sends none times out", async () => {
   const gone = Promise.withResolvers<string>();
   const onEvent = (event: ParticipantEvent) => {
     if (event.type === "unconnected") gone.resolve(event.reason);

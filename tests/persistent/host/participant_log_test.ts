@@ -96,7 +96,7 @@ Deno.test("bytes that aren't UTF-8 don't cost an exception each", () => {
   assert.ok(thrown <= 1, `${thrown} exceptions`);
 });
 
-Deno.test("messages of different times have their own", () => {
+Deno.test("messages with different times get different timestamps", () => {
   const lines = [message(1), message(2), message(2), message(1)].map(formatMessageLine);
   const buffer = new LineBuffer();
   const writer = new MessageLineWriter(buffer);
@@ -104,7 +104,7 @@ Deno.test("messages of different times have their own", () => {
   assert.equal(new TextDecoder().decode(buffer.take()), lines.join(""));
 });
 
-testLog("what waits for its turn to be written is written when the log is closed", async (path) => {
+testLog("pending lines are written when the log is closed", async (path) => {
   const log = await ParticipantLog.open(path, "a");
   log.remark([{ type: "store", store: STORE, after: 0, id: "a" }]);
   const reported: number[] = [];
@@ -123,7 +123,7 @@ testLog("what waits for its turn to be written is written when the log is closed
   assert.deepEqual(lines, [1, 2, 3].map((seq) => formatMessageLine(message(seq)).trimEnd()));
 });
 
-Deno.test("the remarks that count can be read back, and others are left alone", () => {
+Deno.test("known markers can be read back, and other comments are ignored", () => {
   for (
     const remark of [
       { type: "store", store: "x-1", after: 12, id: "a#b" },
@@ -137,7 +137,7 @@ Deno.test("the remarks that count can be read back, and others are left alone", 
   }
 });
 
-ioTest("a log goes on where it ended, whatever its length", async () => {
+ioTest("a log resumes where it ended, whatever its length", async () => {
   using folder = new TemporaryFolder();
   for (const count of [0, 1, 2, 1500, 5000]) { // The last ones take several chunks.
     const path = `${folder}/${count}.log`;
@@ -156,7 +156,7 @@ testLog("lines that are longer than what is read at a time are found too", async
   assert.equal((await stateOf(path)).logged, 5);
 });
 
-ioTest("a last line that is torn at any place is cut off", async () => {
+ioTest("a last line that is torn at any position is truncated", async () => {
   using folder = new TemporaryFolder();
   const whole = await writeLog(`${folder}/whole.log`, 3);
   const end = whole.lastIndexOf(10, whole.length - 2) + 1;
@@ -172,7 +172,7 @@ ioTest("a last line that is torn at any place is cut off", async () => {
   }
 });
 
-testLog("what a crash of the machine left as zeros is cut off", async (path) => {
+testLog("zeros from a machine crash are truncated", async (path) => {
   const whole = await writeLog(path, 5);
   const third = whole.length - 60;
   whole.fill(0, third, third + 10);
@@ -183,7 +183,7 @@ testLog("what a crash of the machine left as zeros is cut off", async (path) => 
   assert.ok(!(await Deno.readFile(path)).includes(0));
 });
 
-testLog("a remark that was torn in a new log is cut off", async (path) => {
+testLog("a torn marker in a new log is truncated", async (path) => {
   for (const torn of ["#", "# st", "# store x after", "\0\0\0"]) {
     await Deno.writeTextFile(path, torn);
     assert.deepEqual(await stateOf(path), { store: null, logged: 0, isMember: false });
@@ -235,7 +235,7 @@ testLog("the log of another ID is refused, and so is one that is open elsewhere"
   await other.close();
 });
 
-testLog("a log tells members from others, and one store from another", async (path) => {
+testLog("a log records the membership and the store", async (path) => {
   await writeLog(path, 2);
   const log = await ParticipantLog.open(path, "a");
   assert.equal(log.state.logged, 2);
@@ -284,7 +284,7 @@ testLog("a log keeps its store's epochs, also in the file that replaces it", asy
   assert.deepEqual((await closeAndRead(log, path)).epochs, epochs);
 });
 
-Deno.test("each kind of remark is read as it was written", () => {
+Deno.test("each kind of marker is read as it was written", () => {
   const remarks = [
     { type: "epochs", epochs: [] },
     { type: "replaced" },
@@ -297,7 +297,7 @@ Deno.test("each kind of remark is read as it was written", () => {
   }
 });
 
-/** Closes a log, and reads what it says to the next process. */
+/** Closes a log, and returns the state that the next process reads. */
 async function closeAndRead(log: ParticipantLog, path: string) {
   await log.close();
   const state = await stateOf(path);
@@ -319,7 +319,7 @@ function duringSync(act: () => void): Promise<void> {
 }
 
 testLog(
-  "messages of the store before aren't reported as durable once another has begun",
+  "messages of the previous store aren't reported as durable once another has started",
   async (path) => {
     const log = await ParticipantLog.open(path, "a");
     const logged: number[] = [];
@@ -357,7 +357,7 @@ testLog("the frames of one push wait for the disk together", async (path) => {
   assert.deepEqual(reported, [3]);
 });
 
-testLog("messages are told of once they are in the file, each once and in order", async (path) => {
+testLog("messages are reported once they are in the file, each once and in order", async (path) => {
   const log = await ParticipantLog.open(path, "a");
   const reported: number[] = [];
   log.follow({
@@ -382,7 +382,7 @@ testLog("messages are told of once they are in the file, each once and in order"
   await log.close();
 });
 
-testLog("After a batch is given up, no later one is written", async (path) => {
+testLog("after a batch is abandoned, no later one is written", async (path) => {
   await writeLog(path, 1);
   const log = await ParticipantLog.open(path, "a");
   const failed = Promise.withResolvers<string>();

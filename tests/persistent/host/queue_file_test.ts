@@ -84,7 +84,7 @@ ioTest("a file that isn't this member's queue is refused, and stays as it is", a
 });
 
 ioTest(
-  "a queue that is in use can't be opened again, and is written anew if it is deleted",
+  "a queue in use can't be opened again, and is rewritten if it is deleted",
   async () => {
     using folder = new TemporaryFolder();
     const queue = new QueueFile(`${folder}/a.log`, "a");
@@ -105,7 +105,7 @@ ioTest("a message that can't be written isn't queued", async () => {
   assert.deepEqual(queue.messages, []);
 });
 
-Deno.test("a queue has room for so many messages and bytes", () => {
+Deno.test("a queue limits its messages and bytes", () => {
   for (
     const [count, bytes, limit] of [[QUEUE_MESSAGES_MAX, 0, /10000 messages/], [
       16,

@@ -20,17 +20,17 @@ import {
 } from "../../../src/persistent/wire/persistent_messages.ts";
 import { News } from "../../news.ts";
 
-/** The protocol wants a sign of life each second. */
+/** The protocol requires a heartbeat each second. */
 const SIGN_OF_LIFE_MS = 500;
 
-/** Takes deliveries, and acknowledges them unless told not to. */
+/** Accepts deliveries, and by default acknowledges them. */
 export class Receiver implements AsyncDisposable {
-  /** The texts that have come, in their order. */
+  /** The texts received, in order. */
   readonly texts: string[] = [];
   /** Why connections were closed. */
   readonly closes: LinkEnd[] = [];
   acknowledges = true;
-  /** How many signs of life have come, which it asks for. */
+  /** The number of heartbeats received. */
   signs = 0;
   readonly #changed = new News(() => `${this.texts.length} messages have come`);
   #server!: TcpServer;
@@ -38,7 +38,7 @@ export class Receiver implements AsyncDisposable {
   #seq = 0;
   #acknowledged = 0;
 
-  /** Listens, and is no member yet. */
+  /** Listens, without registering yet. */
   static async listen(): Promise<Receiver> {
     const receiver = new Receiver();
     receiver.#server = await TcpServer.listen(
@@ -64,18 +64,18 @@ export class Receiver implements AsyncDisposable {
     return this.#server.address;
   }
 
-  /** Resolves when this holds; looks whenever something has come. */
+  /** Resolves when the condition holds. It is checked after each message. */
   async until(isSo: () => boolean): Promise<void> {
     await this.#changed.until("such messages", isSo);
   }
 
-  /** Waits for so many texts, which must be these. */
+  /** Waits for these texts. */
   async has(texts: readonly string[]): Promise<void> {
     await this.until(() => this.texts.length >= texts.length);
     assert.deepEqual(this.texts, texts);
   }
 
-  /** Is simply gone. */
+  /** Closes without disconnecting. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#server.close();
   }

@@ -17,8 +17,10 @@ import { TemporaryFolder } from "../../temporary_folder.ts";
 
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
 
-/** Runs a coordinator on a store. Ada sends some messages, after `newcomer` has registered. Returns what
- * it has found to be lost, as `after` and `upTo`. */
+/**
+ * Runs a coordinator on a store. Ada sends some messages after `joiner` has registered. Returns the
+ * detected loss as `after` and `upTo`.
+ */
 async function run(path: string, messages = 0, joiner?: string, fresh = false) {
   const events: CoordinatorEvent[] = [];
   const host = await CoordinatorHost.listen(LOOPBACK, {

@@ -28,7 +28,7 @@ export class TcpProxy implements Disposable {
     return { host: "127.0.0.1", port: (this.#server.address() as { port: number }).port };
   }
 
-  /** Passes nothing more on the connections that are open, and tells neither end. */
+  /** Silently drops all traffic on the open connections. */
   forget(): void {
     for (const socket of this.#sockets) socket.unpipe();
   }

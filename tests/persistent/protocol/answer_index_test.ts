@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { Random } from "../../../src/core/protocol/random.ts";
 import { AnswerIndex } from "../../../src/persistent/protocol/answer_index.ts";
 
-Deno.test("an index knows the latest answers, and none that were taken back", () => {
+Deno.test("an index finds the latest answers, and none that were truncated", () => {
   const random = new Random([1]);
   const index = new AnswerIndex(16, 7);
-  /** What was added and not taken back; null where a later one has overwritten it. */
+  /** The answers that were added and not truncated. Null where a later one has overwritten it. */
   const added: (string | null)[] = [];
   const gone: string[] = [];
   for (let n = 1; n < 3000; n++) {
@@ -24,7 +24,7 @@ Deno.test("an index knows the latest answers, and none that were taken back", ()
   }
 });
 
-Deno.test("no request is taken for a similar one", () => {
+Deno.test("no request is mistaken for a similar one", () => {
   const index = new AnswerIndex(2 ** 18, 0);
   const name = (n: number) => `${n % 3} 66d8c408-d1f1-49f6-b91a-f200a935dcbb-${n}`;
   for (let n = 1; n <= 2 ** 18; n++) {

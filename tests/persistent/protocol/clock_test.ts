@@ -1,5 +1,5 @@
 /**
- * The coordinator's clock jumps: its machine has slept, or somebody has set the clock. And members are
+ * The coordinator's clock jumps because its machine slept or the clock was set. Members may also be
  * dead, which shows at their ports.
  */
 
@@ -17,11 +17,11 @@ function withZoeAndMax() {
   return { host, zoe, link: host.join("max", "register", 2) };
 }
 
-Deno.test("who was connected when the machine fell asleep misses nothing when it wakes up", () => {
+Deno.test("a member that was connected when the machine went to sleep misses nothing", () => {
   const { host, link } = withZoeAndMax();
   host.send("zoe", "on its way");
   host.now += 5 * HOUR_MS;
-  // Max has been started anew meanwhile, and is the first to be heard.
+  // Max has restarted in the meantime, and is the first to be heard.
   const after = host.grant({ type: "reconnect", id: "max", port: 3, takeOver: true });
   assert.equal(after, 0);
   assert.equal(host.closed.get(link), "replaced");
@@ -33,7 +33,7 @@ Deno.test("who was connected when the machine fell asleep misses nothing when it
   ]);
 });
 
-Deno.test("who was away while the machine slept was away for as long", () => {
+Deno.test("the machine's sleep counts toward an offline member's absence", () => {
   const { host } = withZoeAndMax();
   host.grant({ type: "disconnect", id: "max" });
   host.send("zoe", "old");
@@ -57,13 +57,13 @@ for (const isDown of [false, true]) {
     else host.now += HOUR_MS;
     host.coordinator.clockSetAhead(HOUR_MS, host.now);
     host.endTurn();
-    host.wait(1000); // Nothing that is needed is cleaned away.
+    host.wait(1000); // No needed message is pruned.
     assert.deepEqual(host.texts(host.join("max", "reconnect", 2)), ["61 s old", "1 s old"]);
     assert.deepEqual(host.texts(host.join("kay", "reconnect", 3)), ["1 s old"]);
   });
 }
 
-Deno.test("a clock that was set back and is set right again goes on as if nothing had been", () => {
+Deno.test("a clock that is set back and then corrected has no effect", () => {
   const { host } = withZoeAndMax();
   host.grant({ type: "disconnect", id: "max" });
   host.send("zoe", "kept");
@@ -74,7 +74,7 @@ Deno.test("a clock that was set back and is set right again goes on as if nothin
   assert.deepEqual(host.texts(host.join("max", "reconnect", 2)), ["kept"]);
 });
 
-Deno.test("what a clock cleans away, it hasn't forgotten after a crash", () => {
+Deno.test("pruning stays valid after a crash and a clock change", () => {
   const { host, zoe } = withZoeAndMax();
   host.grant({ type: "disconnect", id: "max" });
   host.acknowledge(zoe, host.send("zoe", "kept"));
@@ -87,7 +87,7 @@ Deno.test("what a clock cleans away, it hasn't forgotten after a crash", () => {
   assert.deepEqual(host.texts(host.join("max", "reconnect", 2)), ["kept"]);
 });
 
-Deno.test("a member at whose port nobody listens holds up nothing once td is over", () => {
+Deno.test("a dead member doesn't block pruning once td has passed", () => {
   const { host, zoe, link } = withZoeAndMax();
   host.send("zoe", "for both");
   host.drop(link);
@@ -112,7 +112,7 @@ Deno.test("a member at whose port nobody listens holds up nothing once td is ove
   assert.ok(max().offlineMs! > TD_MS);
 });
 
-Deno.test("what the wall clock gains on the uptime is what it was set ahead by", () => {
+Deno.test("the wall clock's gain over the uptime is the amount that it was set ahead", () => {
   const before = { at: 1_000_000, upMs: 70_000, boot: "b" };
   const after = (at: number, upMs: number, boot = "b") => ({ at, upMs, boot });
   assert.equal(setAheadMs(before, after(1_000_000 + HOUR_MS, 71_000)), HOUR_MS);

@@ -1,9 +1,4 @@
-/**
- * A coordinator with a clock that stands still until it is moved, and everything it wants from the
- * world written down.
- *
- * @module
- */
+/** A coordinator with a manual clock, whose output is recorded. */
 
 import {
   Coordinator,
@@ -49,7 +44,7 @@ export class CoordinatorHost implements CoordinatorOutbox {
   readonly log: MemoryMessageLog;
   coordinator: Coordinator;
   now: number;
-  /** What was done, in words, since it was last taken. */
+  /** The recorded output since it was last taken. */
   #words: string[] = [];
   readonly replies = new Map<number, Reply>();
   readonly attempts: Attempt[] = [];
@@ -83,7 +78,7 @@ export class CoordinatorHost implements CoordinatorOutbox {
     this.coordinator = this.#start();
   }
 
-  /** Asks without ending the turn. Returns the number of the connection. */
+  /** Sends a request without ending the turn. Returns the connection's number. */
   ask(
     {
       type,
@@ -116,14 +111,14 @@ export class CoordinatorHost implements CoordinatorOutbox {
     return null;
   }
 
-  /** Asks, and ends the turn. */
+  /** Sends a request and ends the turn. */
   do(ask: Ask): Reply {
     const connection = this.ask(ask);
     this.endTurn();
     return this.replies.get(connection)!;
   }
 
-  /** Asks for something that must be granted. Returns the answer's number. */
+  /** Sends a request that must succeed. Returns the reply's sequence number. */
   grant(ask: Ask): number {
     const reply = this.do(ask);
     if (reply.type !== "ok") throw new Error(`Refused: ${reply.reason}`);
@@ -135,7 +130,7 @@ export class CoordinatorHost implements CoordinatorOutbox {
     return this.grant({ type: "msend", id, text });
   }
 
-  /** Registers, or comes back, and opens the delivery connection. Returns its number. */
+  /** Registers or reconnects, and opens the delivery connection. Returns its number. */
   join(id: MemberId, type: "register" | "reconnect" = "register", port = 1): number {
     this.grant({ type, id, port });
     return this.open(id);

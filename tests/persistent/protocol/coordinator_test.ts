@@ -13,7 +13,7 @@ function withA(options?: Partial<CoordinatorOptions>): { host: CoordinatorHost; 
   return { host, link: host.join("A") };
 }
 
-// --- the order of things
+// --- ordering
 
 Deno.test("a request is committed, then answered, then performed", () => {
   const { host } = withA();
@@ -25,7 +25,7 @@ Deno.test("a request is committed, then answered, then performed", () => {
   assert.deepEqual(host.takeWords(), ["ok x", "deliver 1"]);
 });
 
-Deno.test("what one turn brought is one batch: all are answered, then all is pushed at once", () => {
+Deno.test("a turn is one batch: all requests are answered, then all messages are pushed together", () => {
   const host = new CoordinatorHost();
   const a = host.join("A");
   const b = host.join("B", "register", 2);
@@ -61,7 +61,7 @@ Deno.test("messages are opaque: empty, with commands in them, with line breaks a
   assert.deepEqual(host.texts(link), texts);
 });
 
-Deno.test("a request that comes again is done once and answered alike", () => {
+Deno.test("a duplicate request is executed once and gets the same answer", () => {
   const { host, link } = withA();
   const first = host.do({ type: "msend", id: "A", request: "x", text: "once" });
   assert.deepEqual(host.do({ type: "msend", id: "A", request: "x", text: "once" }), first);
@@ -71,14 +71,14 @@ Deno.test("a request that comes again is done once and answered alike", () => {
   assert.deepEqual(host.texts(link), ["once", "twice in a turn"]);
 });
 
-Deno.test("the same request of another member is another request", () => {
+Deno.test("the same request ID from another member is a different request", () => {
   const { host } = withA();
   host.join("B", "register", 2);
   assert.equal(host.grant({ type: "msend", id: "A", request: "1" }), 1);
   assert.equal(host.grant({ type: "msend", id: "B", request: "1" }), 2);
 });
 
-Deno.test("a request is known again after a restart, however long that took", () => {
+Deno.test("a duplicate is recognized after a restart, however long that took", () => {
   const { host } = withA();
   host.grant({ type: "msend", id: "A", request: "x" });
   host.restart(host.now + 86_400_000);
@@ -87,14 +87,14 @@ Deno.test("a request is known again after a restart, however long that took", ()
   assert.equal(host.log.lastSeq, 1);
 });
 
-Deno.test("a retry counts though its sender went offline in the meantime", () => {
+Deno.test("a retry succeeds although its sender went offline in the meantime", () => {
   const { host } = withA();
   host.grant({ type: "msend", id: "A", request: "x" });
   host.grant({ type: "disconnect", id: "A" });
   assert.equal(host.grant({ type: "msend", id: "A", request: "x" }), 1);
 });
 
-Deno.test("a retried registration is no second beginning", () => {
+Deno.test("a retried registration doesn't start a second session", () => {
   const host = new CoordinatorHost();
   host.join("B", "register", 2);
   host.grant({ type: "register", id: "A", request: "x" });
@@ -149,7 +149,7 @@ for (const [type, after, reason] of REFUSALS) {
   });
 }
 
-Deno.test("register is a new beginning: nothing from before, not even what was on its way", () => {
+Deno.test("register delivers no earlier messages, not even those in flight", () => {
   const host = new CoordinatorHost();
   host.join("B", "register", 2);
   host.send("B", "before");
@@ -163,7 +163,7 @@ Deno.test("register is a new beginning: nothing from before, not even what was o
   assert.deepEqual(host.texts(again), ["after"]);
 });
 
-Deno.test("who deregistered never gets what was sent meanwhile", () => {
+Deno.test("a deregistered member never gets the messages sent in the meantime", () => {
   const host = new CoordinatorHost();
   host.join("B", "register", 2);
   const first = host.join("A");
@@ -185,7 +185,7 @@ Deno.test("in one turn, a message before a registration isn't for it, one after 
   assert.deepEqual(host.texts(host.open("A")), ["after"]);
 });
 
-Deno.test("a member that comes back on another port is called there, and not at the old one", () => {
+Deno.test("a member that reconnects on another port is dialled there, not at the old one", () => {
   const host = new CoordinatorHost();
   host.join("A", "register", 7);
   host.grant({ type: "disconnect", id: "A" });
@@ -195,7 +195,7 @@ Deno.test("a member that comes back on another port is called there, and not at 
   assert.equal(host.attempts.filter(({ address }) => address.port === 7).length, 1);
 });
 
-Deno.test("only so many can be members", () => {
+Deno.test("the number of members is limited", () => {
   const host = new CoordinatorHost();
   for (let i = 0; i < MAX_MEMBERS; i++) host.ask({ type: "register", id: `m${i}` });
   host.endTurn();
@@ -208,7 +208,7 @@ Deno.test("only so many can be members", () => {
 // --- two processes with one ID
 
 for (const type of ["register", "reconnect"] as const) {
-  Deno.test(`${type} at another address is refused by name while the first process lives`, () => {
+  Deno.test(`${type} at another address is refused while the first process is alive`, () => {
     const host = new CoordinatorHost();
     const link = host.join("A", "register", 7);
     host.wait(2000);
@@ -219,7 +219,7 @@ for (const type of ["register", "reconnect"] as const) {
     assert.equal(host.closed.size, 0);
   });
 
-  Deno.test(`${type} takes over if it is told to`, () => {
+  Deno.test(`${type} takes over if takeOver is set`, () => {
     const host = new CoordinatorHost();
     host.join("B", "register", 2);
     const first = host.join("A", "register", 7);
@@ -235,7 +235,7 @@ for (const type of ["register", "reconnect"] as const) {
     host.drop(host.join("A", "register", 7));
     host.grant({ type, id: "A", port: 8 });
     host.open("A");
-    host.wait(3001); // Silent for so long.
+    host.wait(3001); // Silent until the heartbeat timeout.
     host.grant({ type, id: "A", port: 9 });
   });
 }
@@ -246,7 +246,7 @@ Deno.test("a second process is refused before the first one's connection is up, 
   assert.match(reasonOf(host.do({ type: "register", id: "A", port: 8 })), /online at h:7/);
 });
 
-Deno.test("a process whose place was taken can't disconnect the one that took it", () => {
+Deno.test("a replaced process can't disconnect its replacement", () => {
   const host = new CoordinatorHost();
   host.grant({ type: "register", id: "A", port: 7, request: "first" });
   host.grant({ type: "register", id: "A", port: 8, request: "second", takeOver: true });
@@ -258,7 +258,7 @@ Deno.test("a process whose place was taken can't disconnect the one that took it
 });
 
 for (const type of ["disconnect", "deregister"] as const) {
-  Deno.test(`${type} without a session is refused while a process of the member lives`, () => {
+  Deno.test(`${type} without a session is refused while the member has a live process`, () => {
     const host = new CoordinatorHost();
     const link = host.join("A", "register", 7);
     const reply = host.do({ type, id: "A", session: null });
@@ -282,7 +282,7 @@ Deno.test("a take-over of a live process loses nothing, whatever td is", () => {
 
 // --- delivery connections
 
-Deno.test("a connection that fails is tried again, less and less often, at most every two seconds", () => {
+Deno.test("a failed connection is retried with a backoff of up to two seconds", () => {
   const host = new CoordinatorHost();
   host.grant({ type: "register", id: "A" });
   const begin = host.now;
@@ -297,7 +297,7 @@ Deno.test("a connection that fails is tried again, less and less often, at most 
   assert.deepEqual(pauses, [50, 100, 200, 400, 800, 1600, 2000, 2000, 2000]);
 });
 
-Deno.test("after a connection was up, the first retry is soon again", () => {
+Deno.test("a successful connection resets the backoff", () => {
   const host = new CoordinatorHost();
   host.grant({ type: "register", id: "A" });
   for (let i = 0; i < 5; i++) {
@@ -310,7 +310,7 @@ Deno.test("after a connection was up, the first retry is soon again", () => {
   assert.equal(host.attempts.length, known + 1);
 });
 
-Deno.test("catching up comes first and in order, live messages after it, no gap, no double", () => {
+Deno.test("missed messages come first and in order, then live ones, without gaps or duplicates", () => {
   const { host } = withA({ windowMessages: 3 });
   const first = host.join("B", "register", 2);
   for (let i = 1; i <= 4; i++) host.send("A", `m${i}`);
@@ -322,7 +322,7 @@ Deno.test("catching up comes first and in order, live messages after it, no gap,
   assert.deepEqual(host.texts(second), ["m3", "m4", "m5", "m6", "m7", "m8", "live 9"]);
 });
 
-Deno.test("what is on its way to one member is bounded in messages", () => {
+Deno.test("the window limits the messages in flight to one member", () => {
   const { host, link } = withA({ windowMessages: 10 });
   for (let i = 0; i < 100; i++) host.send("A", "m");
   assert.equal(host.texts(link).length, 10);
@@ -331,7 +331,7 @@ Deno.test("what is on its way to one member is bounded in messages", () => {
   assert.equal(host.coordinator.members(host.now)[0]!.inFlight, 10);
 });
 
-Deno.test("and in bytes", () => {
+Deno.test("the window limits the bytes in flight to one member", () => {
   const { host, link } = withA();
   for (let i = 0; i < 40; i++) host.send("A", "x".repeat(100_000));
   assert.equal(host.texts(link).length, 10);
@@ -361,7 +361,7 @@ function withQuietMembers(count: number, options: Partial<CoordinatorOptions>) {
   return { host, links, counts: () => links.map((link) => host.texts(link).length) };
 }
 
-Deno.test("what comes alone is pushed at once; for what comes right after it, members take turns", () => {
+Deno.test("a single message is pushed immediately; for those right after it, members take turns", () => {
   const { host, counts } = withQuietMembers(3, { pushPauseMs: 2 });
   for (const text of ["1", "2", "3"]) host.send("m0", text);
   assert.deepEqual(counts(), [1, 1, 1]);
@@ -418,7 +418,7 @@ Deno.test("turns are also further apart under large batches, which follow each o
   assert.ok(pushes > 10 && pushes < 30, `${pushes} pushes, expected about one in 40 ms`);
 });
 
-Deno.test("who lacks half a window, in messages or in bytes, doesn't wait for a turn", () => {
+Deno.test("a member that is half a window behind, in messages or bytes, doesn't wait for its turn", () => {
   for (const options of [{ windowMessages: 8 }, { limits: { windowBytes: 8 } }]) {
     const { host, counts } = withQuietMembers(2, { pushPauseMs: 2, ...options });
     for (let i = 0; i < 5; i++) host.send("m0", "m");
@@ -428,7 +428,7 @@ Deno.test("who lacks half a window, in messages or in bytes, doesn't wait for a 
   }
 });
 
-Deno.test("one that is slow, stopped or dead delays nobody", () => {
+Deno.test("a slow, stopped or dead member delays no others", () => {
   const host = new CoordinatorHost({ windowMessages: 4 });
   const quick = host.join("A");
   const slow = host.join("B", "register", 2);
@@ -441,7 +441,7 @@ Deno.test("one that is slow, stopped or dead delays nobody", () => {
   assert.equal(host.texts(slow).length, 4);
 });
 
-Deno.test("a connection that is silent for too long is made anew", () => {
+Deno.test("a connection that is silent for too long is reopened", () => {
   const { host, link } = withA();
   host.send("A", "m");
   host.wait(9000);
@@ -451,7 +451,7 @@ Deno.test("a connection that is silent for too long is made anew", () => {
   assert.deepEqual(host.texts(host.open("A")), ["m"]);
 });
 
-Deno.test("an acknowledgement of what was never sent ends the connection, and means nothing", () => {
+Deno.test("an acknowledgement of an unsent message closes the connection and is ignored", () => {
   const { host, link } = withA();
   host.send("A", "m");
   host.acknowledge(link, 2);
@@ -460,7 +460,7 @@ Deno.test("an acknowledgement of what was never sent ends the connection, and me
   assert.deepEqual(host.texts(host.open("A")), ["m"]);
 });
 
-Deno.test("what came on one connection may be acknowledged on the next", () => {
+Deno.test("a message from one connection may be acknowledged on the next", () => {
   const { host, link } = withA();
   host.send("A", "m1");
   host.send("A", "m2");
@@ -474,7 +474,7 @@ Deno.test("what came on one connection may be acknowledged on the next", () => {
 });
 
 for (const [what, logged, at] of [["more", 2], ["another message", 1, 7]] as const) {
-  Deno.test(`who has ${what} than the store shows that it is an older copy: it gets a new name`, () => {
+  Deno.test(`a member with ${what} than the store reveals a restore, and the store is renamed`, () => {
     const { host, link } = withA();
     host.send("A", "m");
     host.acknowledge(link, 1);
@@ -492,7 +492,7 @@ for (const [what, logged, at] of [["more", 2], ["another message", 1, 7]] as con
   });
 }
 
-Deno.test("who has what the store has is no surprise", () => {
+Deno.test("a log that matches the store reveals no restore", () => {
   const { host, link } = withA();
   host.send("A", "m");
   host.acknowledge(link, 1);
@@ -501,7 +501,7 @@ Deno.test("who has what the store has is no surprise", () => {
   assert.equal(host.closed.get(host.open("A", 1, host.log.lastAt)), undefined);
 });
 
-Deno.test("who comes back is checked against the store only if memory doesn't reach back so far", () => {
+Deno.test("a reconnecting member is checked against the store only on a cache miss", () => {
   for (const [keptMessages, isRead] of [[2, false], [1, true]] as const) {
     const { host, link } = withA({ limits: { keptMessages } });
     for (const text of ["m1", "m2"]) host.send("A", text);
@@ -515,7 +515,7 @@ Deno.test("who comes back is checked against the store only if memory doesn't re
   }
 });
 
-Deno.test("what a log has lost that was acknowledged doesn't come again", () => {
+Deno.test("acknowledged messages that a log has lost aren't redelivered", () => {
   const { host, link } = withA();
   for (const text of ["m1", "m2", "m3"]) host.send("A", text);
   host.acknowledge(link, 2);
@@ -539,7 +539,7 @@ Deno.test("an acknowledgement that goes back changes nothing", () => {
   assert.equal(host.coordinator.delivered, 3);
 });
 
-Deno.test("a member that has not been heard of for an hour goes offline", () => {
+Deno.test("a member that is silent for an hour is marked offline", () => {
   const host = new CoordinatorHost();
   host.drop(host.join("A"));
   host.wait(3_599_000);
@@ -553,7 +553,7 @@ Deno.test("a member that has not been heard of for an hour goes offline", () => 
 
 // --- the store
 
-Deno.test("if the store fails, all of the batch are told so, and everything is as before", () => {
+Deno.test("if the store fails, all requests of the batch get errors, and nothing changes", () => {
   const { host, link } = withA();
   host.send("A", "kept");
   host.log.failure = "the disk is full";
@@ -575,7 +575,7 @@ Deno.test("if the store fails, all of the batch are told so, and everything is a
   assert.deepEqual(host.texts(link), ["kept", "now"]);
 });
 
-Deno.test("a retry of what is stored is answered well, though the batch that it is in fails", () => {
+Deno.test("a retry of a stored request succeeds even if its batch fails", () => {
   const { host } = withA();
   host.grant({ type: "msend", id: "A", request: "x" });
   host.log.failure = "the disk is full";
@@ -587,7 +587,7 @@ Deno.test("a retry of what is stored is answered well, though the batch that it 
   assert.deepEqual(types, ["ok", "error", "error"]);
 });
 
-Deno.test("a reconnection that couldn't be stored leaves the member offline since when it was", () => {
+Deno.test("a reconnection that couldn't be stored doesn't change the member's offline time", () => {
   const { host } = withA({ tdMs: 2000 });
   host.join("B", "register", 2);
   host.grant({ type: "disconnect", id: "B" });
@@ -600,7 +600,7 @@ Deno.test("a reconnection that couldn't be stored leaves the member offline sinc
   assert.deepEqual(host.texts(host.join("B", "reconnect")), []);
 });
 
-Deno.test("a sign of life counts though the store failed in that moment", () => {
+Deno.test("a heartbeat counts even if the store fails in the same turn", () => {
   const { host } = withA({ tdMs: 2000 });
   host.drop(host.join("B", "register", 2));
   host.send("A", "old");
@@ -613,7 +613,7 @@ Deno.test("a sign of life counts though the store failed in that moment", () => 
   assert.deepEqual(host.texts(host.join("B", "reconnect", 3)), ["old"]);
 });
 
-Deno.test("what couldn't be cleaned away is still delivered", () => {
+Deno.test("messages whose pruning failed are still delivered", () => {
   const { host, link } = withA({ tdMs: 2000 });
   host.drop(host.join("B", "register", 2));
   host.acknowledge(link, host.send("A", "old"));
@@ -642,7 +642,7 @@ Deno.test("a take-over that couldn't be stored leaves the first process where it
   assert.equal(host.attempts.at(-1)!.address.port, 7);
 });
 
-Deno.test("nobody is told that it was replaced before that is stored", () => {
+Deno.test("a process isn't notified of its replacement before that is stored", () => {
   const host = new CoordinatorHost();
   host.grant({ type: "register", id: "A", port: 7 });
   const { session } = host.attempts.at(-1)!;
@@ -658,7 +658,7 @@ Deno.test("nobody is told that it was replaced before that is stored", () => {
 
 // --- restarts
 
-Deno.test("after a restart the members are there, and get what they had not acknowledged", () => {
+Deno.test("after a restart, members get the messages that they hadn't acknowledged", () => {
   const { host, link } = withA();
   host.grant({ type: "register", id: "B", port: 2 });
   host.grant({ type: "disconnect", id: "B" });
@@ -671,7 +671,7 @@ Deno.test("after a restart the members are there, and get what they had not ackn
   assert.deepEqual(host.texts(host.join("B", "reconnect")), ["m1", "m2", "m3"]);
 });
 
-Deno.test("what was acknowledged shortly before a crash comes again, from where the log says", () => {
+Deno.test("messages acknowledged just before a crash are resent from the log's position", () => {
   const { host, link } = withA();
   for (let i = 1; i <= 3; i++) host.send("A", `m${i}`);
   host.acknowledge(link, 3);
@@ -682,7 +682,7 @@ Deno.test("what was acknowledged shortly before a crash comes again, from where 
   assert.deepEqual(host.texts(host.open("A", 3)), ["m4"]);
 });
 
-Deno.test("a disconnection keeps what was acknowledged before it", () => {
+Deno.test("a disconnection saves the earlier acknowledgements", () => {
   const { host, link } = withA();
   for (let i = 1; i <= 3; i++) host.send("A", `m${i}`);
   host.acknowledge(link, 2);
@@ -691,7 +691,7 @@ Deno.test("a disconnection keeps what was acknowledged before it", () => {
   assert.equal(host.grant({ type: "reconnect", id: "A" }), 2);
 });
 
-Deno.test("a message's number isn't used again after a restart, though it was cleaned away", () => {
+Deno.test("a pruned message's sequence number isn't reused after a restart", () => {
   const { host, link } = withA();
   host.send("A", "m1");
   host.acknowledge(link, 1);
@@ -701,7 +701,7 @@ Deno.test("a message's number isn't used again after a restart, though it was cl
   assert.equal(host.send("A", "m2"), 2);
 });
 
-Deno.test("a clock that was set back goes on from the latest time in the store", () => {
+Deno.test("a clock that was set back continues from the latest time in the store", () => {
   const { host } = withA({ tdMs: 2000 });
   host.grant({ type: "register", id: "B", port: 2 });
   host.send("A", "m1");
@@ -725,9 +725,9 @@ Deno.test("a clock that was set forward counts as time that has passed", () => {
   assert.deepEqual(host.texts(host.join("B", "reconnect")), []);
 });
 
-// --- cleaning up
+// --- pruning
 
-Deno.test("what everybody has acknowledged is cleaned away", () => {
+Deno.test("messages that all members have acknowledged are pruned", () => {
   const host = new CoordinatorHost();
   const a = host.join("A");
   const b = host.join("B", "register", 2);
@@ -738,7 +738,7 @@ Deno.test("what everybody has acknowledged is cleaned away", () => {
   assert.deepEqual(host.log.read(0, 10, 1000).map(({ seq }) => seq), [4, 5]);
 });
 
-Deno.test("what somebody who is offline may still get is kept for td, then what is younger", () => {
+Deno.test("an offline member's messages are kept for td, and then only the last td of messages", () => {
   const { host, link } = withA({ tdMs: 2000 });
   host.grant({ type: "register", id: "B", port: 2 });
   host.grant({ type: "disconnect", id: "B" });
@@ -762,7 +762,7 @@ Deno.test("what somebody who is offline may still get is kept for td, then what 
   );
 });
 
-Deno.test("a clean-up asks for nothing that a crash and a clock set back would bring back", () => {
+Deno.test("pruning removes nothing that would be needed after a crash and a clock set back", () => {
   const { host, link } = withA({ tdMs: 2000 });
   host.grant({ type: "register", id: "B", port: 2 });
   host.grant({ type: "disconnect", id: "B" });
@@ -796,7 +796,7 @@ Deno.test("an idle group commits nothing", () => {
   assert.ok(commits <= 2, `${commits} commits`);
 });
 
-Deno.test("status says what waits for whom", () => {
+Deno.test("status shows each member's backlog", () => {
   const host = new CoordinatorHost();
   const link = host.join("B", "register", 2);
   host.grant({ type: "register", id: "A" });
@@ -856,7 +856,7 @@ Deno.test("a queued message is stored once, however much later it is repeated", 
 
 // --- a member that moves
 
-Deno.test("a member that moves is called at its new address, and loses nothing however late", () => {
+Deno.test("a member that moves is dialled at its new address, and loses nothing however late", () => {
   const { host, link } = withA({ tdMs: 100 });
   host.join("B", "register", 2);
   host.drop(link);

@@ -1,6 +1,4 @@
-/**
- * A request that its client has given up takes effect before the client's next one, or not at all.
- */
+/** An abandoned request takes effect before its client's next one, or not at all. */
 
 import assert from "node:assert/strict";
 import { ConnectionFence } from "../../../src/persistent/protocol/fencing.ts";
@@ -13,7 +11,7 @@ function msend(text: string): Request {
   return { type: "msend", request: text, id: "ben", payload: new TextEncoder().encode(text) };
 }
 
-/** Gets a token for a request, which is then held up. Returns it as it is on its way. */
+/** Gets a token for a request, which is then delayed. Returns the request in flight. */
 function delay(group: Group, request: Request): Request {
   const fence = new ConnectionFence();
   assert.ok(fence.mustRepeat(group.handle(fence.stamp(request))));

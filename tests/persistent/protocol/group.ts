@@ -1,8 +1,6 @@
 /**
- * A coordinator and participants that talk to each other at once, with a store that can be copied and
- * restored, and logs that can be read.
- *
- * @module
+ * A coordinator and participants that communicate without delay, with a store that can be copied
+ * and restored, and logs that can be read.
  */
 
 import { Coordinator } from "../../../src/persistent/protocol/coordinator.ts";
@@ -49,7 +47,7 @@ function copyOf(log: MemoryMessageLog): LossyLog {
 
 /** A participant and its log. */
 export class Member {
-  /** The texts in its log, and what it was told of gaps. */
+  /** The texts in the log, and the reported gaps. */
   readonly lines: string[] = [];
   log: LogState = { store: null, logged: 0, isMember: false };
   core: Participant;

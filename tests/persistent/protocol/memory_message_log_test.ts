@@ -26,7 +26,7 @@ Deno.test("reading is bounded in messages and bytes, but gets at least one", () 
   assert.deepEqual(seqs(log.read(10, 5, 5)), []);
 });
 
-Deno.test("the first message since a time, and one more than the last if there is none", () => {
+Deno.test("firstSince finds the first message since a time, or lastSeq + 1", () => {
   const log = filled(3);
   assert.deepEqual([0, 10, 11, 30, 31].map((at) => log.firstSince(at)), [1, 1, 2, 3, 4]);
 });
@@ -72,7 +72,7 @@ Deno.test("a batch that is lost or fails leaves nothing, whatever was in it", ()
   }));
 });
 
-Deno.test("what is pruned is gone, and the last number and time stay", () => {
+Deno.test("pruned messages are gone, but the last sequence number and time remain", () => {
   const log = filled(4);
   log.prune(4, 25);
   log.commit();

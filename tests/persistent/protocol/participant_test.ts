@@ -93,7 +93,7 @@ function deliver(participant: Participant, first: number, last: number, link = 1
 
 // --- the table
 
-Deno.test("the table says something about each command in each state", () => {
+Deno.test("the table has an entry for each command in each state", () => {
   for (const state of PARTICIPANT_STATES) {
     assert.deepEqual(Object.keys(COMMAND_TABLE[state]).sort(), [...COMMANDS].sort());
     const isWaiting = state.endsWith("ing");
@@ -130,7 +130,7 @@ for (const [state, next] of Object.entries(OK_TABLE) as [ParticipantState, Parti
     : state === "reconnecting"
     ? "offline"
     : "online";
-  Deno.test(`${state}: an answer leads to ${next}, a refusal and none at all back to ${before}`, () => {
+  Deno.test(`${state}: ok leads to ${next}, and a refusal or timeout back to ${before}`, () => {
     const granted = inState(state);
     ok(granted, `r${requests}`);
     assert.equal(granted.state, next);
@@ -144,7 +144,7 @@ for (const [state, next] of Object.entries(OK_TABLE) as [ParticipantState, Parti
   });
 }
 
-Deno.test("who was replaced queues nothing until it has been online again", () => {
+Deno.test("a replaced participant queues nothing until it has been online again", () => {
   const { participant } = online();
   participant.told("replaced", participant.changes);
   assert.deepEqual([participant.state, participant.queues], ["offline", false]);
@@ -154,12 +154,12 @@ Deno.test("who was replaced queues nothing until it has been online again", () =
   assert.ok(participant.queues);
 });
 
-Deno.test("a process whose log says that it is a member begins offline", () => {
+Deno.test("a process whose log shows a membership starts offline", () => {
   assert.equal(new Participant("A", MEMBER).state, "offline");
   assert.equal(new Participant("A", EMPTY).state, "unregistered");
 });
 
-Deno.test("the coordinator knows better: one that it doesn't know must register", () => {
+Deno.test("a participant that the coordinator doesn't know must register", () => {
   const { participant } = online();
   refuse(participant, give(participant, "msend"), "unknown");
   assert.equal(participant.state, "unregistered");
@@ -167,7 +167,7 @@ Deno.test("the coordinator knows better: one that it doesn't know must register"
   assert.equal(participant.refusal("register"), null);
 });
 
-Deno.test("the coordinator knows better: one that it has given up must reconnect", () => {
+Deno.test("a participant that the coordinator has marked offline must reconnect", () => {
   const { participant } = online();
   refuse(participant, give(participant, "msend"), "offline");
   assert.equal(participant.state, "offline");
@@ -182,7 +182,7 @@ for (
     [null, "online"],
   ] as readonly (readonly [LinkEnd | null, ParticipantState])[]
 ) {
-  Deno.test(`a connection that ends with ${why ?? "no word"} leaves it ${state}`, () => {
+  Deno.test(`a connection that closes with ${why ?? "no reason"} leaves the participant ${state}`, () => {
     const { participant, session } = online();
     open(participant, session, 0);
     participant.linkClosed(1, why);
@@ -222,14 +222,14 @@ Deno.test("any number of messages may wait for their answers, beside another com
 
 const REFUSED = (answer: OpenAnswer) => answer.type === "refused";
 
-Deno.test("a connection is taken before the answer to the registration has come", () => {
+Deno.test("a connection is accepted before the reply to the registration arrives", () => {
   const participant = new Participant("A", EMPTY);
   const session = give(participant, "register");
   assert.equal(open(participant, session, 3).type, "opened");
   assert.deepEqual(deliver(participant, 4, 5), [4, 5]);
 });
 
-Deno.test("a connection for somebody else, for another session, or while offline is refused", () => {
+Deno.test("a connection for another member, for another session, or while offline is refused", () => {
   const { participant, session } = online();
   assert.ok(
     REFUSED(participant.open(1, { store: "s", id: "B", session, after: 0 }, 0)),
@@ -239,35 +239,35 @@ Deno.test("a connection for somebody else, for another session, or while offline
   assert.ok(REFUSED(open(participant, session, 0)));
 });
 
-Deno.test("an attempt for the process before, on the same port, is refused", () => {
+Deno.test("an attempt for the previous process on the same port is refused", () => {
   const participant = new Participant("A", MEMBER);
   assert.ok(REFUSED(open(participant, "of the process before", 3)));
   give(participant, "reconnect");
   assert.ok(REFUSED(open(participant, "of the process before", 3)));
 });
 
-Deno.test("a restarted process says what its log has, and writes none of it again", () => {
+Deno.test("a restarted process reports its log's position, and writes no duplicates", () => {
   const { participant, session } = online(MEMBER);
   const answer = open(participant, session, 3);
   assert.deepEqual(answer, { type: "opened", logged: 7, update: NO_UPDATE, replaces: null });
   assert.deepEqual(deliver(participant, 4, 9), [8, 9]);
 });
 
-Deno.test("what the td rule leaves out is no gap", () => {
+Deno.test("messages that the td rule skips aren't treated as a delivery gap", () => {
   const { participant, session } = online(MEMBER);
   const answer = open(participant, session, 20);
   assert.equal(answer.type === "opened" && answer.logged, 20);
   assert.deepEqual(deliver(participant, 21, 22), [21, 22]);
 });
 
-Deno.test("messages with one missing before them are not taken", () => {
+Deno.test("messages after a gap are refused", () => {
   const { participant, session } = online();
   open(participant, session, 0);
   assert.equal(deliver(participant, 2, 3), undefined);
   assert.deepEqual(deliver(participant, 1, 3), [1, 2, 3]);
 });
 
-Deno.test("another store begins anew, and says so", () => {
+Deno.test("another store restarts the sequence numbers, and this is reported", () => {
   const { participant, session } = online(MEMBER);
   const answer = open(participant, session, 2, 1, "other");
   assert.deepEqual(answer, {
@@ -282,7 +282,7 @@ Deno.test("another store begins anew, and says so", () => {
   assert.deepEqual(deliver(participant, 3, 5), [3, 4, 5]);
 });
 
-Deno.test("what is still being written for the store before is no acknowledgement for this one", () => {
+Deno.test("a pending write for the previous store doesn't acknowledge messages of this one", () => {
   const { participant, session } = online(MEMBER);
   open(participant, session, 7);
   deliver(participant, 8, 100);
@@ -292,7 +292,7 @@ Deno.test("what is still being written for the store before is no acknowledgemen
   assert.equal(participant.acknowledgement(0), null);
 });
 
-Deno.test("what is received, but not yet on disk, is not acknowledged and not written twice", () => {
+Deno.test("messages that aren't on disk yet are neither acknowledged nor written twice", () => {
   const { participant, session } = online();
   open(participant, session, 0);
   deliver(participant, 1, 3);
@@ -302,7 +302,7 @@ Deno.test("what is received, but not yet on disk, is not acknowledged and not wr
   assert.deepEqual(deliver(participant, 2, 4, 2), [4]);
 });
 
-Deno.test("what comes on a connection that was replaced is dropped", () => {
+Deno.test("messages on a replaced connection are dropped", () => {
   const { participant, session } = online();
   open(participant, session, 0);
   open(participant, session, 0, 2);
@@ -310,7 +310,7 @@ Deno.test("what comes on a connection that was replaced is dropped", () => {
   assert.deepEqual(deliver(participant, 1, 2, 2), [1, 2]);
 });
 
-Deno.test("it acknowledges what is on disk at once, and gives a sign of life each second", () => {
+Deno.test("synced messages are acknowledged immediately, with a heartbeat each second", () => {
   const { participant, session } = online();
   assert.equal(participant.acknowledgement(0), null);
   assert.equal(participant.deadline, Infinity);
@@ -356,7 +356,7 @@ Deno.test("a coordinator that only knows an earlier session has lost this one", 
   assert.equal(participant.state, "offline");
 });
 
-Deno.test("a status from before the last command means nothing", () => {
+Deno.test("a status from before the last command is ignored", () => {
   const participant = new Participant("A", EMPTY);
   const { changes } = participant;
   const request = give(participant, "register");
@@ -367,7 +367,7 @@ Deno.test("a status from before the last command means nothing", () => {
   assert.equal(participant.state, "online");
 });
 
-Deno.test("with a new log it isn't said that the coordinator has no such member", () => {
+Deno.test("with a new log, the error doesn't claim that the coordinator has no such member", () => {
   const reason = "This log doesn't belong to a member yet: join first";
   for (const command of ["reconnect", "deregister", "disconnect", "msend"] as const) {
     assert.equal(new Participant("A", EMPTY).refusal(command), reason);

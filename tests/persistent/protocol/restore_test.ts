@@ -1,5 +1,6 @@
 /**
- * What members get, and what their logs say, after a store was restored or has lost messages.
+ * The messages that members get, and the markers in their logs, after a store was restored or has
+ * lost messages.
  */
 
 import assert from "node:assert/strict";
@@ -34,7 +35,7 @@ for (const [how, upTo] of [["recorded", 3], ["unnoticed", undefined]] as const) 
     assert.equal(ben.leave().join().lines.length, 7);
   });
 
-  Deno.test(`${how} restore: a log that ends in a remark shows it too`, () => {
+  Deno.test(`${how} restore: a log that ends in a marker reveals it too`, () => {
     const group = new Group();
     const ben = group.member("ben").join().leave();
     const backup = group.backup();
@@ -46,7 +47,7 @@ for (const [how, upTo] of [["recorded", 3], ["unnoticed", undefined]] as const) 
     assert.deepEqual(ben.join().lines, ["(restored 0 3)", "w", "x", "y", "z"]);
   });
 
-  Deno.test(`${how} restore: a member that stays online goes on`, () => {
+  Deno.test(`${how} restore: a member that stays online continues`, () => {
     const group = new Group();
     const ada = group.member("ada").join().send("a");
     const backup = group.backup();
@@ -90,7 +91,7 @@ for (const [how, upTo] of [["recorded", 3], ["unnoticed", undefined]] as const) 
 }
 
 for (const [how, upTo] of [["recorded", 0], ["unnoticed", undefined]] as const) {
-  Deno.test(`a log whose name and epochs were lost in a second, ${how} restore is told`, () => {
+  Deno.test(`a log whose name and epochs were lost in a second, ${how} restore is notified`, () => {
     const group = new Group();
     const ada = group.member("ada").join().leave();
     const backup = group.backup();
@@ -153,7 +154,7 @@ Deno.test("a member that the backup lacks gets the last td if it comes back late
   assert.deepEqual(cleo.join().lines, ["(restored 2 3)", "(missed 3 3)", "recent"]);
 });
 
-Deno.test("a member that is behind the backup is told once another has shown the restore", () => {
+Deno.test("a member that is behind the backup is notified once another has revealed the restore", () => {
   const group = new Group();
   const ben = group.member("ben").join().leave();
   const ada = group.member("ada").join().send("a").leave();
@@ -187,7 +188,7 @@ Deno.test("a member that a repair has lost is readmitted with its backlog", () =
   assert.deepEqual(ben.join().lines, ["a", "(restored 3 3)", "b", "c"]);
 });
 
-Deno.test("restarts are no restore, however many a member has missed", () => {
+Deno.test("restarts aren't mistaken for a restore, however many a member has missed", () => {
   const group = new Group();
   const ben = group.member("ben").join().send("first").leave();
   const ada = group.member("ada");
@@ -236,7 +237,7 @@ for (
     [3, 4, ["a", "b", "(deleted 3 4)", "new"]],
   ] as const
 ) {
-  Deno.test(`only who needs the deleted messages ${first} to ${last} skips them, and is told`, () => {
+  Deno.test(`only members that need the deleted messages ${first} to ${last} skip them, and are notified`, () => {
     const group = new Group();
     const ben = group.member("ben").join().leave();
     const ada = group.member("ada").join().send("a", "b", "c", "d");
@@ -251,7 +252,7 @@ for (
   });
 }
 
-Deno.test("a member whose log is new is told of a restore", () => {
+Deno.test("a member with a new log is notified of a restore", () => {
   const { group, ben, backup } = withBackup();
   group.restore(backup, 3);
   ben.log = { store: null, logged: 0, isMember: false };

@@ -30,16 +30,16 @@ function comeBack(tdMs: number, sendAtMs: readonly number[], backAtMs: number): 
 }
 
 for (const [name, awayMs] of [["td - 1 ms", TD_MS - 1], ["exactly td", TD_MS]] as const) {
-  Deno.test(`who was away for ${name} gets everything`, () => {
+  Deno.test(`a member that was offline for ${name} gets everything`, () => {
     assert.deepEqual(comeBack(TD_MS, [0, 1, 1999], awayMs), ["at 0", "at 1", "at 1999"]);
   });
 }
 
-Deno.test("who was away for td + 1 ms gets what is at most td old", () => {
+Deno.test("a member that was offline for td + 1 ms gets the messages that are at most td old", () => {
   assert.deepEqual(comeBack(TD_MS, [0, 1, 2, 1999], TD_MS + 1), ["at 1", "at 2", "at 1999"]);
 });
 
-Deno.test("who was away for long: td - 1 ms and td old is delivered, td + 1 ms old is not", () => {
+Deno.test("after a long absence, messages td - 1 ms and td old are delivered, but not td + 1 ms", () => {
   const backAt = 10_000;
   const ages = [TD_MS + 1, TD_MS, TD_MS - 1];
   assert.deepEqual(comeBack(TD_MS, ages.map((age) => backAt - age), backAt), [
@@ -52,11 +52,11 @@ Deno.test("the second doesn't matter: td + 0.9 s is too old, in the same second 
   assert.deepEqual(comeBack(TD_MS, [7100, 8000], 10_000), ["at 8000"]);
 });
 
-Deno.test("td = 0: who is back in the same millisecond gets everything", () => {
+Deno.test("td = 0: a member that reconnects in the same millisecond gets everything", () => {
   assert.deepEqual(comeBack(0, [0], 0), ["at 0"]);
 });
 
-Deno.test("td = 0: who was away for a millisecond gets only what is of this millisecond", () => {
+Deno.test("td = 0: a member that was offline for a millisecond gets only this millisecond's messages", () => {
   assert.deepEqual(comeBack(0, [0, 1], 1), ["at 1"]);
   assert.deepEqual(comeBack(0, [0], 1), []);
 });
@@ -79,7 +79,7 @@ Deno.test("a fraction of a millisecond makes no difference, in td or on the cloc
   assert.deepEqual(host.texts(host.join("B", "reconnect")), []);
 });
 
-Deno.test("what was not acknowledged before the absence belongs to it", () => {
+Deno.test("messages that were unacknowledged before the absence count as missed during it", () => {
   const host = new CoordinatorHost({ tdMs: TD_MS });
   const link = host.join("A");
   host.send("A", "acknowledged");
@@ -100,7 +100,7 @@ Deno.test("the rule counts from the arrival of the request, not from the connect
   assert.deepEqual(host.texts(host.open("B")), ["old"]);
 });
 
-Deno.test("who died counts as offline from the last acknowledgement", () => {
+Deno.test("a dead member counts as offline from its last acknowledgement", () => {
   for (const [awayMs, texts] of [[TD_MS, ["old"]], [TD_MS + 1, []]] as const) {
     const { host, link } = withAB({ tdMs: TD_MS });
     host.wait(300);
@@ -113,7 +113,7 @@ Deno.test("who died counts as offline from the last acknowledgement", () => {
   }
 });
 
-Deno.test("the end of a connection is no sign of life, and a crash of the coordinator keeps that", () => {
+Deno.test("closing a connection isn't a heartbeat, even across a crash of the coordinator", () => {
   const { host, link } = withAB({ tdMs: TD_MS });
   host.send("A", "old");
   host.wait(500);
@@ -123,7 +123,7 @@ Deno.test("the end of a connection is no sign of life, and a crash of the coordi
   assert.deepEqual(host.texts(host.join("B", "reconnect", 3)), []);
 });
 
-Deno.test("who was alive when the coordinator crashed is so until it is back", () => {
+Deno.test("a member that was alive when the coordinator crashed counts as alive until the restart", () => {
   const { host } = withAB({ tdMs: TD_MS });
   host.send("A", "old");
   host.restart(host.now + 3_600_000);
@@ -132,7 +132,7 @@ Deno.test("who was alive when the coordinator crashed is so until it is back", (
   assert.deepEqual(host.texts(host.join("B", "reconnect", 3)), ["old"]);
 });
 
-Deno.test("who is online, but slow, never loses anything", () => {
+Deno.test("a slow online member never loses messages", () => {
   const { host, link } = withAB({ tdMs: TD_MS });
   for (let i = 1; i <= 3; i++) host.send("A", `m${i}`);
   host.acknowledge(link, 1);

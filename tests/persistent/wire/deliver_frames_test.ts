@@ -19,7 +19,7 @@ function decode(frame: Uint8Array): readonly Message[] {
 const anyId = fc.string({ unit: "grapheme", minLength: 1, maxLength: 60 })
   .filter((id) => id.length <= 64 && !/[\s\p{Cc}\p{Zl}\p{Zp}]/u.test(id));
 
-Deno.test("what is written by hand is what the library would write, whatever the messages", () => {
+Deno.test("the fast path writes the same bytes as the library for any messages", () => {
   const frames = new DeliverFrames();
   const anyMessage = fc.tuple(
     fc.oneof(fc.nat(300), fc.nat(70_000), fc.nat(2 ** 31 - 1), fc.maxSafeNat()),
@@ -65,7 +65,7 @@ Deno.test("the largest message of the longest name fits a frame", () => {
   assert.deepEqual(frames.flatMap(decode), [largest, small]);
 });
 
-Deno.test("frames are memory of their own", () => {
+Deno.test("frames don't share memory with the encoder", () => {
   const frames = new DeliverFrames();
   const [first] = frames.encode([message(1, 10)]);
   const before = first!.toHex();
@@ -73,7 +73,7 @@ Deno.test("frames are memory of their own", () => {
   assert.equal(first!.toHex(), before);
 });
 
-Deno.test("what is read by hand is what the library would read, whatever is changed in it", () => {
+Deno.test("the fast path reads the same as the library, even from corrupted frames", () => {
   const message = fc.record({
     at: fc.oneof(fc.nat(), fc.maxSafeNat()),
     sender: fc.constantFrom("a", "ada", "x".repeat(64)),

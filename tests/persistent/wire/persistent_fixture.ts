@@ -1,8 +1,4 @@
-/**
- * What participants and the coordinator say to each other, for tests.
- *
- * @module
- */
+/** Sample wire messages between participants and the coordinator. */
 
 import type { MemberView } from "../../../src/persistent/protocol/coordinator.ts";
 import type {

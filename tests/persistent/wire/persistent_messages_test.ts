@@ -31,7 +31,7 @@ function travel(message: unknown): unknown {
   return decodeValue(encodeFrame(message).subarray(4));
 }
 
-Deno.test("everything that is said in a persistent multicast survives the journey", () => {
+Deno.test("every persistent multicast message survives a round trip", () => {
   for (const [decode, messages] of SAID) {
     for (const message of messages) assert.deepEqual(decode(travel(message)), message);
   }
@@ -84,7 +84,7 @@ Deno.test("each wrong field of a persistent multicast is named", () => {
   }
 });
 
-Deno.test("a deliver with a wrong message is refused whole", () => {
+Deno.test("a deliver with an invalid message is refused entirely", () => {
   const good = { type: "deliver", first: 1, messages: [1000, "ada", payload] };
   assert.equal(decodeDeliveryMessage(good).type, "deliver");
   const bad: [object, RegExp][] = [
@@ -101,7 +101,7 @@ Deno.test("a deliver with a wrong message is refused whole", () => {
   }
 });
 
-/** Messages of which any field is anything. */
+/** Messages with arbitrary field values. */
 const nearlyRight = fc.oneof(
   fc.anything(),
   fc.tuple(

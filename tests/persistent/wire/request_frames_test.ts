@@ -21,7 +21,7 @@ function present(request: object) {
   return Object.fromEntries(Object.entries(request).filter(([, value]) => value !== undefined));
 }
 
-Deno.test("a usual msend is read by hand, among other bytes", () => {
+Deno.test("the fast path reads a plain msend among other bytes", () => {
   const reader = new MsendReader();
   fc.assert(fc.property(msend, (request) => {
     const frame = encodeFrame(request);
@@ -30,7 +30,7 @@ Deno.test("a usual msend is read by hand, among other bytes", () => {
   }));
 });
 
-Deno.test("whatever is read by hand, the library reads the same", () => {
+Deno.test("the library agrees with everything that the fast path reads", () => {
   const reader = new MsendReader();
   const changes = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 2 });
   const check = fc.property(
@@ -51,7 +51,7 @@ Deno.test("whatever is read by hand, the library reads the same", () => {
   fc.assert(check, { numRuns: effort(3000) });
 });
 
-Deno.test("answers that are written by hand are what the library would write", () => {
+Deno.test("the fast path writes the same replies as the library", () => {
   const text = fc.string({ unit: "grapheme", minLength: 1, maxLength: 8 });
   const request = fc.oneof(name, text);
   const reply = fc.oneof(

@@ -108,7 +108,7 @@ ioTest("a copy doesn't keep the store's write-ahead log from being checkpointed"
   assert.equal(state.lastSeq, 40);
 });
 
-ioTest("a copy that is stopped leaves nothing, and its draft is never a store", async () => {
+ioTest("a cancelled copy leaves nothing, and its temporary file is never a store", async () => {
   using folder = new TemporaryFolder();
   using elsewhere = new TemporaryFolder();
   await writeStoreFile(`${folder}/a.db`, sourceOf(contentsWith(3)), AS_BACKUP);

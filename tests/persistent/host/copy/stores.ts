@@ -21,7 +21,7 @@ export interface Contents {
   readonly answers: readonly Answer[];
 }
 
-/** A copy that nobody stops or watches. */
+/** Options for a copy that isn't cancelled or observed. */
 export const UNWATCHED: CopyOptions = {
   signal: new AbortController().signal,
   onProgress: () => {},

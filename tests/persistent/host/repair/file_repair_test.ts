@@ -1,5 +1,6 @@
 /**
- * Damages stores in many ways, and compares what a check and a repair say with what a coordinator then gets.
+ * Damages stores in many ways, and compares the results of a check and a repair with what a
+ * coordinator then reads.
  */
 
 import assert from "node:assert/strict";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { GroupClock } from "../../../../src/persistent/protocol/replication/group_clock.ts";
 
-Deno.test("clocks that may agree are taken to", () => {
+Deno.test("clocks that may agree are assumed to agree", () => {
   const clock = new GroupClock();
   clock.heard(1005, 1000, 1010);
   assert.equal(clock.read(2000), 2000);
@@ -24,7 +24,7 @@ Deno.test("a slow answer changes nothing, unless it contradicts what is known", 
   assert.equal(clock.read(3000), 20_000);
 });
 
-Deno.test("a term begins no earlier than the store's latest time, and goes on from there", () => {
+Deno.test("a term starts no earlier than the store's latest time, and continues from there", () => {
   const clock = new GroupClock();
   clock.begin(5000, 1000);
   assert.equal(clock.read(1100), 5100);

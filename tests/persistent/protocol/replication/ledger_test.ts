@@ -27,7 +27,7 @@ Deno.test("a checkpoint leaves out only answers from before a time", () => {
   assert.equal(ledger.checkpoint(100_001)?.index, 100);
 });
 
-Deno.test("or those that are too many to remember", () => {
+Deno.test("a checkpoint leaves out answers that have been evicted", () => {
   const ledger = ledgerOf(100, 16);
   assert.equal(ledger.checkpoint(0)?.index, 84);
   assert.deepEqual([84, 85].map((i) => ledger.seqOfRequest(`ada ${i}`)), [undefined, 85]);

@@ -1,6 +1,4 @@
-/**
- * Entries fit what the servers take, and a request is in one of them.
- */
+/** Entries fit the servers' size limit, and no request is split between two. */
 
 import assert from "node:assert/strict";
 import type { MemberRecord } from "../../../../src/persistent/protocol/message_log.ts";
@@ -100,7 +98,7 @@ Deno.test("the longest message from a queue is in one entry with the record that
   assert.equal(entriesOf(batch).length, 1);
 });
 
-Deno.test("a history that changes with every request of a batch takes its room once", () => {
+Deno.test("a history that changes with every request of a batch takes space only once", () => {
   const batch = new OpenBatch(REPLICATION_LIMITS.entryBytes);
   for (let i = 0; i < 100; i++) batch.saveHistory(TERM, EMPTY_HISTORY);
   assert.equal(entriesOf(batch).length, 1);

@@ -112,7 +112,7 @@ for (const [name, acts] of Object.entries(HARMLESS)) {
   }
 }
 
-Deno.test("an idle leader repairs a purged stream and a deleted bucket, and says so", () => {
+Deno.test("an idle leader repairs a purged stream and a deleted bucket, and reports it", () => {
   const [stage, one] = group();
   purge(stage, stage.time.nowMs);
   deleteBucket(stage, stage.time.nowMs);
@@ -296,7 +296,7 @@ Deno.test("the leader repairs a second deletion too, if a follower couldn't read
   }
 });
 
-Deno.test("terms that keep ending begin less and less often", () => {
+Deno.test("terms that keep ending are started with a backoff", () => {
   const [stage, one] = group();
   one.outcomeOf = (call) =>
     call.type === "append" && call.entry.leader === null ? false : stage.perform(call);
@@ -333,7 +333,7 @@ for (const isExact of [true, false]) {
     assert.equal(insist(stage, "small"), last + 1);
   });
 
-  Deno.test(`at ${limit}, members can come and go for as long as they like`, () => {
+  Deno.test(`at ${limit}, members can keep joining and leaving`, () => {
     const [stage, one] = group();
     const last = fill(stage, one);
     one.payloadBytes = 2000;

@@ -1,6 +1,4 @@
-/**
- * Stories of coordinators that take turns.
- */
+/** Scenarios of leader changes. */
 
 import assert from "node:assert/strict";
 import type { Entry } from "../../../../src/persistent/protocol/replication/entries.ts";
@@ -24,12 +22,12 @@ function withBenAway(stage: Stage): Actor {
   const leader = stage.start("one");
   leader.ask("register", "ada");
   leader.ask("register", "ben");
-  stage.pass(3100); // So long without a sign of life, anybody may disconnect him.
+  stage.pass(3100); // After this long without a heartbeat, any client may disconnect him.
   leader.ask("disconnect", "ben");
   return leader;
 }
 
-Deno.test("a follower takes over from a leader that has ended, and knows its answers", () => {
+Deno.test("a follower takes over from a leader that has exited, and knows its answers", () => {
   const stage = new Stage();
   const one = stage.start("one");
   const two = stage.start("two");
@@ -72,7 +70,7 @@ Deno.test("an entry whose answer is lost is stored once", () => {
   assert.equal(timesIn(stage).length, 1);
 });
 
-Deno.test("a leader that has been replaced doesn't even refuse", () => {
+Deno.test("a deposed leader doesn't even send refusals", () => {
   const stage = new Stage();
   const one = stage.start("one");
   const two = stage.start("two");
@@ -84,7 +82,7 @@ Deno.test("a leader that has been replaced doesn't even refuse", () => {
   assert.equal(one.leader?.name, "two");
 });
 
-Deno.test("a look at the members while a return is looked up doesn't make it later", () => {
+Deno.test("reading the members during a reconnection's lookup doesn't change its time", () => {
   const stage = new Stage();
   const one = withBenAway(stage);
   send(one, 10);
@@ -109,7 +107,7 @@ Deno.test("requests that keep coming don't keep a turn from ending", () => {
   assert.ok(one.replies.length - before >= 40, `${one.replies.length - before} were answered`);
 });
 
-Deno.test("a replaced leader ends its term when what it looks for was deleted by the next", () => {
+Deno.test("a deposed leader ends its term if its successor has deleted the entry it needs", () => {
   const stage = new Stage({ replication: { marksKept: 2, upkeepMs: 1e6 } });
   const one = stage.start("one");
   const two = stage.start("two");
@@ -125,7 +123,7 @@ Deno.test("a replaced leader ends its term when what it looks for was deleted by
   assert.equal(one.term, null);
 });
 
-Deno.test("a leader that has nothing to write says when the servers answer again", () => {
+Deno.test("an idle leader reports when the servers answer again", () => {
   const stage = new Stage();
   const one = withBenAway(stage);
   send(one, 3);
@@ -138,7 +136,7 @@ Deno.test("a leader that has nothing to write says when the servers answer again
   assert.equal(one.trouble, null);
 });
 
-Deno.test("a follower that was stopped knows no leader until what waited for it is closed", () => {
+Deno.test("a paused follower reports no leader until its buffered connections are closed", () => {
   const stage = new Stage();
   stage.start("one");
   const two = stage.start("two");
@@ -151,7 +149,7 @@ Deno.test("a follower that was stopped knows no leader until what waited for it 
   assert.deepEqual(stage.actors.get("two")!.leader?.name, "one");
 });
 
-Deno.test("nor does it take over until then", () => {
+Deno.test("a paused follower doesn't take over during its quarantine", () => {
   const stage = new Stage();
   const one = stage.start("one");
   const two = stage.start("two");
@@ -163,7 +161,7 @@ Deno.test("nor does it take over until then", () => {
   assert.equal(two.ask("register", "ada"), 0);
 });
 
-Deno.test("a leader that was stopped, and not replaced, goes on at once", () => {
+Deno.test("a paused leader that wasn't replaced continues immediately", () => {
   const stage = new Stage();
   const one = stage.start("one");
   one.stop(3000);
@@ -171,7 +169,7 @@ Deno.test("a leader that was stopped, and not replaced, goes on at once", () => 
   assert.equal(one.ask("register", "ada"), 0);
 });
 
-Deno.test("a server that lags doesn't make a follower read everything anew", () => {
+Deno.test("a lagging server doesn't make a follower reread the store", () => {
   const stage = new Stage();
   const one = stage.start("one");
   const two = stage.start("two");
@@ -187,7 +185,7 @@ Deno.test("a server that lags doesn't make a follower read everything anew", () 
   assert.equal(two.calls.filter((call) => "key" in call && call.key === "checkpoint").length, 1);
 });
 
-Deno.test("servers that have lost entries do", () => {
+Deno.test("servers that have lost entries make a follower reread the store", () => {
   const stage = new Stage();
   const one = stage.start("one");
   const two = stage.start("two");
@@ -201,7 +199,7 @@ Deno.test("servers that have lost entries do", () => {
   assert.equal(two.ask("msend", "ada"), 1);
 });
 
-Deno.test("whoever isn't first at a new store waits for a server that has its checkpoint", () => {
+Deno.test("a second coordinator at a new store waits for a server that has its checkpoint", () => {
   const stage = new Stage();
   const empty = stage.states.latest;
   stage.start("one");

@@ -1,8 +1,4 @@
-/**
- * Coordinators on servers that do just what a story says, in virtual time.
- *
- * @module
- */
+/** Coordinators on scripted servers, in virtual time. */
 
 import type { Millis } from "../../../../src/core/protocol/process.ts";
 import type { CoordinatorOutbox } from "../../../../src/persistent/protocol/message_log.ts";
@@ -20,10 +16,10 @@ import {
 } from "../../../../src/persistent/simulator/replication/stream_states.ts";
 import { VirtualTime } from "../../../../src/simulation/simulator/virtual_time.ts";
 
-/** What a call takes, unless a story says otherwise. */
+/** The default latency of a call. */
 const CALL_MS: Millis = 1;
 
-/** The outcome of a call that nobody answers. */
+/** The outcome of an unanswered call. */
 export const NO_ANSWER = new StreamFailure("no answer");
 
 /** The servers, and the coordinators on them. */
@@ -37,9 +33,11 @@ export class Stage {
     this.#options = options;
   }
 
-  /** Starts a coordinator, and lets it find its place.
+  /**
+   * Starts a coordinator, and waits until it leads or follows.
    *
-   * @param aheadMs How far its machine's clock is ahead. */
+   * @param aheadMs How far its machine's clock is ahead.
+   */
   start(name: string, aheadMs: Millis = 0): Actor {
     const actor = this.add(name, aheadMs);
     this.pass(50);
@@ -62,7 +60,7 @@ export class Stage {
     while (!isOver) this.time.step();
   }
 
-  /** What good servers answer. */
+  /** Returns the outcome from healthy servers. */
   perform(call: Call): unknown {
     const { states, time: { nowMs } } = this;
     switch (call.type) {
@@ -87,7 +85,7 @@ export class Stage {
 
 const ADDRESS = { host: "127.0.0.1", port: 5000 };
 
-/** A coordinator and its host. Delivery connections open only if a story says so. */
+/** A coordinator and its host. Delivery connections open only when a scenario opens them. */
 export class Actor {
   term: Term | null = null;
   leader: Leader | null = null;
@@ -184,7 +182,7 @@ export class Actor {
     return this.seq;
   }
 
-  /** Sees to it that a turn begins at the deadline of its term. */
+  /** Schedules a turn for the deadline of the term. */
   watchDeadline(): void {
     const { time } = this.#stage;
     const at = time.nowMs + Math.max((this.term?.deadline ?? Infinity) - this.now, 0.001);
