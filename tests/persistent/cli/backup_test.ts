@@ -111,7 +111,7 @@ ioTest("a backup keeps the gap of a trimmed stream, once it is recorded", NEEDS_
   await jetStream.close();
   const backup = ["coordinator", "backup", `${folder}/b.db`, "--store", cluster.url()];
   const refusal = await runHere(backup);
-  assert.match(refusal.stderr, /lacks messages 1 to 1; .*check --repair/);
+  assert.match(refusal.stderr, /messages 1 to 1 are missing; .*check --repair/);
   assert.deepEqual([refusal.code, namesIn(folder)], [2, []]);
 
   // A coordinator records the loss.

@@ -31,7 +31,7 @@ Deno.test("a wrong URL is refused without its password", () => {
       ["nats://", /a server is missing/],
       ["nats://u:secret@a,,b", /a server is missing/],
       ["nats://u:secret@a:0", /has no port from 1/],
-      ["nats://u:secret@a/my group", /is no name for a group/],
+      ["nats://u:secret@a/my group", /isn't a valid group name/],
       ["nats:u:secret@a", /expected a file, or nats:/],
       ["redis://u:secret@a", /expected a file, or nats:/],
     ] as const

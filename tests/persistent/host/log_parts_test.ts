@@ -90,7 +90,7 @@ ioTest("a log that can't be rotated warns once, and continues", async () => {
   const path = `${folder}/a.log`;
   await Deno.mkdir(`${path}.rotating/in the way`, { recursive: true });
   const warnings = await logMore(path, 8, 1024);
-  assert.match(warnings.join("\n"), /^Cannot rotate .*; it goes on in the same file$/);
+  assert.match(warnings.join("\n"), /^Cannot rotate .*; logging continues in the same file$/);
   assert.deepEqual([await listParts(path), await numbersIn(path)], [[], upTo(8)]);
 });
 

@@ -54,7 +54,7 @@ ioTest("a source that lacks messages without having recorded it isn't copied", a
     const source = sourceOf({ ...contents, state: { ...contents.state, history: EMPTY_HISTORY } });
     await assert.rejects(writeStoreFile(`${folder}/a.db`, source, AS_BACKUP), (error) => {
       assert.ok(error instanceof SourceError);
-      return error.message.includes(`lacks messages ${gap.first} to ${gap.last}`);
+      return error.message.includes(`messages ${gap.first} to ${gap.last} are missing`);
     });
     assert.deepEqual(namesIn(folder), []);
   }
