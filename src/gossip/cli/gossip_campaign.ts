@@ -1,8 +1,4 @@
-/**
- * A campaign of gossip networks: its runs, how they are judged, and what is reported of them.
- *
- * @module
- */
+/** The campaign plan of `simulate gossip --swarm`. */
 
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
@@ -32,14 +28,13 @@ import {
   withBounds,
 } from "./gossip_knobs.ts";
 
-/** A finished run of a gossip network. */
 type GossipRun = FinishedRun<GossipSimulationOptions, GossipSimulationResult>;
 
-/** Plans a campaign as the command line asks for it. */
+/** Returns the plan for these command-line options. */
 export function planNetworks(options: GossipSwarmOptions): CampaignPlan<GossipRun> {
   const bug = GOSSIP_BUGS.get(options.bug ?? "") ?? null;
   const { plain, feedback, blind } = options;
-  const wanted = feedback ? "feedback" : blind ? "blind" : null;
+  const chosenReaction = feedback ? "feedback" : blind ? "blind" : null;
   return {
     protocol: "gossip",
     mode: "--swarm",
@@ -48,7 +43,7 @@ export function planNetworks(options: GossipSwarmOptions): CampaignPlan<GossipRu
     isSwarm: !plain,
     settings: [
       ...(plain ? ["--plain"] : []),
-      ...(wanted === null ? [] : [`--${wanted}`]),
+      ...(chosenReaction === null ? [] : [`--${chosenReaction}`]),
       ...GOSSIP_KNOBS.formatTurned(options),
     ],
     spelling: {
@@ -57,18 +52,18 @@ export function planNetworks(options: GossipSwarmOptions): CampaignPlan<GossipRu
       describe: ({ nodes }) => `${nodes} nodes`,
       check: checkProbes,
       others: ({ reaction }) => ({ swarm: true, plain: true, [reaction]: true }),
-      plan(turned) {
-        const nothing = { ...GOSSIP_KNOBS.none(), feedback: false, blind: false };
-        return planNetworks({ ...options, plain: true, ...nothing, ...turned });
+      plan(overrides) {
+        const unset = { ...GOSSIP_KNOBS.none(), feedback: false, blind: false };
+        return planNetworks({ ...options, plain: true, ...unset, ...overrides });
       },
     },
-    isDefault: !plain && wanted === null && !GOSSIP_KNOBS.isAnyTurned(options),
+    isDefault: !plain && chosenReaction === null && !GOSSIP_KNOBS.isAnyTurned(options),
     costs: GOSSIP_COSTS,
     source: { module: import.meta.url, data: options },
     run(seed) {
       const base = plain ? plainGossipRun(seed) : drawGossipRun(seed);
-      const turned = GOSSIP_KNOBS.turn(base, options);
-      const run = withBounds({ ...turned, reaction: wanted ?? turned.reaction });
+      const overrides = GOSSIP_KNOBS.turn(base, options);
+      const run = withBounds({ ...overrides, reaction: chosenReaction ?? overrides.reaction });
       return {
         ...run,
         recoveryMs: options["--recovery"] ?? run.recoveryMs,
@@ -79,7 +74,7 @@ export function planNetworks(options: GossipSwarmOptions): CampaignPlan<GossipRu
     simulate: (run) => new GossipSimulation(run),
     judge(run, result) {
       const verdict = judgeGossipRun(run, result);
-      // Where the swarm has turned anti-entropy off by itself, a residue is no news to the user.
+      // If the swarm itself turned anti-entropy off, a residue is expected and isn't reported.
       return options["--anti-entropy"] === undefined ? { ...verdict, notDemanded: [] } : verdict;
     },
     keep: (kept, terminal) => reportCampaign(kept, GOSSIP_DOCUMENT, terminal),
@@ -87,7 +82,7 @@ export function planNetworks(options: GossipSwarmOptions): CampaignPlan<GossipRu
     noCounts: noGossipFaultCounts(),
     rows,
     fields: ({ faults, notPromised }) => ({
-      residue: residueOf(faults),
+      residue: computeResidue(faults),
       notPromised: Object.fromEntries(notPromised),
     }),
     isUneventful: ({ lost, cut, crashed, paused, left, duplicated }) =>
@@ -98,53 +93,55 @@ export function planNetworks(options: GossipSwarmOptions): CampaignPlan<GossipRu
 
 serveRuns(planNetworks);
 
-function rows(happened: GossipFaultCounts): [string, number][] {
-  const residue = residueOf(happened);
+function rows(counts: GossipFaultCounts): [string, number][] {
+  const residue = computeResidue(counts);
   return [
-    ["rumors said", happened.said],
-    ["  heard by others", happened.heard],
-    ["    by anti-entropy", happened.supplied],
-    ["  times sent", happened.told],
+    ["rumors started", counts.said],
+    ["  received by others", counts.heard],
+    ["    by anti-entropy", counts.supplied],
+    ["  times sent", counts.told],
     ...(residue === null
       ? []
       : [["residue of mongering, percent", Math.round(1e4 * residue) / 100] as [string, number]]),
-    ...datagramRows(happened),
-    ["messages sent over TCP", happened.overTcp],
-    ["  lost", happened.overTcpLost],
-    ["partitions and cut links", happened.partitions],
-    ["crashes", happened.crashed],
-    ["nodes that left", happened.left],
-    ["nodes displaced by a namesake", happened.displaced],
-    ["drills after the faults", happened.drilled],
-    ["splits after the faults", happened.split],
-    ["long-lived firewalls", happened.firewalls],
-    ["restarts at a new address", happened.moved],
-    ["pauses", happened.paused],
-    ["connections refused", happened.refused],
-    ["false failure reports", happened.falseAlarms],
+    ...datagramRows(counts),
+    ["messages sent over TCP", counts.overTcp],
+    ["  lost", counts.overTcpLost],
+    ["partitions and cut links", counts.partitions],
+    ["crashes", counts.crashed],
+    ["nodes that left", counts.left],
+    ["nodes displaced in a name conflict", counts.displaced],
+    ["detection tests after the faults", counts.drilled],
+    ["splits after the faults", counts.split],
+    ["long-lived firewalls", counts.firewalls],
+    ["restarts at a new address", counts.moved],
+    ["pauses", counts.paused],
+    ["connections refused", counts.refused],
+    ["false failure reports", counts.falseAlarms],
   ];
 }
 
-/** The share of nodes that mongering alone missed while there were no faults; null if nothing was said. */
-function residueOf({ toReach, unreached }: GossipFaultCounts): number | null {
+/**
+ * Returns the share of nodes that rumor mongering alone missed after the faults; null if no rumor
+ * was started then.
+ */
+function computeResidue({ toReach, unreached }: GossipFaultCounts): number | null {
   return toReach === 0 ? null : unreached / toReach;
 }
 
-/** Judges a run. Without anti-entropy, it is not promised that every node has every rumor. */
+/** Checks a run. Without anti-entropy, delivery of every rumor to every node isn't promised. */
 export function judgeGossipRun(
   { antiEntropyMs }: GossipSimulationOptions,
   { history, defect }: GossipSimulationResult,
 ): SimulationVerdict {
   const found: FoundViolation[] = judgeGossip(history);
-  const isDemanded = ({ property }: FoundViolation) =>
+  const isPromised = ({ property }: FoundViolation) =>
     property !== "everywhere" || antiEntropyMs !== null;
   return {
-    violations: [...found.filter(isDemanded), ...hiddenViolations({ defect })],
-    notDemanded: found.filter((violation) => !isDemanded(violation)),
+    violations: [...found.filter(isPromised), ...hiddenViolations({ defect })],
+    notDemanded: found.filter((violation) => !isPromised(violation)),
   };
 }
 
-/** What a report shows of a run. */
 export const GOSSIP_DOCUMENT: RunDocument<GossipRun> = {
   title: ({ options: { nodes, seed } }) => `A gossip network of ${nodes} nodes, seed ${seed}`,
   part: ({ options, result, verdict }, campaign) => ({

@@ -40,7 +40,8 @@ const seed = maybe(
 const report = maybe(
   "--report",
   file(),
-  "Write a page with pictures: how many nodes heard the rumor in which cycle, and the figures",
+  "Write an HTML report with the results, and charts of how many nodes had received the rumor in " +
+    "each cycle",
 );
 
 const epidemic = object("Epidemic", {
@@ -108,18 +109,21 @@ const gossipSwarm = merge(
     ...knobOptions(GOSSIP_NETWORK_KNOBS),
     feedback: toggle(
       ["--feedback"],
-      "Lose interest in a rumor by telling it to nodes that already know it",
+      "Lose interest in a rumor after sending it to nodes that already know it",
     ),
-    blind: toggle(["--blind"], "Lose interest in a rumor just by telling it"),
+    blind: toggle(
+      ["--blind"],
+      "Lose interest in a rumor after sending it, whatever the receivers know",
+    ),
   }),
   object("Load of a swarm", knobOptions(GOSSIP_LOAD_KNOBS)),
   object("Faults of a swarm", knobOptions({ ...GOSSIP_FAULT_KNOBS, ...GOSSIP_PHASE_KNOBS })),
 );
 
-/** Reads the options of a saved run. */
+/** Parses the options of a saved run. */
 export const swarmParser = merge(gossipSwarm, outputOptions);
 
-/** The epidemic of a command line without options. */
+/** Returns the epidemic of a command line without options. */
 function plainEpidemic(): InferValue<typeof epidemic> {
   const result = parse(epidemic, []);
   assert(result.success, "every option of an epidemic has a default");
@@ -131,11 +135,9 @@ export const parser = merge(
   outputOptions,
 );
 
-/** The options of `mpcomm simulate gossip`; `"against" in options` and `"swarm" in options` tell the uses
- * apart. */
+/** The three modes are distinguished by `"against" in options` and `"swarm" in options`. */
 export type SimulateGossipOptions = InferValue<typeof parser>;
 
-/** The options of `mpcomm simulate gossip --swarm`. */
 export type GossipSwarmOptions = InferValue<typeof gossipSwarm>;
 
 export const GOSSIP_KNOBS = new KnobSet<GossipSimulationOptions>(
@@ -161,14 +163,16 @@ export function plainGossipRun(seed: number): GossipSimulationOptions {
   });
 }
 
-/** The run with the times that follow from its settings. */
+/** Returns the run with the deadlines that its settings imply. */
 export function withBounds(run: GossipSimulationOptions): GossipSimulationOptions {
   return { ...run, recoveryMs: recoveryMsOf(run), livenessMs: spreadMsOf(run) };
 }
 
-/** Refuses a probe that may take longer than the time until the next one.
+/**
+ * Checks that a probe times out before the next one is due.
  *
- * @throws {UsageError} if the options say so. */
+ * @throws {UsageError} if it doesn't.
+ */
 export function checkProbes(
   { "--probe-interval": interval, "--probe-timeout": timeout }: {
     readonly "--probe-interval"?: number | undefined;

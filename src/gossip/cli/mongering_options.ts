@@ -1,8 +1,4 @@
-/**
- * The options that say how rumors spread and come to rest.
- *
- * @module
- */
+/** The rumor mongering options that `gossip` and `simulate gossip` share. */
 
 import { defaulted, toggle } from "../../core/cli/options.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
@@ -14,25 +10,30 @@ export { K_MAX } from "../simulator/gossip_simulation_options.ts";
 
 const { mode, stop } = GOSSIP_NETWORK_KNOBS;
 
-/** All of them except `--k`. */
+/** `--k` isn't included, because the two commands parse it differently. */
 export const mongeringOptions = {
   mode: defaulted(mode.flag, createParser(mode.kind), mode.default!, mode.help),
   feedback: toggle(
     ["--feedback"],
-    "Lose interest in a rumor by telling it to nodes that already know it; this is the default",
+    "Lose interest in a rumor after sending it to nodes that already know it; this is the default",
   ),
-  blind: toggle(["--blind"], "Lose interest in a rumor just by telling it"),
+  blind: toggle(
+    ["--blind"],
+    "Lose interest in a rumor after sending it, whatever the receivers know",
+  ),
   stop: defaulted(stop.flag, createParser(stop.kind), stop.default!, stop.help),
 };
 
-/** The reaction that `--feedback` and `--blind` choose. */
+/** Returns the reaction that `--feedback` or `--blind` selects. */
 export function reactionOf({ blind }: { readonly blind: boolean }): MongeringOptions["reaction"] {
   return blind ? "blind" : "feedback";
 }
 
-/** Refuses both reactions at once.
+/**
+ * Checks that at most one reaction is given.
  *
- * @throws {UsageError} if both are given. */
+ * @throws {UsageError} if both are.
+ */
 export function checkReaction(
   { feedback, blind }: { readonly feedback: boolean; readonly blind: boolean },
 ): void {

@@ -1,8 +1,4 @@
-/**
- * `mpcomm simulate gossip`: rumors among many nodes, in cycles.
- *
- * @module
- */
+/** `mpcomm simulate gossip`: simulates single epidemics, or whole gossip networks with faults. */
 
 import type { InferValue } from "@optique/core/parser";
 import type { Command } from "../../core/cli/command.ts";
@@ -26,7 +22,7 @@ export const command: Command<SimulateGossipOptions> = {
     "(the share of nodes that never heard the rumor), the traffic (how often it was sent, per " +
     "node), and the cycles in which the last and the average node heard it.",
     "With --against demers, it does this for the tables of Demers et al., Epidemic Algorithms " +
-    "for Replicated Database Maintenance, 1987, and prints the paper's figures next to the " +
+    "for Replicated Database Maintenance, 1987, and prints the paper's results next to the " +
     "simulated ones.",
     "With --swarm, it runs complete nodes in virtual time, each with its own clock, and with " +
     "faults drawn from a seed: lost, duplicated and late datagrams, partitions, crashes, " +
@@ -44,7 +40,7 @@ export const command: Command<SimulateGossipOptions> = {
     "simulate gossip --nodes 100000 --mode push-pull --k 2 --trials 1": "one rumor among many",
     "simulate gossip --against demers": "the paper's tables next to simulated ones",
     "simulate gossip --swarm --runs 1000": "a thousand networks, loads and faults",
-    "simulate gossip --swarm --bug no-anti-entropy": "see a mistake being caught",
+    "simulate gossip --swarm --bug no-anti-entropy": "see a bug being caught",
     "simulate gossip --swarm --plain --nodes 20 --loss 20% --partitions 3 --seed 7":
       "one network that is cut three times",
   },

@@ -1,30 +1,26 @@
 /**
  * The tables of Demers et al., Epidemic Algorithms for Replicated Database Maintenance, 1987,
- * section 1.4, and how close a simulation should come.
+ * section 1.4, and the tolerances for comparing a simulation with them.
  *
- * The paper's average delays are left out: they aren't the mean of when the nodes heard the rumor.
+ * The paper's average delays are omitted, because they aren't the mean time at which nodes received
+ * the rumor.
  *
- * Two of its figures come from few or widely scattered trials, so many trials of ours are bound to
- * differ from them. A pull with k = 3 misses 3.5 nodes in a million, not 4.0. Blind, with a coin
- * and k = 1, one node at a time has the rumor until it reaches one that knows it, on average in
- * cycle 39.3, not 38; its standard deviation is 21 cycles.
- *
- * @module
+ * Two of the paper's values come from few or widely scattered trials, so a large number of trials
+ * here necessarily differs from them. Pull with k = 3 misses 3.5 nodes in a million, not 4.0. In
+ * the blind variant with a coin and k = 1, one node at a time has the rumor until it reaches a node
+ * that knows it, on average in cycle 39.3, not 38, with a standard deviation of 21 cycles.
  */
 
 import type { EpidemicResult, MongeringOptions } from "./epidemic.ts";
 import type { EpidemicStatistics } from "./epidemic_trials.ts";
 
-/** The paper's measures. */
 export const PAPER_MEASURES = ["residue", "traffic", "tLast"] as const;
 
-/** See {@linkcode PAPER_MEASURES}. */
 export type PaperMeasure = (typeof PAPER_MEASURES)[number];
 
-/** A row. */
 export type PaperRow = Readonly<Record<PaperMeasure, number>>;
 
-/** A table. Its rows are for k = 1, 2 and so on. */
+/** One table of the paper. Its rows are for k = 1, 2 and so on. */
 export interface PaperTable extends Omit<MongeringOptions, "k"> {
   /** The table's number in the paper. */
   readonly number: number;
@@ -34,7 +30,6 @@ export interface PaperTable extends Omit<MongeringOptions, "k"> {
 /** The number of nodes in all tables. */
 export const PAPER_NODES = 1000;
 
-/** The tables. */
 export const PAPER_TABLES: readonly PaperTable[] = [
   {
     number: 1,
@@ -75,30 +70,34 @@ export const PAPER_TABLES: readonly PaperTable[] = [
   },
 ];
 
-/** The fewest trials. */
 const TRIALS_MIN = 1000;
-/** And enough to miss about this many nodes in all. */
+/** Run enough trials to miss about this many nodes in total. */
 const MISSED_MIN = 30;
 
-/** How many trials it takes to judge a row. */
+/** Returns the number of trials needed to check a row. */
 export function trialsFor({ residue }: PaperRow): number {
   return Math.max(TRIALS_MIN, Math.ceil(MISSED_MIN / (residue * PAPER_NODES)));
 }
 
-/** How much a measure may deviate: as a share of the paper's residue or traffic, or in cycles. */
+/**
+ * Returns how far a measure may deviate: as a share of the paper's residue or traffic, or in
+ * cycles.
+ */
 export function markOf({ reaction, stop }: PaperTable, k: number, measure: PaperMeasure): number {
   if (measure === "residue") return k <= 3 ? 0.1 : 0.2;
   if (measure === "traffic") return 0.03;
   return reaction === "blind" && stop === "coin" ? 1 : 0.5;
 }
 
-/** Whether a deviation is within its limit. Undecided: it is not, but perhaps only by chance, since
- * twice our trials' standard error would make up for it. */
+/**
+ * Whether a deviation is within its tolerance. `undecided`: it exceeds the tolerance by less than
+ * two standard errors, so it may be chance.
+ */
 export type DeviationVerdict = "within" | "beyond" | "undecided";
 
-/** Our deviation from a figure of the paper. */
+/** The deviation of a simulated value from the paper's. */
 export interface Deviation {
-  /** A share of the paper's residue or traffic, or in cycles. */
+  /** As a share of the paper's residue or traffic, or in cycles. */
   readonly deviation: number;
   readonly verdict: DeviationVerdict;
 }
@@ -118,9 +117,9 @@ export function compareWithPaper(
     const deviation = (means[measure] - row[measure]) / unit;
     const excess = Math.abs(deviation) - markOf(table, k, measure);
     if (excess <= 0) return { deviation, verdict: "within" };
-    // A single trial tells nothing; and a residue of zero is known only to within one node.
-    const leastError = measure === "residue" ? 1 / (PAPER_NODES * trials) : 0;
-    const error = Math.max(standardErrors[measure] ?? Infinity, leastError);
+    // A single trial has no standard error, and a residue of zero is known only to within one node.
+    const minError = measure === "residue" ? 1 / (PAPER_NODES * trials) : 0;
+    const error = Math.max(standardErrors[measure] ?? Infinity, minError);
     const uncertainty = 2 * error / unit;
     return { deviation, verdict: excess > uncertainty ? "beyond" : "undecided" };
   };

@@ -1,21 +1,20 @@
 /**
- * One rumor among many nodes, by the synchronous rules behind the tables of Demers et al. 1987
- * (section 1.4). Each node is the {@linkcode RumorMongering} that the sockets run.
+ * Simulates the spread of one rumor under the synchronous rules behind the tables of Demers et al.
+ * 1987 (section 1.4). Each node is the same {@linkcode RumorMongering} that runs over sockets.
  *
- * Time is a number of cycles. In each cycle:
+ * Time is counted in cycles. In each cycle:
  *
- * - Push: a node that spreads the rumor sends it to partners. Pull: every node asks partners, and
- *   those that spread the rumor send it back. Push-pull: both, with the same partners.
- * - A node that hears the rumor spreads it from the next cycle.
- * - Feedback comes at the end of the cycle, and says whether the partner knew the rumor at its
- *   beginning. A node's pushes count one by one; all its answers to pulls count as one: useful if
- *   any of them was.
- * - Blind nodes count what they send at once, and may stop in the middle of a cycle.
+ * - Push: a node that spreads the rumor sends it to its partners. Pull: every node asks its
+ *   partners, and each partner that spreads the rumor sends it back. Push-pull: both, with the same
+ *   partners.
+ * - A node that receives the rumor spreads it from the next cycle on.
+ * - Feedback arrives at the end of the cycle, and reports whether the partner knew the rumor when
+ *   the cycle started. A node's pushes count individually. All its answers to pulls count as one
+ *   contact, which is useful if any of them was.
+ * - Blind nodes count each send immediately, and may stop in the middle of a cycle.
  *
- * The rule about pulls is decisive: if each of them counted separately, k = 1 would miss 7.1 %
- * instead of 3.2 %, and k = 3 a hundred times as many as the paper says.
- *
- * @module
+ * The rule about pulls matters: if each pull counted separately, k = 1 would miss 7.1 % of the
+ * nodes instead of 3.2 %, and k = 3 a hundred times as many as in the paper.
  */
 
 import type { MongeringOptions } from "../protocol/gossip_options.ts";
@@ -26,58 +25,61 @@ import { assert } from "../../core/protocol/assert.ts";
 export { GOSSIP_MODES } from "../protocol/gossip_options.ts";
 export type { MongeringOptions };
 
-/** An epidemic. */
 export interface EpidemicOptions extends MongeringOptions {
   /** From 2 to 2^20. */
   readonly nodes: number;
-  /** Partners per cycle, fewer than there are nodes. */
+  /** Partners per cycle; less than `nodes`. */
   readonly fanout: number;
-  /** Replaces the real rules, for a simulated bug. */
+  /** Replaces the real rules, for a planted bug. */
   readonly rules?: MongeringRules;
 }
 
-/** The result of an epidemic. */
 export interface EpidemicResult {
-  /** The share of nodes that never heard the rumor. */
+  /** The share of nodes that never received the rumor. */
   readonly residue: number;
-  /** How often the rumor was sent, per node. Questions don't count. */
+  /** How often the rumor was sent, per node. Pull requests don't count. */
   readonly traffic: number;
-  /** The cycle in which the last node to hear it did. */
+  /** The cycle in which the last node received the rumor. */
   readonly tLast: number;
-  /** The mean cycle in which nodes heard it, if they did; the first node counts as cycle 0. */
+  /**
+   * The mean cycle of reception, over the nodes that were reached. The first node counts as cycle
+   * 0.
+   */
   readonly tAverage: number;
 }
 
 const RUMOR = 0;
 
-/** The cycle if not heard yet. */
+/** The reception cycle of a node that hasn't received the rumor. */
 const NEVER = 0x7fffffff;
 
-/** The outcome of a node's answers to pulls. */
+/** Flags for the outcome of a node's answers to pulls. */
 const ALL_KNEW = 1;
-const NEWS_TO_SOME = 2;
+const NEW_TO_SOME = 2;
 
-/** An epidemic that begins at node 0. */
+/** An epidemic that starts at node 0. */
 export class Epidemic {
   readonly #nodes: readonly RumorMongering<number>[];
   readonly #partners: Partners;
   readonly #pushes: boolean;
   readonly #pulls: boolean;
-  readonly #heardAt: Int32Array;
-  /** The nodes spreading the rumor at the beginning of the cycle. */
+  readonly #receivedAt: Int32Array;
+  /** The nodes that spread the rumor at the start of the cycle. */
   #hot: number[] = [0];
-  /** Those that heard it in this cycle. */
+  /** The nodes that received the rumor in this cycle. */
   #fresh: number[] = [];
-  /** Answers to pushes: twice the node, plus 1 if the partner knew. */
-  #answers: number[] = [];
-  /** The nodes that answered pulls with the rumor, and the outcome. */
-  #asked: number[] = [];
+  /**
+   * Feedback for pushes, encoded as twice the sender's number, plus 1 if the partner already knew
+   * the rumor.
+   */
+  #pushFeedback: number[] = [];
+  /** The nodes that answered pulls with the rumor. `#outcomes` has their flags. */
+  #pulledFrom: number[] = [];
   readonly #outcomes: Uint8Array;
   #cycle = 0;
   #reached = 1;
   #sent = 0;
 
-  /** Only node 0 has heard the rumor. */
   constructor(options: EpidemicOptions, random: Random) {
     const { nodes, fanout, mode, rules } = options;
     this.#nodes = Array.from(
@@ -87,52 +89,51 @@ export class Epidemic {
     this.#partners = new Partners(nodes, fanout, random);
     this.#pushes = mode !== "pull";
     this.#pulls = mode !== "push";
-    this.#heardAt = new Int32Array(nodes).fill(NEVER);
+    this.#receivedAt = new Int32Array(nodes).fill(NEVER);
     this.#outcomes = new Uint8Array(nodes);
-    this.#heardAt[0] = 0;
+    this.#receivedAt[0] = 0;
     this.#nodes[0]!.learn(RUMOR);
   }
 
-  /** How many cycles have passed. */
   get cycle(): number {
     return this.#cycle;
   }
 
-  /** How many nodes have heard the rumor. */
+  /** The number of nodes that have received the rumor. */
   get reached(): number {
     return this.#reached;
   }
 
-  /** How many nodes are spreading it. */
+  /** The number of nodes that are spreading the rumor. */
   get spreading(): number {
     return this.#hot.length;
   }
 
-  /** Whether no node spreads it any more. */
   get isOver(): boolean {
     return this.#hot.length === 0;
   }
 
-  /** Runs a cycle. */
+  /** Runs one cycle. */
   step(): void {
     this.#cycle++;
-    if (this.#pulls) { for (let node = 0; node < this.#nodes.length; node++) this.#meet(node); }
-    else for (const node of this.#hot) this.#meet(node);
-    this.#answerPushes();
-    this.#answerAsked();
+    if (this.#pulls) {
+      for (let node = 0; node < this.#nodes.length; node++) this.#contactPartners(node);
+    } else for (const node of this.#hot) this.#contactPartners(node);
+    this.#deliverPushFeedback();
+    this.#deliverPullFeedback();
     this.#hot = this.#hot.filter((node) => !this.#nodes[node]!.isIdle);
     this.#learn();
   }
 
-  /** The result so far. */
+  /** Returns the result so far. */
   result(): EpidemicResult {
     const nodes = this.#nodes.length;
     let tLast = 0;
     let sum = 0;
-    for (const heardAt of this.#heardAt) {
-      if (heardAt === NEVER) continue;
-      sum += heardAt;
-      if (heardAt > tLast) tLast = heardAt;
+    for (const receivedAt of this.#receivedAt) {
+      if (receivedAt === NEVER) continue;
+      sum += receivedAt;
+      if (receivedAt > tLast) tLast = receivedAt;
     }
     const reached = this.#reached;
     return {
@@ -143,52 +144,52 @@ export class Epidemic {
     };
   }
 
-  #meet(node: number): void {
+  #contactPartners(node: number): void {
     this.#partners.draw(node);
     const { drawn } = this.#partners;
     for (let i = 0; i < drawn.length; i++) {
       const partner = drawn[i]!;
       if (this.#pushes && !this.#nodes[node]!.isIdle) this.#push(node, partner);
-      if (this.#pulls && !this.#nodes[partner]!.isIdle) this.#serve(partner, node);
+      if (this.#pulls && !this.#nodes[partner]!.isIdle) this.#answerPull(partner, node);
     }
   }
 
   #push(from: number, to: number): void {
     const wasKnown = this.#send(from, to);
-    this.#answers.push(2 * from + (wasKnown ? 1 : 0));
+    this.#pushFeedback.push(2 * from + (wasKnown ? 1 : 0));
   }
 
-  #serve(from: number, to: number): void {
+  #answerPull(from: number, to: number): void {
     const wasKnown = this.#send(from, to);
-    if (this.#outcomes[from] === 0) this.#asked.push(from);
-    this.#outcomes[from]! |= wasKnown ? ALL_KNEW : NEWS_TO_SOME;
+    if (this.#outcomes[from] === 0) this.#pulledFrom.push(from);
+    this.#outcomes[from]! |= wasKnown ? ALL_KNEW : NEW_TO_SOME;
   }
 
-  /** Returns whether the partner knew the rumor when the cycle began. */
+  /** Returns whether the partner knew the rumor when the cycle started. */
   #send(from: number, to: number): boolean {
     this.#sent++;
     this.#nodes[from]!.told(RUMOR);
-    const heardAt = this.#heardAt[to]!;
-    if (heardAt === NEVER) {
-      this.#heardAt[to] = this.#cycle;
+    const receivedAt = this.#receivedAt[to]!;
+    if (receivedAt === NEVER) {
+      this.#receivedAt[to] = this.#cycle;
       this.#fresh.push(to);
     }
-    return heardAt < this.#cycle;
+    return receivedAt < this.#cycle;
   }
 
-  #answerPushes(): void {
-    for (const answer of this.#answers) {
+  #deliverPushFeedback(): void {
+    for (const answer of this.#pushFeedback) {
       this.#nodes[answer >> 1]!.answered(RUMOR, answer % 2 === 1);
     }
-    this.#answers = [];
+    this.#pushFeedback = [];
   }
 
-  #answerAsked(): void {
-    for (const node of this.#asked) {
+  #deliverPullFeedback(): void {
+    for (const node of this.#pulledFrom) {
       this.#nodes[node]!.answered(RUMOR, this.#outcomes[node] === ALL_KNEW);
       this.#outcomes[node] = 0;
     }
-    this.#asked = [];
+    this.#pulledFrom = [];
   }
 
   #learn(): void {
@@ -203,24 +204,22 @@ export class Epidemic {
 
 const TWO_32 = 2 ** 32;
 
-/** Products with 32 bits are exact integers up to here. */
+/** Up to this bound, its product with a 32-bit number is an exact integer. */
 const NODES_MAX = 2 ** 20;
 
-/** Draws partners for nodes, numbered from 0: uniformly, never the node itself, and none twice at a
- * time. */
+/** Draws a node's partners uniformly, without repetition, and never the node itself. */
 export class Partners {
   readonly #nodes: number;
   readonly #random: Random;
   /** The latest draw in which each node was drawn. */
   readonly #drawnIn: Uint32Array;
   #draws = 0;
-  /** The partners drawn last; as many as the fanout. */
+  /** The result of the last draw, with one entry for each partner. */
   readonly drawn: Uint32Array;
 
-  /** For this many nodes, and partners at a time. */
   constructor(nodes: number, fanout: number, random: Random) {
-    assert(nodes <= NODES_MAX, "the nodes are not too many to draw from exactly");
-    assert(fanout >= 1 && fanout < nodes, "there are as many partners as are wanted");
+    assert(nodes <= NODES_MAX, "the number of nodes allows exact draws");
+    assert(fanout >= 1 && fanout < nodes, "the fanout is less than the number of nodes");
     this.#nodes = nodes;
     this.#random = random;
     this.#drawnIn = new Uint32Array(fanout === 1 ? 0 : nodes);
@@ -237,7 +236,10 @@ export class Partners {
     for (let i = 0; i < fanout; i++) if (this.drawn[i] === self) this.drawn[i] = others;
   }
 
-  /** Floyd's algorithm (Bentley, Communications of the ACM 30(9), 1987): one number per partner. */
+  /**
+   * Floyd's algorithm (Bentley, Communications of the ACM 30(9), 1987), which needs one random
+   * number per partner.
+   */
   #drawDistinct(others: number, fanout: number): void {
     const draw = ++this.#draws;
     for (let i = 0; i < fanout; i++) {
@@ -249,9 +251,10 @@ export class Partners {
     }
   }
 
-  /** Like `Random.below`, but several times as fast: a product instead of a remainder (Lemire, Fast
-   * Random Integer Generation in an Interval, 2019). Redraws where some results would be likelier
-   * than others. */
+  /**
+   * Like `Random.below`, but several times as fast, because it multiplies instead of dividing
+   * (Lemire, Fast Random Integer Generation in an Interval, 2019). It redraws to avoid bias.
+   */
   #below(bound: number): number {
     for (;;) {
       const product = this.#random.uint32() * bound;

@@ -15,13 +15,13 @@ import type {
 import type { GossipNode } from "../protocol/gossip_node.ts";
 import type { GossipMessage, Rumor } from "../protocol/messages.ts";
 
-/** The log of one process. */
+/** The anti-entropy log of one process. */
 export class ExchangeRecorder implements ExchangeLog {
   readonly node: ProcessId;
   readonly steps: ExchangeStep[] = [];
   readonly #time: { readonly nowMs: Millis };
   readonly #clock: { readonly now: Millis };
-  /** What it has sent while handling a digest or a supply; null at other times. */
+  /** The messages sent while a digest or a supply is being handled; null at other times. */
   #replies: ExchangeMessage[] | null = null;
   #heard = 0;
   #wasHot = false;
@@ -32,25 +32,24 @@ export class ExchangeRecorder implements ExchangeLog {
     this.#clock = clock;
   }
 
-  /** Adds a step. */
   add(action: ExchangeAction): void {
     this.steps.push(Object.assign(action, { at: this.#time.nowMs, localAt: this.#clock.now }));
   }
 
-  /** The process has heard a rumor. */
+  /** Records that the process has received a rumor. */
   heard(rumor: Rumor): void {
     this.#heard++;
     this.add({ step: "heard", rumor });
   }
 
-  /** The process sends a message of any type. */
+  /** Records an outgoing message, if it belongs to anti-entropy. */
   sent(to: string, message: GossipMessage): void {
     if (message.type !== "digest" && message.type !== "supply") return;
     if (this.#replies === null) this.add({ step: "opened", sent: { to, message } });
     else this.#replies.push({ to, message });
   }
 
-  /** Passes a message of any type to the process. */
+  /** Passes a message to the process, and records it if it belongs to anti-entropy. */
   deliver(message: GossipMessage, gossip: GossipNode, now: Millis): void {
     if (message.type !== "digest" && message.type !== "supply") return gossip.receive(message, now);
     const from = message.from.address;
@@ -63,7 +62,7 @@ export class ExchangeRecorder implements ExchangeLog {
     } else this.add({ step: "supply", from, message, isAnyNew: this.#heard > heardBefore, sent });
   }
 
-  /** The process has ended a turn. */
+  /** Records whether the process stopped spreading rumors in this turn. */
   turnEnded(gossip: GossipNode): void {
     const isHot = gossip.hotCount > 0;
     if (this.#wasHot && !isHot) this.add({ step: "cooled" });

@@ -1,8 +1,4 @@
-/**
- * Draws a firewall that stays for several rounds of probes in an otherwise healthy network.
- *
- * @module
- */
+/** Draws a firewall that stays for several probe rounds in an otherwise healthy network. */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
@@ -14,7 +10,7 @@ export interface Firewall {
   readonly node: ProcessId;
   readonly links: readonly Link[];
   readonly blocking: Blocking;
-  /** Whether it is between that node and all others. */
+  /** Whether the firewall separates the node from all others. */
   readonly isIsolating: boolean;
   /** A noun phrase for witnesses. */
   readonly description: string;
@@ -26,8 +22,10 @@ const VERBS: Readonly<Record<Blocking, string>> = {
   "reject-tcp": "rejects TCP",
 };
 
-/** Draws one among at least two nodes. It separates a node from one other, from all but one, or from
- * all, in one direction or in both. */
+/**
+ * Draws a firewall among at least two nodes. It separates a node from one other, from all but one,
+ * or from all, in one direction or in both.
+ */
 export function drawFirewall(nodes: readonly ProcessId[], random: Random): Firewall {
   const oneOf = <T>(choices: readonly T[]) => choices[random.below(choices.length)]!;
   const count = Math.max(1, oneOf([1, nodes.length - 2, nodes.length - 1]));

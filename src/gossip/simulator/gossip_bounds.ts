@@ -1,10 +1,8 @@
 /**
- * What a gossip network can promise once all is well: how long it takes at most, and how much is
- * sent. All is well when nothing is worse than the loss of one datagram in ten.
+ * The bounds on time and traffic that a healed gossip network must meet. A healed network may still
+ * lose one datagram in ten.
  *
- * Where chance is involved, these bounds fail only once in e^25, or 70 billion, times.
- *
- * @module
+ * The probabilistic bounds fail only once in e^25, or 70 billion, cases.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -14,93 +12,105 @@ import { REQUESTED_AGAIN_MS } from "../protocol/rumor_packer.ts";
 import { BROKEN_MAX_MS } from "./gossip_network.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 
-/** The longest time to tell a rumor, the longest pause between two exchanges of all known nodes, and
- * how often a node that seems dead is retried, if a run doesn't say. */
+/**
+ * The protocol's defaults: the longest time that a rumor is spread, the longest interval between
+ * two exchanges of the member list, and the interval between retries of a dead node.
+ */
 const LONGEST_HOT_MS: Millis = 60_000;
 const EXCHANGE_MS: Millis = 30_000;
 export const RETRY_MS: Millis = 3000;
 
-/** The longest pause between two questions to a contact. */
-const SEEKING_MS: Millis = 5000;
+/** The longest interval between two join requests to a contact. */
+const JOIN_RETRY_MAX_MS: Millis = 5000;
 
-/** See the module: e^-25. */
-const SURELY = 25;
+/** A bound may fail with a probability of e to the power of minus this. */
+const FAILURE_EXPONENT = 25;
 
-/** This many retries reunite separated nodes, and this many exchanges tell of any node. */
+/**
+ * This many retries reunite separated nodes, and this many exchanges spread the record of any node.
+ */
 const RETRIES = 8;
 const EXCHANGES = 12;
 
-/** Clock rates differ from true time by less. */
-const CLOCKS = 1.02;
+/** An upper bound on the ratio between a clock's rate and true time. */
+const CLOCK_MARGIN = 1.02;
 
 type Run = GossipSimulationOptions;
 
-/** A datagram's longest one-way trip: one in half a billion exceeds a tail of twenty means. */
-function wayMsOf({ faults }: Run): Millis {
+/**
+ * Returns the longest one-way delay of a datagram. An exponential delay exceeds twenty times its
+ * mean once in half a billion draws.
+ */
+function maxDelayMs({ faults }: Run): Millis {
   const { delayMinMs, delayMeanMs, lateMaxMs } = faults;
   return delayMinMs + 20 * (delayMeanMs - delayMinMs) + lateMaxMs;
 }
 
 /**
- * The time from healing until all nodes see exactly those that are up.
+ * Returns the time from healing until every node's live members are exactly the nodes that are up.
  *
- * A node that has gone is found silent when its turn comes in any node's round of probes: each
- * round visits every node once, so n nodes together don't miss one for many periods. It is dead
- * when the suspicion ends. Nodes wrongly taken for dead are retried by all. Those that said goodbye
- * ask their contacts, however often the dead are retried. Probes and exchanges make up for missed
- * news.
+ * A departed node is suspected when any node probes it. Each probe round visits every node once, so
+ * n nodes together can't miss it for many periods. It is declared dead when the suspicion expires.
+ * All nodes retry the nodes that were wrongly declared dead. Nodes that left gracefully rejoin
+ * through their contacts, whatever the retry interval. Probes and exchanges make up for lost
+ * membership updates.
  */
 export function recoveryMsOf(run: Run): Millis {
   const { nodes, probeIntervalMs, suspicionMs, retryMs = RETRY_MS, maxOthers } = run;
-  const probes = Math.min(2 * nodes, SURELY) + 5;
-  const retries = Math.max(RETRIES * 1.25 * Math.max(retryMs, RETRY_MS), seekingMsOf(run));
-  // Whoever found no room in a table is next told of when all known nodes are exchanged.
+  const probes = Math.min(2 * nodes, FAILURE_EXPONENT) + 5;
+  const retries = Math.max(RETRIES * 1.25 * Math.max(retryMs, RETRY_MS), joinBoundMs(run));
+  // A node that didn't fit into a full table is learned again at the next exchange of the member
+  // list.
   const exchangeMs = maxOthers === undefined ? 0 : 1.25 * (run.exchangeMaxMs ?? EXCHANGE_MS);
   const findingMs = retries + EXCHANGES * exchangeMs;
-  return CLOCKS * (suspicionMs + probes * probeIntervalMs + findingMs) + 6 * wayMsOf(run);
+  return CLOCK_MARGIN * (suspicionMs + probes * probeIntervalMs + findingMs) + 6 * maxDelayMs(run);
 }
 
 /**
- * The time from the last rumor until all nodes have everything.
+ * Returns the time from the last rumor until all nodes have all rumors.
  *
- * By anti-entropy alone: each node asks another within one and a half intervals. One that lacks
- * what all others have gets it then; one that alone has something passes it on. In between, the
- * number of those that have it grows by half in most intervals. Where lists drop old rumors, one
- * may stay with a single node, which must meet each other one itself.
+ * The bound relies on anti-entropy alone: each node starts an exchange within one and a half
+ * intervals. A node that is missing a rumor that all others have gets it then, and a node that is
+ * the only holder passes it on. In between, the number of holders grows by half in most intervals.
+ * If rumor lists drop old entries, a rumor may survive at a single node, which must then contact
+ * every other node itself.
  */
 export function spreadMsOf(run: Run): Millis {
   const { nodes, antiEntropyMs } = run;
-  const spreading = 10 + 2 * Math.ceil(Math.log2(nodes)) + SURELY / 2;
-  const intervals = mayDrop(run) ? SURELY * nodes : spreading;
-  const exchangesMs = CLOCKS * 1.5 * intervals * (antiEntropyMs ?? 10_000);
-  const brokenMs = failuresOf(run.faults.brokenRate) * BROKEN_MAX_MS;
-  return exchangesMs + brokenMs + 12 * wayMsOf(run) + 1000;
+  const spreading = 10 + 2 * Math.ceil(Math.log2(nodes)) + FAILURE_EXPONENT / 2;
+  const intervals = mayDrop(run) ? FAILURE_EXPONENT * nodes : spreading;
+  const exchangesMs = CLOCK_MARGIN * 1.5 * intervals * (antiEntropyMs ?? 10_000);
+  const brokenMs = maxConsecutiveFailures(run.faults.brokenRate) * BROKEN_MAX_MS;
+  return exchangesMs + brokenMs + 12 * maxDelayMs(run) + 1000;
 }
 
 /**
- * While all is well: how long it may take until all nodes know of a rumor, of a node that went, and
- * of one that came.
+ * Returns how long a healed network may take until all nodes know of a rumor, of a departed node,
+ * and of a new node.
  *
- * A node that went is found silent as after the faults. If its machine refuses connections, its
- * suspicion ends early. A node that comes asks its contact, again if that was lost, and has been probed
- * by all after a round.
+ * A departed node is detected as during recovery; if its machine refuses connections, its suspicion
+ * ends early. A new node sends a join request to its contact, repeats it if it is lost, and has
+ * been probed by all nodes after one round.
  */
 export function paceMsOf(run: Run): Readonly<Record<"rumor" | "down" | "up", Millis>> {
   const { nodes, probeIntervalMs, suspicionMs, faults, hasFounder } = run;
-  const roundMs = (Math.min(2 * nodes, SURELY) + 3) * probeIntervalMs;
+  const roundMs = (Math.min(2 * nodes, FAILURE_EXPONENT) + 3) * probeIntervalMs;
   const suspectedMs = faults.silentRate === 0 ? 0 : suspicionMs;
   return {
-    // A list may drop a rumor before all have it. A founder may say one while it knows nobody.
+    // A list may drop a rumor before all nodes have it. A founder may start a rumor while it knows
+    // no other node.
     rumor: mayDrop(run) || run.antiEntropyMs === null
       ? Infinity
-      : spreadMsOf(run) + (hasFounder ? seekingMsOf(run) : 0),
-    down: CLOCKS * (roundMs + suspectedMs) + 6 * wayMsOf(run),
-    up: CLOCKS * (roundMs + seekingMsOf(run)) + 6 * wayMsOf(run),
+      : spreadMsOf(run) + (hasFounder ? joinBoundMs(run) : 0),
+    down: CLOCK_MARGIN * (roundMs + suspectedMs) + 6 * maxDelayMs(run),
+    up: CLOCK_MARGIN * (roundMs + joinBoundMs(run)) + 6 * maxDelayMs(run),
   };
 }
 
-/** What anti-entropy must keep to. The numbers aren't imported from the protocol, so that the checkers
- * notice if it changes them. */
+/**
+ * Returns the limits that anti-entropy must respect. The numbers aren't imported from the protocol,
+ * so that the checkers notice if they change.
+ */
 export function exchangeLimitsOf({ antiEntropyMs, maxSupplied, faults }: Run): ExchangeLimits {
   return {
     intervalMs: antiEntropyMs,
@@ -113,69 +123,78 @@ export function exchangeLimitsOf({ antiEntropyMs, maxSupplied, faults }: Run): E
   };
 }
 
-/** How long a node may have to ask its contact until it has an answer. A founder that returns knows
- * nobody, and waits until the others, which ask for it now and then, do so again. */
-function seekingMsOf({ hasFounder, faults }: Run): Millis {
-  const unanswered = failuresOf(1 - (1 - faults.calmLossRate) ** 2);
-  if (hasFounder) return (1 + unanswered) * SEEKING_MS;
-  let askingMs = 0;
-  for (let i = 0; i < unanswered; i++) askingMs += Math.min(200 * 2 ** i, SEEKING_MS);
-  return askingMs;
+/**
+ * Returns how long a node may have to repeat its join request until it is answered. A restarted
+ * founder knows no other node, and waits for the others' periodic join requests.
+ */
+function joinBoundMs({ hasFounder, faults }: Run): Millis {
+  const unanswered = maxConsecutiveFailures(1 - (1 - faults.calmLossRate) ** 2);
+  if (hasFounder) return (1 + unanswered) * JOIN_RETRY_MAX_MS;
+  let retryingMs = 0;
+  for (let i = 0; i < unanswered; i++) retryingMs += Math.min(200 * 2 ** i, JOIN_RETRY_MAX_MS);
+  return retryingMs;
 }
 
-/** How often in a row something may fail that fails at this rate. */
-function failuresOf(rate: number): number {
-  return rate === 0 ? 0 : Math.ceil(SURELY / -Math.log(rate));
+/** Returns an upper bound on the number of consecutive failures at this failure rate. */
+function maxConsecutiveFailures(rate: number): number {
+  return rate === 0 ? 0 : Math.ceil(FAILURE_EXPONENT / -Math.log(rate));
 }
 
-/** Whether lists are so short that they may have to drop rumors. */
+/** Returns whether rumor lists are so short that they may have to drop rumors. */
 export function mayDrop({ keepRumors, keepBytes, maxPieces = Infinity }: Run): boolean {
   return keepRumors < 10_000 || keepBytes < 32 * 1024 * 1024 || maxPieces < Infinity;
 }
 
 /**
- * The time from when all have everything until no node tells anything.
+ * Returns the time from when all nodes have all rumors until no node sends any.
  *
- * Every contact is in vain from then on. With a counter a node stops after `k` of them; with a
- * coin, each contact is the last with a probability of 1 in `k`.
+ * From then on, every contact is unnecessary. With a counter, a node stops after `k` such contacts;
+ * with a coin, each contact is the last with a probability of 1 in `k`.
  */
 export function silenceMsOf(run: Run): Millis {
   const { k, fanout, intervalMs, mixedRate, maxTold, hotMaxMs = LONGEST_HOT_MS } = run;
-  // Blind nodes don't answer until they have heard that others do. Beyond a limit, rumors wait.
-  const rounds = mixedRate > 0 || maxTold !== undefined ? Infinity : 40 + (SURELY * k) / fanout;
+  // Blind nodes send no feedback until they learn that others do. Above the limit per message,
+  // rumors wait for their turn.
+  const rounds = mixedRate > 0 || maxTold !== undefined
+    ? Infinity
+    : 40 + (FAILURE_EXPONENT * k) / fanout;
   const hotMs = Math.min(hotMaxMs + 2 * intervalMs, rounds * intervalMs);
-  return CLOCKS * hotMs + 4 * wayMsOf(run) + 1000;
+  return CLOCK_MARGIN * hotMs + 4 * maxDelayMs(run) + 1000;
 }
 
-/** How often one process may tell one rumor: to all partners in each round while it is hot,
- * whenever it is asked, and while the process leaves. */
+/**
+ * Returns how often one process may send one rumor: to all partners in each round while the rumor
+ * is hot, in answer to each pull, and while the process leaves.
+ */
 export function toldMaxOf(run: Run): number {
   const { nodes, mode, mixedRate, fanout, intervalMs, faults, hotMaxMs = LONGEST_HOT_MS } = run;
   const { pauseMaxMs, clogMaxMs, lateMaxMs } = faults;
   const longestMs = hotMaxMs + pauseMaxMs + clogMaxMs + lateMaxMs;
-  const rounds = 2 + (CLOCKS * longestMs) / intervalMs;
-  const asked = mode === "push" && mixedRate === 0 ? 0 : 2 * (nodes - 1); // Questions may be duplicated.
-  return Math.ceil(fanout * (rounds * (1 + asked) + REPEATS_ON_LEAVING));
+  const rounds = 2 + (CLOCK_MARGIN * longestMs) / intervalMs;
+  const pulls = mode === "push" && mixedRate === 0 ? 0 : 2 * (nodes - 1); // Pull requests may be duplicated.
+  return Math.ceil(fanout * (rounds * (1 + pulls) + REPEATS_ON_LEAVING));
 }
 
 /**
- * How often all processes together may tell a rumor said after healing.
+ * Returns how often all processes together may send a rumor that is started after healing.
  *
- * A counter makes each of `n` nodes stop after `k` contacts in vain, and each of `n` useful ones
- * may undo `k` of them. A coin makes it stop after `k` on average; the sum of `n` such numbers is
- * surely less than 2n + 30 times `k`. Where messages are lost, so are answers: that adds at most
- * half, and a few. What is in transit when a node stops is added.
+ * With a counter, each of `n` nodes stops after `k` unnecessary contacts, and each of `n` useful
+ * contacts may reset `k` of them. With a coin, a node stops after `k` contacts on average, and the
+ * sum over `n` nodes is almost surely less than 2n + 30 times `k`. Lost messages also lose
+ * feedback, which adds at most half, plus a constant. Messages in flight when a node stops are
+ * added.
  */
 export function toldByAllMaxOf(run: Run): number {
   const { nodes: n, mode, mixedRate, reaction, stop, k, fanout, intervalMs, faults } = run;
   if (mixedRate > 0) return n * toldMaxOf(run);
-  const inVain = stop === "counter" ? n * k : (2 * n + 30) * k;
+  const unnecessary = stop === "counter" ? n * k : (2 * n + 30) * k;
   const useful = reaction === "blind" ? 0 : stop === "counter" ? n * k : n;
-  const atATime = mode === "push" ? fanout : fanout * n;
-  const underWay = n * atATime * (1 + Math.ceil((2 * wayMsOf(run)) / intervalMs));
-  // While a large rumor is on its way, offers of it aren't answered.
-  const offeredMs = failuresOf(faults.brokenRate) * REQUESTED_AGAIN_MS;
-  const offered = Math.ceil(n * atATime * (offeredMs / intervalMs));
-  const counted = inVain + useful + offered;
-  return underWay + (faults.calmLossRate === 0 ? counted : Math.ceil(1.5 * counted) + SURELY);
+  const perRound = mode === "push" ? fanout : fanout * n;
+  const inFlight = n * perRound * (1 + Math.ceil((2 * maxDelayMs(run)) / intervalMs));
+  // While a large rumor is in flight, offers of it aren't answered.
+  const offeredMs = maxConsecutiveFailures(faults.brokenRate) * REQUESTED_AGAIN_MS;
+  const offered = Math.ceil(n * perRound * (offeredMs / intervalMs));
+  const counted = unnecessary + useful + offered;
+  return inFlight +
+    (faults.calmLossRate === 0 ? counted : Math.ceil(1.5 * counted) + FAILURE_EXPONENT);
 }

@@ -1,304 +1,286 @@
-/**
- * Bugs to watch in a gossip network: variations of the real protocol, each wrong in one point.
- *
- * @module
- */
+/** Planted bugs for gossip: small variants of the real protocol, each wrong in one way. */
 
 import type { Millis } from "../../core/protocol/process.ts";
+import type { Random } from "../../core/protocol/random.ts";
 import type { Contact } from "../protocol/contacts.ts";
 import { GossipNode } from "../protocol/gossip_node.ts";
 import { type GossipMessage, MAX_MEMBERS, type MemberRecord } from "../protocol/messages.ts";
-import { GOSSIP_RULES, type GossipOutbox, type GossipRules } from "../protocol/gossip_options.ts";
+import {
+  GOSSIP_RULES,
+  type GossipOptions,
+  type GossipOutbox,
+  type GossipRules,
+} from "../protocol/gossip_options.ts";
 import type { GossipMaker } from "./gossip_simulation_options.ts";
 
-/** A small, wrong variation of the real protocol. */
 export interface GossipBug {
-  /** Its name on the command line. */
+  /** The value of `--bug`. */
   readonly name: string;
-  /** One sentence without a full stop: what the bug is, and what goes wrong. */
+  /** One sentence without a full stop that describes the bug and its effect. */
   readonly explanation: string;
-  /** The property that it violates. */
+  /** The property that the bug violates. */
   readonly caughtBy: string;
-  /** Makes nodes that have the bug. */
+  /** Creates a node with the bug. */
   readonly makeNode: GossipMaker;
 }
 
-/** The bugs, each with what the real protocol does at that point and what happens here instead. */
+/** The comment on each bug states what the real protocol does instead. */
 const BUGS: readonly GossipBug[] = [
   {
-    // right:  a node that has told a rumor often enough in vain stops telling it
-    // here:   a node that has a rumor tells it forever
+    // correct: a node stops spreading a rumor after enough unnecessary contacts.
     name: "never-stops",
     explanation:
-      "nodes never lose interest in a rumor, so they keep telling it when everybody knows it",
+      "nodes never lose interest in a rumor, so they keep sending it when all nodes know it",
     caughtBy: "silent",
     makeNode: withRules({ losesInterest: false }),
   },
   {
-    // right:  a rumor heard before is ignored
-    // here:   every incoming rumor is told to the user
+    // correct: a rumor that was received before is ignored.
     name: "forgets-seen",
     explanation:
-      "nodes don't remember what they have heard, so the user sees a rumor again each time that " +
-      "it arrives",
+      "nodes don't remember which rumors they have received, so the user sees a rumor again each " +
+      "time that it arrives",
     caughtBy: "once",
     makeNode: withRules({ remembersSeen: false }),
   },
   {
-    // right:  now and then two nodes compare all they have
-    // here:   rumors are told, and that is all
+    // correct: pairs of nodes periodically compare all their rumors.
     name: "no-anti-entropy",
     explanation:
-      "nodes never compare what they have heard, so nodes that a rumor missed, or that were cut " +
-      "off or late, never get it",
+      "nodes never compare their rumors, so nodes that a rumor missed, or that were cut off or " +
+      "late, never get it",
     caughtBy: "everywhere",
     makeNode: withRules({ hasAntiEntropy: false }),
   },
   {
-    // right:  a digest says which rumors of each process were heard, with the gaps
-    // here:   a digest says the highest number, as if rumors came in order
+    // correct: a digest lists the received rumors of each origin, with the gaps.
     name: "highest-only",
     explanation:
-      "a node says only the highest number that it has heard from another node, so it never gets " +
-      "a rumor that it missed before that one",
+      "a node reports only the highest number that it has received from another node, so it " +
+      "never gets an earlier rumor that it missed",
     caughtBy: "everywhere",
-    makeNode: sending(withoutGaps),
+    makeNode: withModifiedSends(withoutGaps),
   },
   {
-    // right:  text too long for a datagram goes over a connection
-    // here:   text too long for a datagram is cut
+    // correct: a text that is too long for a datagram is sent over a connection.
     name: "cuts-long-rumors",
     explanation:
-      "a rumor that is too long for a datagram is truncated, so other nodes hear only the " +
-      "beginning of it",
+      "a rumor that is too long for a datagram is truncated, so other nodes receive only its " +
+      "beginning",
     caughtBy: "intact",
-    makeNode: sending(withShortRumors),
+    makeNode: withModifiedSends(withShortRumors),
   },
   {
-    // right:  a full list drops the oldest rumor
-    // here:   a list is never full
+    // correct: a full list drops its oldest rumor.
     name: "keeps-everything",
     explanation:
       "the list of rumors has no limit, so a node that runs for long enough fills its memory",
     caughtBy: "kept",
-    makeNode: (options, ...world) =>
-      new GossipNode({ ...options, keepRumors: Infinity, keepBytes: Infinity }, ...world),
+    makeNode: (options, ...rest) =>
+      new GossipNode({ ...options, keepRumors: Infinity, keepBytes: Infinity }, ...rest),
   },
   {
-    // right:  a rumor is told to a few partners per round
-    // here:   it is told to everybody
+    // correct: a rumor is sent to a few partners per round.
     name: "tells-everybody",
     explanation:
-      "a node that hears a rumor tells it to all others, so the cost of a rumor grows with the " +
-      "square of the number of nodes",
+      "a node that receives a rumor sends it to all others, so the cost of a rumor grows with " +
+      "the square of the number of nodes",
     caughtBy: "bounded",
-    makeNode: (options, ...world) => new GossipNode({ ...options, fanout: MAX_MEMBERS }, ...world),
+    makeNode: (options, ...rest) => new GossipNode({ ...options, fanout: MAX_MEMBERS }, ...rest),
   },
   {
-    // right:  a node is reported when it comes up or goes down
-    // here:   a node is reported whenever it sends a welcome
+    // correct: a node is reported only when it changes between up and down.
     name: "greets-again",
     explanation:
-      "a node that answers a newcomer is reported as up, even if that was already known, so a " +
-      "program that counts who comes and goes gets it wrong",
+      "a node that answers a join request is reported as up, even if that was already known, so " +
+      "a program that counts joins and departures gets wrong numbers",
     caughtBy: "peers",
-    makeNode: (...node) => new Greeter(...node),
+    makeNode: (...args) => new ReportsEveryWelcome(...args),
   },
   {
-    // right:  a node reported as suspect or dead says that it is alive, with a higher incarnation
-    // here:   it ignores what is said about it
+    // correct: a node that is reported as suspect or dead refutes that with a higher incarnation.
     name: "no-refutation",
     explanation:
-      "a node doesn't object when others report it as dead, so a node that was slow or cut off " +
-      "for a while stays dead for them",
+      "a node doesn't refute reports of its death, so a node that was slow or cut off for a " +
+      "while stays dead for the others",
     caughtBy: "members",
-    makeNode: (...node) => new SelflessNode(...node),
+    makeNode: (...args) => new NeverRefutes(...args),
   },
   {
-    // right:  dead nodes are retried now and then: the network may have healed
-    // here:   the dead are dead
+    // correct: dead nodes are retried periodically, because the network may have healed.
     name: "no-rejoin",
     explanation:
       "nodes never try to reach dead nodes again, so the two sides of a partition stay apart " +
       "after it has healed",
     caughtBy: "members",
-    makeNode: (...node) => seeking(({ state }) => state !== "dead", ...node),
+    makeNode: (...args) => withFilteredJoins(({ state }) => state !== "dead", ...args),
   },
   {
-    // right:  dead nodes are retried for ever
-    // here:   each is retried once
+    // correct: dead nodes are retried indefinitely.
     name: "gives-up-soon",
     explanation:
       "nodes try to reach a dead node only once, so the two sides of a partition stay apart if it " +
       "lasts for longer",
     caughtBy: "members",
-    makeNode: (...node) => {
+    makeNode: (...args) => {
       const tried = new Set<string>();
       const isNew = ({ state, name, incarnation }: MemberRecord) => {
         const key = `${name}\n${incarnation}`;
         return state !== "dead" || (!tried.has(key) && tried.add(key) !== undefined);
       };
-      return seeking(isNew, ...node);
+      return withFilteredJoins(isNew, ...args);
     },
   },
   {
-    // right:  a node named by the user is asked again when it has gone, even if it said goodbye
-    // here:   a goodbye is for ever
+    // correct: a contact that the user named is retried even after it has left gracefully.
     name: "goodbye-for-ever",
     explanation:
-      "nodes never ask for one that said goodbye, so the node through which all others joined " +
-      "stays alone when it is started again",
+      "nodes never retry a node that left gracefully, so the node through which all others " +
+      "joined stays alone after a restart",
     caughtBy: "members",
-    makeNode: (...node) => seeking(({ state }) => state !== "left", ...node),
+    makeNode: (...args) => withFilteredJoins(({ state }) => state !== "left", ...args),
   },
   {
-    // right:  a node that doesn't answer a probe is suspected, and may object
-    // here:   a node that doesn't answer a probe is dead
+    // correct: a node that doesn't answer a probe is suspected, and may refute that.
     name: "dead-at-once",
     explanation:
-      "a node that doesn't answer a probe is dead at once, without other nodes trying to reach " +
-      "it, so on a network with occasional loss, nodes come and go forever",
+      "a node that doesn't answer a probe is declared dead immediately, without indirect probes, " +
+      "so on a network with occasional loss, nodes flap between up and down forever",
     caughtBy: "members",
-    makeNode: (options, ...world) => {
-      const probeTimeoutMs = options.probeIntervalMs; // Until the next one is probed.
-      const atOnce = { ...options, probeTimeoutMs, indirectProbes: 0, suspicionMs: 0 };
-      return new GossipNode(atOnce, ...world);
+    makeNode: (options, ...rest) => {
+      const probeTimeoutMs = options.probeIntervalMs; // Wait until the next probe is due.
+      const withoutSuspicion = { ...options, probeTimeoutMs, indirectProbes: 0, suspicionMs: 0 };
+      return new GossipNode(withoutSuspicion, ...rest);
     },
   },
   {
-    // right:  a suspect that doesn't object in time is dead
-    // here:   a suspect stays a suspect
+    // correct: a suspect that doesn't refute in time is declared dead.
     name: "waits-for-ever",
     explanation:
-      "a silent node is suspected forever, but never dead, so nodes that crashed for good are " +
-      "still counted and sent rumors",
+      "a silent node is suspected forever, but never declared dead, so nodes that crashed " +
+      "permanently are still counted and sent rumors",
     caughtBy: "members",
-    makeNode: (options, ...world) => new Waiter({ ...options, suspicionMs: Infinity }, ...world),
+    makeNode: (options, ...rest) =>
+      new IgnoresRefusals({ ...options, suspicionMs: Infinity }, ...rest),
   },
   {
-    // right:  a refused node asks all others whether they get through
-    // here:   it believes the refusal
+    // correct: a node whose connection is refused asks all others whether they can connect.
     name: "refusal-is-proof",
     explanation:
-      "a silent node whose port refuses a connection is dead at once, so a firewall between two " +
-      "nodes gets one reported down that all others reach",
+      "a silent node whose port refuses a connection is declared dead immediately, so a firewall " +
+      "between two nodes gets a node reported down that all others reach",
     caughtBy: "reachable",
-    makeNode: (...node) => new TrustsRefusals(...node),
+    makeNode: (...args) => new TrustsRefusals(...args),
   },
   {
-    // right:  another node's report of a death is only a suspicion
-    // here:   it is accepted
+    // correct: another node's report of a death counts only as a suspicion.
     name: "believes-reports",
     explanation:
-      "a node accepts another's report of a death without trying itself, so a node that was cut " +
-      "off gets healthy ones reported down",
+      "a node accepts another's report of a death without probing, so a node that was cut off " +
+      "gets healthy nodes reported down",
     caughtBy: "reachable",
-    makeNode: (...node) => new TrustsReports(...node),
+    makeNode: (...args) => new TrustsReports(...args),
   },
   {
-    // right:  after a refusal that proved wrong, a port must accept before its refusals count again
-    // here:   any message from the node is enough
+    // correct: after a misleading refusal, a port must accept a connection before its refusals
+    // count again. The bug settles for any message from the node.
     name: "forgets-firewall",
     explanation:
-      "nodes forget that a live node's port refuses connections, so a slow node behind a firewall " +
-      "is reported down again and again",
+      "nodes forget that a live node's port refuses connections, so a slow node behind a " +
+      "firewall is reported down repeatedly",
     caughtBy: "reachable",
-    makeNode: (...node) => new ForgetsFirewall(...node),
+    makeNode: (...args) => new ForgetsFirewall(...args),
   },
   {
-    // right:  halfway through a suspicion, a node asks the others to fetch the suspect's answer
-    // here:   it waits for the news
+    // correct: halfway through a suspicion, a node asks the others to fetch the suspect's answer.
     name: "suspects-alone",
     explanation:
-      "a node doesn't ask others about its suspect, so where only one node reaches both, the " +
-      "suspect's objection may come too late",
+      "a node doesn't ask others about its suspect, so if only one node reaches both, the " +
+      "suspect's refutation may arrive too late",
     caughtBy: "reachable",
-    makeNode: neverSending((message) => message.type === "ping-request" && message.probe === 0),
+    makeNode: withDroppedSends((message) => message.type === "ping-request" && message.probe === 0),
   },
   {
-    // right:  a contact is sought at the address that the machines file has now
-    // here:   the file is read once
+    // correct: a contact is retried at its current address in the machines file.
     name: "keeps-seed-address",
     explanation:
       "nodes ignore a new address of the node that they joined through, so it stays alone after " +
       "it has moved",
     caughtBy: "members",
-    makeNode: (...node) => new KeepsSeedAddress(...node),
+    makeNode: (...args) => new KeepsSeedAddress(...args),
   },
   {
-    // right:  a contact that has gone is also sought where it was last seen
-    // here:   only at the address in the machines file
+    // correct: a departed contact is also retried at the address where it was last seen.
     name: "forgets-seed-move",
     explanation:
-      "nodes seek the node that they joined through only at the address in their file, so if it " +
-      "has moved, it stays alone after a goodbye and a restart",
+      "nodes retry the node that they joined through only at the address in their file, so if it " +
+      "has moved, it stays alone after a graceful leave and a restart",
     caughtBy: "members",
-    makeNode: (...node) => new ForgetsSeedMove(...node),
+    makeNode: (...args) => new ForgetsSeedMove(...args),
   },
   {
-    // right:  a node that lacks something sends a digest back
-    // here:   it waits for an exchange of its own
+    // correct: a node that is missing rumors replies with its own digest.
     name: "never-asks-back",
     explanation:
       "a node never replies with its own digest, so an exchange repairs only one side, and only " +
       "as much as fits into one message",
     caughtBy: "exchanges",
-    makeNode: neverSending((message) => message.type === "digest" && !message.isQuestion),
+    makeNode: withDroppedSends((message) => message.type === "digest" && !message.isQuestion),
   },
   {
-    // right:  exchanges come at the interval that was set
-    // here:   three times as rarely
+    // correct: exchanges happen at the configured interval.
     name: "rare-exchanges",
     explanation:
-      "nodes compare what they have heard three times as rarely as they should, so a missed rumor " +
+      "nodes compare their rumors at three times the configured interval, so a missed rumor " +
       "arrives late",
     caughtBy: "schedule",
-    makeNode: (options, ...world) => {
+    makeNode: (options, ...rest) => {
       const antiEntropyMs = options.antiEntropyMs === null ? null : 3 * options.antiEntropyMs;
-      return new GossipNode({ ...options, antiEntropyMs }, ...world);
+      return new GossipNode({ ...options, antiEntropyMs }, ...rest);
     },
   },
 ];
 
-/** The bugs in a gossip network, by name. */
 export const GOSSIP_BUGS: ReadonlyMap<string, GossipBug> = new Map(
   BUGS.map((bug) => [bug.name, bug]),
 );
 
-/** The real protocol, other rules. */
+/** Returns a factory for the real protocol with some rules replaced. */
 function withRules(rules: Partial<GossipRules>): GossipMaker {
-  return (...node) => new GossipNode(...node, { ...GOSSIP_RULES, ...rules });
+  return (...args) => new GossipNode(...args, { ...GOSSIP_RULES, ...rules });
 }
 
-/** The real protocol, with changed outgoing messages. */
-function sending(change: (message: GossipMessage) => GossipMessage): GossipMaker {
-  return (options, outbox, ...world) => {
+/** Returns a factory for the real protocol with modified outgoing messages. */
+function withModifiedSends(change: (message: GossipMessage) => GossipMessage): GossipMaker {
+  return (options, outbox, ...rest) => {
     const send: GossipOutbox["send"] = (address, message) => outbox.send(address, change(message));
-    return new GossipNode(options, { ...outbox, send }, ...world);
+    return new GossipNode(options, { ...outbox, send }, ...rest);
   };
 }
 
-/** The real protocol, without some of its outgoing messages. */
-function neverSending(isDropped: (message: GossipMessage) => boolean): GossipMaker {
-  return (options, outbox, ...world) => {
+/** Returns a factory for the real protocol that drops some outgoing messages. */
+function withDroppedSends(isDropped: (message: GossipMessage) => boolean): GossipMaker {
+  return (options, outbox, ...rest) => {
     const send: GossipOutbox["send"] = (address, message) => {
       if (!isDropped(message)) outbox.send(address, message);
     };
-    return new GossipNode(options, { ...outbox, send }, ...world);
+    return new GossipNode(options, { ...outbox, send }, ...rest);
   };
 }
 
-/** The real protocol, but only some of the known nodes are asked for the others. */
-function seeking(
-  isSought: (member: MemberRecord) => boolean,
-  ...[options, outbox, ...world]: Parameters<GossipMaker>
+/** Creates a real node that sends join requests to only some of its known members. */
+function withFilteredJoins(
+  isRetried: (member: MemberRecord) => boolean,
+  options: GossipOptions,
+  outbox: GossipOutbox,
+  ...rest: [random: Random, now: Millis]
 ): GossipNode {
   const send: GossipOutbox["send"] = (address, message) => {
     const member = node.members.find((member) => member.address === address);
-    const isAsking = message.type === "join" && member !== undefined;
-    if (!isAsking || isSought(member)) outbox.send(address, message);
+    const isJoinRequest = message.type === "join" && member !== undefined;
+    if (!isJoinRequest || isRetried(member)) outbox.send(address, message);
   };
-  const node = new GossipNode(options, { ...outbox, send }, ...world);
+  const node = new GossipNode(options, { ...outbox, send }, ...rest);
   return node;
 }
 
@@ -320,12 +302,12 @@ function withShortRumors(message: GossipMessage): GossipMessage {
   return { ...message, rumors };
 }
 
-class Greeter extends GossipNode {
+class ReportsEveryWelcome extends GossipNode {
   readonly #outbox: GossipOutbox;
 
-  constructor(...node: Parameters<GossipMaker>) {
-    super(...node);
-    this.#outbox = node[1];
+  constructor(...args: Parameters<GossipMaker>) {
+    super(...args);
+    this.#outbox = args[1];
   }
 
   override receive(message: GossipMessage, now: Millis): void {
@@ -335,34 +317,36 @@ class Greeter extends GossipNode {
   }
 }
 
-class SelflessNode extends GossipNode {
+class NeverRefutes extends GossipNode {
   readonly #name: string;
 
-  constructor(...node: Parameters<GossipMaker>) {
-    super(...node);
-    this.#name = node[0].name;
+  constructor(...args: Parameters<GossipMaker>) {
+    super(...args);
+    this.#name = args[0].name;
   }
 
   override receive(message: GossipMessage, now: Millis): void {
     const others = (records: readonly MemberRecord[]) =>
       records.filter(({ name }) => name !== this.#name);
     const news = others(message.news);
-    const heard = message.type === "welcome"
+    const filtered = message.type === "welcome"
       ? { ...message, news, members: others(message.members) }
       : { ...message, news };
-    super.receive(heard, now);
+    super.receive(filtered, now);
   }
 }
 
-/** Expects every node back, whatever its machine says. */
-class Waiter extends GossipNode {
+/** Ignores refused connections. */
+class IgnoresRefusals extends GossipNode {
   override refused(): void {
-    // It may soon be back.
+    // The node may restart soon.
   }
 }
 
-/** A message in which a member itself says that it is dead, which a node accepts without a check. */
-function deathOf(member: MemberRecord): GossipMessage {
+/**
+ * Returns a message in which a member declares itself dead, which a node accepts without a check.
+ */
+function createDeathNotice(member: MemberRecord): GossipMessage {
   const from = { ...member, state: "dead" } as const;
   return { type: "ack", target: member.name, probe: 0, from, news: [] };
 }
@@ -370,7 +354,7 @@ function deathOf(member: MemberRecord): GossipMessage {
 class TrustsRefusals extends GossipNode {
   override refused(address: string, now: Millis): void {
     const member = this.members.slice(1).find((member) => member.address === address);
-    if (member !== undefined) super.receive(deathOf(member), now);
+    if (member !== undefined) super.receive(createDeathNotice(member), now);
   }
 }
 
@@ -378,7 +362,7 @@ class TrustsReports extends GossipNode {
   override receive(message: GossipMessage, now: Millis): void {
     for (const record of message.news) {
       const isOwn = record.name === this.members[0]!.name;
-      if (record.state === "dead" && !isOwn) super.receive(deathOf(record), now);
+      if (record.state === "dead" && !isOwn) super.receive(createDeathNotice(record), now);
     }
     super.receive(message, now);
   }
@@ -401,21 +385,25 @@ class KeepsSeedAddress extends GossipNode {
 }
 
 class ForgetsSeedMove extends GossipNode {
-  readonly #given: Set<string>;
+  readonly #configuredAddresses: Set<string>;
 
-  constructor(...[options, outbox, ...world]: Parameters<GossipMaker>) {
-    const given = new Set<string>();
+  constructor(
+    options: GossipOptions,
+    outbox: GossipOutbox,
+    ...rest: [random: Random, now: Millis]
+  ) {
+    const configuredAddresses = new Set<string>();
     const send: GossipOutbox["send"] = (address, message) => {
-      const isSought = message.type === "join" &&
+      const isRetried = message.type === "join" &&
         this.members.some((member) => member.address === address && member.state === "left");
-      if (!isSought || given.has(address)) outbox.send(address, message);
+      if (!isRetried || configuredAddresses.has(address)) outbox.send(address, message);
     };
-    super(options, { ...outbox, send }, ...world);
-    this.#given = given;
+    super(options, { ...outbox, send }, ...rest);
+    this.#configuredAddresses = configuredAddresses;
   }
 
   override join(contact: Contact, now: Millis): void {
-    this.#given.add(contact.address);
+    this.#configuredAddresses.add(contact.address);
     super.join(contact, now);
   }
 }

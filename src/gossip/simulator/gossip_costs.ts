@@ -1,8 +1,4 @@
-/**
- * What a gossip network cost while all was well, in proportion to what its settings explain.
- *
- * @module
- */
+/** The costs of a healed gossip network, normalized by its settings. */
 
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import type { GossipHistory } from "../history/gossip_history.ts";
@@ -10,32 +6,32 @@ import { type Tidings, tidingsOf } from "../history/gossip_pace.ts";
 import { mayDrop } from "./gossip_bounds.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 
-/** The costs of a run, in words. */
+/** The description of each cost. */
 export const GOSSIP_COSTS = {
-  spread: "median time until a rumor was everywhere, in rounds",
-  repair: "mean time until anti-entropy brought what mongering had missed, in its intervals",
-  told: "how often a node told a rumor",
-  messages: "messages of a node per probe",
-  bytes: "bytes of a node per probe",
+  spread: "median time until a rumor reached all nodes, in rounds",
+  repair: "mean time until anti-entropy delivered what mongering had missed, in its intervals",
+  told: "sends per node and rumor",
+  messages: "messages per node and probe",
+  bytes: "bytes per node and probe",
   recovery: "time from the end of the faults until all nodes knew one another, in probes",
   down: "time until all knew that a process had crashed, in probes",
-  silentDown: "the same, with its whole machine",
+  silentDown: "the same, if its whole machine crashed",
   goodbye: "time until all knew that a process had left, in probes",
   up: "time until all knew that a node had returned, in probes",
-  falseAlarms: "nodes wrongly taken for down, per node",
+  falseAlarms: "nodes wrongly reported down, per node",
 } as const;
 
-/** What a run's counters say. */
+/** The counters of a run. */
 export interface GossipTraffic {
-  /** Messages and their bytes since the nodes had found one another. */
+  /** The messages and bytes sent since the network settled. */
   readonly messages: number;
   readonly bytes: number;
   readonly falseAlarms: number;
-  /** When the nodes had found one another for the first time after the faults. */
+  /** When the membership first converged after the faults. */
   readonly recoveredAt: number;
 }
 
-/** The costs of a run. */
+/** Returns the costs of a run. */
 export function gossipCostsOf(
   run: GossipSimulationOptions,
   history: GossipHistory,
@@ -44,45 +40,48 @@ export function gossipCostsOf(
   const { events, settledAt, endAt, knowledge } = history;
   const { intervalMs, probeIntervalMs, faultPeriodMs, suspicionMs, nodes } = run;
   if (settledAt === Infinity) return { falseAlarms: falseAlarms / nodes };
-  const tidings = tidingsOf(history);
+  const propagations = tidingsOf(history);
   const up = knowledge.filter((known) => known !== null).length;
   const probes = (up * (endAt - settledAt)) / probeIntervalMs;
   const { silentRate } = run.faults;
   const isGoodbye = events.findLast((event) => event.event === "ended")?.isGoodbye === true;
-  const downMs = lastOf(tidings, "down");
+  const downMs = lastPropagationMs(propagations, "down");
   const recoveryMs = recoveredAt - faultPeriodMs - suspicionMs;
-  return withoutGaps({
-    spread: mayDrop(run) ? null : over(medianSpreadOf(tidings), intervalMs),
-    repair: repairOf(run, history),
-    told: toldOf(history, up),
+  return omitUnmeasured({
+    spread: mayDrop(run) ? null : divide(medianSpreadMs(propagations), intervalMs),
+    repair: meanRepairTime(run, history),
+    told: sendsPerNode(history, up),
     messages: messages / probes,
     bytes: bytes / probes,
     recovery: recoveryMs / probeIntervalMs,
-    // Who says goodbye is known to go at once.
-    down: silentRate === 0 && downMs !== 0 && !isGoodbye ? over(downMs, probeIntervalMs) : null,
+    // A graceful leave is announced, so it needs no detection.
+    down: silentRate === 0 && downMs !== 0 && !isGoodbye ? divide(downMs, probeIntervalMs) : null,
     silentDown: silentRate === 1 && downMs !== 0 && !isGoodbye
-      ? over(downMs, probeIntervalMs)
+      ? divide(downMs, probeIntervalMs)
       : null,
-    goodbye: isGoodbye ? over(downMs, probeIntervalMs) : null,
-    up: over(lastOf(tidings, "up"), probeIntervalMs),
+    goodbye: isGoodbye ? divide(downMs, probeIntervalMs) : null,
+    up: divide(lastPropagationMs(propagations, "up"), probeIntervalMs),
     falseAlarms: falseAlarms / nodes,
   });
 }
 
-function medianSpreadOf(tidings: readonly Tidings[]): number | null {
-  const took = tidings.filter(({ what }) => what === "rumor").map(({ at, knownAt }) =>
+function medianSpreadMs(propagations: readonly Tidings[]): number | null {
+  const durations = propagations.filter(({ what }) => what === "rumor").map(({ at, knownAt }) =>
     knownAt - at
   );
-  return took.sort((a, b) => a - b)[Math.floor(took.length / 2)] ?? null;
+  return durations.sort((a, b) => a - b)[Math.floor(durations.length / 2)] ?? null;
 }
 
-function lastOf(tidings: readonly Tidings[], what: Tidings["what"]): number | null {
-  const last = tidings.findLast((each) => each.what === what);
+function lastPropagationMs(propagations: readonly Tidings[], what: Tidings["what"]): number | null {
+  const last = propagations.findLast((each) => each.what === what);
   return last === undefined ? null : last.knownAt - last.at;
 }
 
-/** The mean time of those rumors said after the faults that anti-entropy brought. */
-function repairOf(
+/**
+ * Returns the mean delay of the rumors that anti-entropy delivered after the faults, in
+ * anti-entropy intervals.
+ */
+function meanRepairTime(
   { antiEntropyMs }: GossipSimulationOptions,
   { events, settledAt }: GossipHistory,
 ): number | null {
@@ -101,7 +100,7 @@ function repairOf(
   return count === 0 || antiEntropyMs === null ? null : sum / count / antiEntropyMs;
 }
 
-function toldOf({ events, settledAt, tellings }: GossipHistory, up: number): number | null {
+function sendsPerNode({ events, settledAt, tellings }: GossipHistory, up: number): number | null {
   const said = new Set<string>();
   for (const event of events) {
     if (event.event === "said" && event.at >= settledAt) said.add(`${event.run}.${event.seq}`);
@@ -113,11 +112,11 @@ function toldOf({ events, settledAt, tellings }: GossipHistory, up: number): num
   return said.size === 0 ? null : times / said.size / up;
 }
 
-function over(value: number | null, unit: number): number | null {
+function divide(value: number | null, unit: number): number | null {
   return value === null ? null : value / unit;
 }
 
-function withoutGaps(costs: Readonly<Record<keyof typeof GOSSIP_COSTS, number | null>>): Costs {
+function omitUnmeasured(costs: Readonly<Record<keyof typeof GOSSIP_COSTS, number | null>>): Costs {
   const known = Object.entries(costs).filter(([, cost]) => cost !== null && cost < Infinity);
   return Object.fromEntries(known) as Costs;
 }

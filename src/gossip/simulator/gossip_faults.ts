@@ -1,8 +1,4 @@
-/**
- * The faults of a simulated gossip network: each has a named setting, off by default.
- *
- * @module
- */
+/** The faults of a simulated gossip network, all off by default, and their counts. */
 
 import {
   DELIVERY_KNOBS,
@@ -150,50 +146,52 @@ export type GossipFaults = FaultValues<typeof GOSSIP_FAULT_KNOBS>;
 
 export const NO_GOSSIP_FAULTS: GossipFaults = faultDefaults(GOSSIP_FAULT_KNOBS);
 
-/** Counts of everything that can happen in a run, good or bad, all zero. */
+/** Returns the counts of a run's faults and other events, all zero. */
 export function noGossipFaultCounts() {
   return {
     ...noFaultCounts(),
     /** Messages too large for a datagram, sent over a connection. */
     overTcp: 0,
-    /** Those not delivered, because there was no route or no process. */
+    /** Such messages that weren't delivered, because there was no route or no process. */
     overTcpLost: 0,
     /** Connections that a machine or a firewall refused. */
     refused: 0,
-    /** Firewalls that stayed for long. */
+    /** Long-lived firewalls. */
     firewalls: 0,
     /** Restarts at a new address, or with a new IP address. */
     moved: 0,
-    /** Processes that gave way to another one of the same name. */
+    /** Processes that lost a name conflict. */
     displaced: 0,
-    /** Processes that left in good order. */
+    /** Graceful leaves. */
     left: 0,
-    /** Nodes taken for down while they were up, or had just been. */
+    /** Reports that a node was down while it was up, or had just been. */
     falseAlarms: 0,
-    /** How often the nodes were in two parts that took each other for dead. */
+    /** Splits into two parts that declared each other dead. */
     split: 0,
-    /** Nodes that went and came back when all was well. */
+    /** Detection tests: departures and restarts in the healed network. */
     drilled: 0,
-    /** Rumors said. */
+    /** Rumors started. */
     said: 0,
-    /** How often a process heard another's. */
+    /** Receptions of another process's rumor. */
     heard: 0,
-    /** How many of those came by anti-entropy. */
+    /** The receptions that anti-entropy caused. */
     supplied: 0,
-    /** How often a rumor was told. */
+    /** Sends of a rumor. */
     told: 0,
-    /** How many deliveries to other processes were due for rumors said after the faults. */
+    /** The deliveries to other processes that were due for rumors started after the faults. */
     toReach: 0,
-    /** How many of those mongering missed: they came by anti-entropy or not at all. */
+    /** The due deliveries that mongering missed: they happened by anti-entropy or not at all. */
     unreached: 0,
   };
 }
 
-/** What happened in a run. */
 export type GossipFaultCounts = ReturnType<typeof noGossipFaultCounts>;
 
-/** Measures how far mongering alone spread rumors said after the faults: how many processes each
- * should reach, and how many it didn't reach as a rumor (Demers et al. 1987, section 1.4). */
+/**
+ * Measures how far mongering alone spread the rumors that were started after the faults: how many
+ * processes they should reach, and how many of those mongering missed (Demers et al. 1987, section
+ * 1.4).
+ */
 export function countReach(
   { events, settledAt, knowledge }: GossipHistory,
 ): Pick<GossipFaultCounts, "toReach" | "unreached"> {

@@ -1,8 +1,6 @@
 /**
- * A simulated gossip network's links: datagrams, which may be lost, duplicated, late or reordered,
- * and connections, which carry larger messages, later but surely, while both ways work.
- *
- * @module
+ * The links of a simulated gossip network. Datagrams may be lost, duplicated, delayed or reordered.
+ * Larger messages use connections, which are slower but reliable as long as both directions work.
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
@@ -21,33 +19,34 @@ import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import { ArrivalOrder, SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
 import { streamOf } from "../../simulation/simulator/streams.ts";
 
-/** Streams of random numbers, apart from the run's. */
+/** The labels of random streams, distinct from the simulation's own. */
 const STREAM = {
   datagrams: 1,
   connections: 5,
-  calm: 7,
+  residualLoss: 7,
   breaking: 8,
-  stranger: 9,
+  attacker: 9,
   rejecting: 10,
 } as const;
 
-/** What a blocked link does. Rejecting lets connections in the other direction through, as a stateful
- * firewall does, and a rejected datagram is just lost. */
+/**
+ * How a blocked link behaves. Rejecting allows connections in the other direction, as a stateful
+ * firewall does. A rejected datagram is simply lost.
+ */
 export type Blocking = "drop" | "reject" | "reject-tcp";
 
 /** Larger messages use connections. */
 const DATAGRAM_BYTES = 1200;
 
-/** A connection's throughput per millisecond. */
+/** A connection's throughput. */
 const BYTES_PER_MS = 10_000;
 
-/** Connecting takes two one-way trips of a packet; then the message takes a third. */
-const WAYS_TO_CONNECT = 2;
+/** Connecting takes two one-way trips; the message then takes a third. */
+const TRIPS_TO_CONNECT = 2;
 
 /** The longest time for which all connections of a node break. */
 export const BROKEN_MAX_MS: Millis = 500;
 
-/** See the module. */
 export class GossipNetwork {
   readonly #options: GossipSimulationOptions;
   readonly #time: VirtualTime;
@@ -56,20 +55,20 @@ export class GossipNetwork {
   readonly #datagrams: SimulatedNetwork;
   readonly #connections: SimulatedNetwork;
   /** Draws which datagrams are lost after healing. */
-  readonly #calm: Random;
-  /** Draws which connections break before their message is through. */
-  readonly #breaking: Random;
+  readonly #residualLossRandom: Random;
+  /** Draws which connections break before their message has arrived. */
+  readonly #breakRandom: Random;
   /** Draws which cuts reject. */
-  readonly #rejecting: Random;
+  readonly #rejectRandom: Random;
   readonly #size: number;
-  /** How many firewalls reject connections from p to q, at `p * size + q`. */
+  /** The number of firewalls that reject connections from p to q, at index `p * size + q`. */
   readonly #rejections: Uint8Array;
-  /** By sender. */
+  /** Until when each sender's connections break. */
   readonly #brokenUntil = new Map<ProcessId, Millis>();
   readonly #arrivals: ArrivalOrder;
-  #underWay = 0;
+  #inFlight = 0;
   #isHealed = false;
-  /** While true, not even the datagrams that are lost after healing are lost. */
+  /** While true, even the residual loss is off. */
   isLossless = false;
 
   constructor(
@@ -77,7 +76,7 @@ export class GossipNetwork {
     time: VirtualTime,
     counts: GossipFaultCounts,
     spans: FaultSpans,
-    onDefect: (what: string) => void,
+    onDefect: (description: string) => void,
   ) {
     const faults = { ...NO_FAULTS, ...options.faults };
     const size = options.nodes + faults.namesakes + faults.visitors;
@@ -92,13 +91,13 @@ export class GossipNetwork {
       faults,
       counts,
       random: streamOf(options, STREAM.datagrams),
-      stranger: { random: streamOf(options, STREAM.stranger), onDefect },
+      stranger: { random: streamOf(options, STREAM.attacker), onDefect },
     });
     this.#size = size;
     this.#rejections = new Uint8Array(size * size);
-    this.#rejecting = streamOf(options, STREAM.rejecting);
-    this.#calm = streamOf(options, STREAM.calm);
-    this.#breaking = streamOf(options, STREAM.breaking);
+    this.#rejectRandom = streamOf(options, STREAM.rejecting);
+    this.#residualLossRandom = streamOf(options, STREAM.residualLoss);
+    this.#breakRandom = streamOf(options, STREAM.breaking);
     this.#connections = new SimulatedNetwork({
       size,
       links: null,
@@ -108,29 +107,31 @@ export class GossipNetwork {
     });
   }
 
-  /** How many messages are in transit. */
+  /** The number of messages in flight. */
   get underWay(): number {
-    return this.#underWay;
+    return this.#inFlight;
   }
 
-  /** A process has been started on a machine. */
+  /** Called when a process has started on a machine. */
   begun(node: ProcessId): void {
     this.#datagrams.begun(node);
   }
 
-  /** Whether a message of this many bytes goes by UDP. */
+  /** Returns whether a message of this size is sent by UDP. */
   isDatagram(bytes: number): boolean {
     return bytes <= DATAGRAM_BYTES;
   }
 
-  /** Whether a firewall refuses connections from one node to another. */
+  /** Returns whether a firewall refuses connections from one node to another. */
   isRejected(from: ProcessId, to: ProcessId): boolean {
     return this.#rejections[from * this.#size + to]! > 0;
   }
 
-  /** Sends a message of this many bytes.
+  /**
+   * Sends a message of this size.
    *
-   * @param arrive Called on each arrival; returns false if no process was there. */
+   * @param arrive Called on each arrival; returns false if no process received the message.
+   */
   transmit(from: ProcessId, to: ProcessId, bytes: number, arrive: () => boolean): void {
     if (this.isDatagram(bytes)) return this.#transmitDatagram(from, to, arrive);
     this.#counts.overTcp++;
@@ -141,28 +142,28 @@ export class GossipNetwork {
     let isLost = true;
     this.#connections.transmit(from, to, this.#now, (at) => {
       isLost = false;
-      const wayMs = at / 1000 - this.#time.nowMs;
-      this.#after((1 + WAYS_TO_CONNECT) * wayMs + bytes / BYTES_PER_MS, () => {
+      const delayMs = at / 1000 - this.#time.nowMs;
+      this.#after((1 + TRIPS_TO_CONNECT) * delayMs + bytes / BYTES_PER_MS, () => {
         if (!arrive()) this.#counts.overTcpLost++;
       });
     });
     if (isLost) this.#counts.overTcpLost++;
   }
 
-  /** Delivers a connection's packet, if there is a route. */
+  /** Delivers one packet of a connection attempt, if there is a route. */
   connect(from: ProcessId, to: ProcessId, arrive: () => void): void {
     this.#connections.transmit(from, to, this.#now, (at) => {
       this.#after(at / 1000 - this.#time.nowMs, arrive);
     });
   }
 
-  /** Draws when links are clogged or cut. */
+  /** Schedules the clogs and cuts of the fault period. */
   scheduleFaults(random: Random): void {
     const { nodes, faults, faultPeriodMs } = this.#options;
-    // Crashes and pauses work differently here.
+    // The simulation schedules crashes and pauses itself.
     const network = { ...NO_FAULTS, ...faults, crashes: 0, pauses: 0 };
     for (const fault of scheduleFaults(network, nodes, faultPeriodMs, random)) {
-      this.#time.at(fault.at / 1000, () => this.#begin(fault));
+      this.#time.at(fault.at / 1000, () => this.#startFault(fault));
     }
     if (nodes < 2) return;
     for (let i = 0; i < faults.linkCuts; i++) {
@@ -174,14 +175,14 @@ export class GossipNetwork {
     }
   }
 
-  /** Ends all faults, except that some datagrams are lost. */
+  /** Ends all faults, except for the residual loss. */
   heal(): void {
     this.#isHealed = true;
     this.#datagrams.heal();
     this.#connections.heal();
   }
 
-  #begin(fault: Fault): void {
+  #startFault(fault: Fault): void {
     if (fault.kind === "partition") this.#cutUntil(fault.links, fault.end / 1000);
     else if (fault.kind === "clog") {
       this.#spans.ofLinks("clog", fault.links, fault.end / 1000);
@@ -194,13 +195,16 @@ export class GossipNetwork {
 
   #cutUntil(links: readonly Link[], endMs: Millis): void {
     if (this.#isHealed) return;
-    const joinedMs = Math.min(this.#options.faultPeriodMs, endMs);
+    const restoredMs = Math.min(this.#options.faultPeriodMs, endMs);
     this.#counts.partitions++;
-    this.#spans.ofLinks("cut", links, joinedMs);
-    this.#time.at(joinedMs, this.block(links));
+    this.#spans.ofLinks("cut", links, restoredMs);
+    this.#time.at(restoredMs, this.block(links));
   }
 
-  /** Blocks these links, in a way that is drawn unless given. Returns what ends it. */
+  /**
+   * Blocks these links, in a random way unless `blocking` is given. Returns a function that
+   * unblocks them.
+   */
   block(links: readonly Link[], blocking: Blocking = this.#drawBlocking()): () => void {
     this.#change(links, blocking, "cut");
     return () => this.#change(links, blocking, "join");
@@ -208,32 +212,36 @@ export class GossipNetwork {
 
   #drawBlocking(): Blocking {
     const { rejectRate } = this.#options.faults;
-    return rejectRate > 0 && this.#rejecting.chance(rejectRate) ? "reject" : "drop";
+    return rejectRate > 0 && this.#rejectRandom.chance(rejectRate) ? "reject" : "drop";
   }
 
   #change(links: readonly Link[], blocking: Blocking, change: "cut" | "join"): void {
     for (const { from, to } of links) {
       if (blocking !== "reject-tcp") this.#datagrams[change](from, to);
       if (blocking === "drop") {
-        // Connections need both ways.
+        // Connections need both directions.
         this.#connections[change](from, to);
         this.#connections[change](to, from);
       } else this.#rejections[from * this.#size + to]! += change === "cut" ? 1 : -1;
     }
   }
 
-  /** Whether a new connection breaks. If one does, all others of the node soon after do as well. */
+  /**
+   * Returns whether a new connection breaks. If it does, the node's other connections also break
+   * for a short time.
+   */
   #isBroken(from: ProcessId): boolean {
     const { nowMs } = this.#time;
     if (nowMs < (this.#brokenUntil.get(from) ?? 0)) return true;
-    if (!this.#breaking.chance(this.#options.faults.brokenRate)) return false;
-    this.#brokenUntil.set(from, nowMs + this.#breaking.between(0, BROKEN_MAX_MS));
+    if (!this.#breakRandom.chance(this.#options.faults.brokenRate)) return false;
+    this.#brokenUntil.set(from, nowMs + this.#breakRandom.between(0, BROKEN_MAX_MS));
     return true;
   }
 
   #transmitDatagram(from: ProcessId, to: ProcessId, arrive: () => boolean): void {
     if (
-      this.#isHealed && !this.isLossless && this.#calm.chance(this.#options.faults.calmLossRate)
+      this.#isHealed && !this.isLossless &&
+      this.#residualLossRandom.chance(this.#options.faults.calmLossRate)
     ) {
       this.#counts.lost++;
       return;
@@ -248,9 +256,9 @@ export class GossipNetwork {
   }
 
   #after(delayMs: Millis, action: () => void): void {
-    this.#underWay++;
+    this.#inFlight++;
     this.#time.after(delayMs, () => {
-      this.#underWay--;
+      this.#inFlight--;
       action();
     });
   }

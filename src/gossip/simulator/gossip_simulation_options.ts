@@ -34,7 +34,7 @@ import {
 } from "../../simulation/simulator/knob.ts";
 import type { GOSSIP_FAULT_KNOBS, GossipFaults } from "./gossip_faults.ts";
 
-/** Makes a node, or a variation of it. */
+/** Creates a node, or a variant of it. */
 export type GossipMaker = (
   options: GossipOptions,
   outbox: GossipOutbox,

@@ -1,30 +1,24 @@
-/**
- * The user of a simulated node, saying rumors now and then.
- *
- * @module
- */
+/** Simulates the user of a node, who starts rumors at random times. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 
-/** One, two, three and four bytes in UTF-8. */
+/** Characters of one, two, three and four bytes in UTF-8. */
 const FILLERS = ["o", "é", "–", "🙂"] as const;
 
-/** Their node. */
 interface Node {
   readonly self: number;
-  say(text: string): void;
+  say(createText: string): void;
 }
 
-/** A user. */
 export class GossipSpeaker {
   readonly #options: GossipSimulationOptions;
   readonly #time: VirtualTime;
   readonly #random: Random;
   readonly #node: Node;
-  #said = 0;
+  #rumorCount = 0;
 
   constructor(options: GossipSimulationOptions, time: VirtualTime, random: Random, node: Node) {
     this.#options = options;
@@ -33,7 +27,7 @@ export class GossipSpeaker {
     this.#node = node;
   }
 
-  /** Says something now and then until this time. */
+  /** Starts rumors at random intervals until `endMs`. */
   speakUntil(endMs: Millis): void {
     const pauseMs = this.#random.exponential(this.#options.sayMeanMs);
     if (this.#time.nowMs + pauseMs >= endMs) return;
@@ -43,26 +37,26 @@ export class GossipSpeaker {
     });
   }
 
-  /** Says something, and for the last time something large, if it ever does. */
+  /** Starts the user's last rumors, including a large one if the run has large rumors. */
   speakLast(): void {
     this.speak();
-    if (this.#options.largeRate > 0) this.#node.say(this.#text(1));
+    if (this.#options.largeRate > 0) this.#node.say(this.#createText(1));
   }
 
-  /** Says something now. */
+  /** Starts one rumor, or a burst of them. */
   speak(): void {
     const { burstRate, burstMax } = this.#options;
     const times = this.#random.chance(burstRate) ? 1 + this.#random.below(burstMax) : 1;
-    for (let i = 0; i < times; i++) this.#node.say(this.#text());
+    for (let i = 0; i < times; i++) this.#node.say(this.#createText());
   }
 
-  /** A new text each time. */
-  #text(largeRate = this.#options.largeRate): string {
+  /** Returns a unique text. */
+  #createText(largeRate = this.#options.largeRate): string {
     const { largeMaxChars } = this.#options;
-    const words = `node ${this.#node.self} says ${++this.#said}`;
-    if (!this.#random.chance(largeRate)) return words;
+    const prefix = `node ${this.#node.self} says ${++this.#rumorCount}`;
+    if (!this.#random.chance(largeRate)) return prefix;
     const filler = FILLERS[this.#random.below(FILLERS.length)]!;
     const chars = Math.floor(this.#random.between(largeMaxChars / 4, largeMaxChars));
-    return `${words}: ${filler.repeat(chars)}`;
+    return `${prefix}: ${filler.repeat(chars)}`;
   }
 }

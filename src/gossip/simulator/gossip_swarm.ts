@@ -1,13 +1,12 @@
 /**
- * A swarm of gossip networks: each seed draws its own network, settings, load and faults, and each
- * kind of fault is off in some of the runs, because one fault can hide another.
- *
- * @module
+ * Swarm testing for gossip: each seed draws its own network, settings, load and faults. Each kind
+ * of fault is off in some runs, because one fault can mask another.
  */
 
 import { GOSSIP_MODES, type NodeLimits } from "../protocol/gossip_options.ts";
 import { Random } from "../../core/protocol/random.ts";
 import { PARTITION_MODES } from "../../simulation/simulator/faults.ts";
+import { MIB_BYTES } from "../../simulation/simulator/knob.ts";
 import { drawStrangerRate } from "../../simulation/simulator/stranger.ts";
 import { recoveryMsOf, spreadMsOf } from "./gossip_bounds.ts";
 import { type GossipFaults, NO_GOSSIP_FAULTS } from "./gossip_faults.ts";
@@ -15,8 +14,6 @@ import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 
 /** Separate from the streams that the run itself uses. */
 const STREAM = 6;
-
-const MIB_BYTES = 1024 * 1024;
 
 /** Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
  * command line can express them exactly. */
@@ -27,8 +24,8 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
   const oneOf = <T>(choices: readonly T[]) => choices[random.below(choices.length)]!;
   const nodes = 2 + random.below(isOn(0.08) ? 15 : 7);
   const probeIntervalMs = isOn(0.1) ? 1000 : between(100, 500);
-  const isShort = isOn(0.15);
-  const isCrowded = isOn(0.12);
+  const hasShortLists = isOn(0.15);
+  const hasSmallPeerTable = isOn(0.12);
   const run: GossipSimulationOptions = {
     seed,
     nodes,
@@ -45,8 +42,8 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
     indirectProbes: random.below(4),
     suspicionMs: 5 * probeIntervalMs,
     wantsReceipts: isOn(0.5),
-    keepRumors: isShort && isOn(0.7) ? 1 + random.below(50) : 100_000,
-    keepBytes: isShort && isOn(0.7)
+    keepRumors: hasShortLists && isOn(0.7) ? 1 + random.below(50) : 100_000,
+    keepBytes: hasShortLists && isOn(0.7)
       ? 2000 + random.below(isOn(0.7) ? 10_000 : 200_000)
       : 64 * MIB_BYTES,
     ...drawLimits(),
@@ -65,10 +62,10 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
   };
   const mixedRate = isOn(0.2) ? between(0, 1) : 0;
   const faults = { ...run.faults, ...drawNetworkChanges() };
-  const whole = { ...run, mixedRate, faults, ...drawAntiEntropy() };
-  return { ...whole, recoveryMs: recoveryMsOf(whole), livenessMs: spreadMsOf(whole) };
+  const combined = { ...run, mixedRate, faults, ...drawAntiEntropy() };
+  return { ...combined, recoveryMs: recoveryMsOf(combined), livenessMs: spreadMsOf(combined) };
 
-  /** Firewalls, and addresses that change. */
+  /** Draws firewalls and address changes. */
   function drawNetworkChanges(): Partial<GossipFaults> {
     return {
       rejectRate: isOn(0.5) ? between(0.3, 1) : 0,
@@ -78,8 +75,10 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
     };
   }
 
-  /** The rare cases of anti-entropy: none at all, supplies that are cut by their count or their size,
-   * and a rumor larger than a whole supply. */
+  /**
+   * Draws the rare cases of anti-entropy: none at all, supplies that are limited by count or size,
+   * and a rumor larger than a whole supply.
+   */
   function drawAntiEntropy(): Partial<GossipSimulationOptions> {
     return {
       ...(isOn(0.03) ? { antiEntropyMs: null } : {}),
@@ -88,24 +87,24 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
     };
   }
 
-  /** What real nodes take minutes to hours to reach. */
+  /** Draws small limits, which real nodes would take minutes to hours to reach. */
   function drawLimits(): NodeLimits {
-    const isPatient = isOn(0.7);
+    const hasDefaultHotTime = isOn(0.7);
     return {
-      hotMaxMs: isPatient ? 60_000 : between(500, 5000),
+      hotMaxMs: hasDefaultHotTime ? 60_000 : between(500, 5000),
       retryMs: between(200, 3000),
-      exchangeMaxMs: between(1000, isCrowded ? 5000 : 30_000),
-      ...(isCrowded ? { maxOthers: nodes - 1 } : {}),
+      exchangeMaxMs: between(1000, hasSmallPeerTable ? 5000 : 30_000),
+      ...(hasSmallPeerTable ? { maxOthers: nodes - 1 } : {}),
       ...(isOn(0.15) ? { maxPieces: 1 + random.below(5) } : {}),
       ...(isOn(0.2) ? { maxNews: 1 + random.below(nodes) } : {}),
-      // The others wait for their turn, which may take as long as the longest.
-      ...(isPatient ? {} : { maxTold: 1 + random.below(20) }),
+      // Rumors above this limit wait for their turn, which may take up to `hotMaxMs`.
+      ...(hasDefaultHotTime ? {} : { maxTold: 1 + random.below(20) }),
       ...(isOn(0.2) ? { maxSupplied: 20 + random.below(100) } : {}),
     };
   }
 
   function drawFaults(): GossipFaults {
-    const some = (max: number) => isOn(0.5) ? 1 + random.below(max) : 0;
+    const maybeUpTo = (max: number) => isOn(0.5) ? 1 + random.below(max) : 0;
     const delayMinMs = isOn() ? between(0.1, 1) : between(1, probeIntervalMs / 50);
     return {
       delayMinMs,
@@ -116,24 +115,24 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
       duplicateRate: isOn(0.5) ? between(0, 0.5) : 0,
       reorderRate: isOn(0.5) ? between(0, 0.3) : 0,
       strangerRate: drawStrangerRate(seed),
-      clogs: some(6),
+      clogs: maybeUpTo(6),
       clogMaxMs: 5000,
-      partitions: some(3),
+      partitions: maybeUpTo(3),
       partitionMaxMs: between(500, 10_000),
       partitionModes: PARTITION_MODES,
-      linkCuts: some(10),
-      pauses: some(4),
+      linkCuts: maybeUpTo(10),
+      pauses: maybeUpTo(4),
       pauseMaxMs: isOn() ? 3000 : between(100, 15_000),
       bufferBytes: isOn(0.8) ? NO_GOSSIP_FAULTS.bufferBytes : 500 + random.below(20_000),
-      crashes: some(6),
-      outages: some(2),
+      crashes: maybeUpTo(6),
+      outages: maybeUpTo(2),
       outageShare: 0.3,
-      leaves: some(3),
+      leaves: maybeUpTo(3),
       downMaxMs: isOn(0.5) ? between(1, 1000) : between(1000, 5000),
-      gone: some(2),
+      gone: maybeUpTo(2),
       silentRate: isOn(0.2) ? between(0, 1) : isOn(0.5) ? 1 : 0,
       namesakes: isOn(0.15) ? 1 : 0,
-      visitors: isCrowded ? 1 + random.below(5) : 0,
+      visitors: hasSmallPeerTable ? 1 + random.below(5) : 0,
       setBackRate: isOn(0.3) ? between(0, 1) : 0,
       moveRate: isOn(0.3) ? between(0, 1) : 0,
       seedMoveRate: 0,

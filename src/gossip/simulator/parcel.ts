@@ -1,49 +1,47 @@
 /**
- * A message on its way through a simulated network. Encoding and decoding take longer than all that
- * nodes do with messages, so only some travel as bytes; the others as they are.
- *
- * @module
+ * A message in flight in the simulated network. Encoding and decoding take longer than the protocol
+ * itself, so only some messages are encoded.
  */
 
+import { sumBy } from "../../core/protocol/sum.ts";
 import type { GossipMessage, Rumor } from "../protocol/messages.ts";
 import { decodeGossip, encodeGossip } from "../wire/gossip_messages.ts";
 
-/** One message in so many travels as bytes. A prime, lest some kind never does. */
+/** Encode every Nth message. N is prime so that every message type gets encoded. */
 const ENCODED_EVERY = 13;
 
-/** About how many bytes a message takes, a record of a member, and a number or two. */
+/** The approximate sizes of a message header, a member record, and one or two numbers. */
 const HEAD_BYTES = 40;
 const RECORD_BYTES = 24;
 const ENTRY_BYTES = 8;
 
-/** A message that was sent. */
 export interface Parcel {
   readonly content: GossipMessage | Uint8Array;
-  /** At least about. */
+  /** The size, which is estimated if the message isn't encoded. */
   readonly bytes: number;
 }
 
-/** Packs the message with this number, counted from any. */
+/** Wraps a message, and encodes it if its sequence number is a multiple of `ENCODED_EVERY`. */
 export function pack(message: GossipMessage, number: number): Parcel {
-  if (number % ENCODED_EVERY !== 0) return { content: message, bytes: sizeOf(message) };
+  if (number % ENCODED_EVERY !== 0) return { content: message, bytes: estimateSize(message) };
   const content = encodeGossip(message);
   return { content, bytes: content.length };
 }
 
-/** What was sent; null if it is malformed. */
+/** Returns the message; null if it is malformed. */
 export function unpack({ content }: Parcel): GossipMessage | null {
   return content instanceof Uint8Array ? decodeGossip(content) : content;
 }
 
-function sizeOf(message: GossipMessage): number {
-  return HEAD_BYTES + RECORD_BYTES * message.news.length + bodySizeOf(message);
+function estimateSize(message: GossipMessage): number {
+  return HEAD_BYTES + RECORD_BYTES * message.news.length + estimateBodySize(message);
 }
 
-function bodySizeOf(message: GossipMessage): number {
+function estimateBodySize(message: GossipMessage): number {
   switch (message.type) {
     case "push":
     case "supply":
-      return message.rumors.reduce((sum, rumor) => sum + rumorSizeOf(rumor), 0);
+      return sumBy(message.rumors, estimateRumorSize);
     case "offer":
       return ENTRY_BYTES * message.rumors.length;
     case "feedback":
@@ -53,7 +51,7 @@ function bodySizeOf(message: GossipMessage): number {
     case "inquiry":
       return ENTRY_BYTES * message.seqs.length;
     case "digest":
-      return message.entries.reduce((sum, { pieces }) => sum + ENTRY_BYTES * pieces.length, 0);
+      return sumBy(message.entries, ({ pieces }) => ENTRY_BYTES * pieces.length);
     case "welcome":
       return RECORD_BYTES * message.members.length;
     default:
@@ -61,6 +59,6 @@ function bodySizeOf(message: GossipMessage): number {
   }
 }
 
-function rumorSizeOf({ text }: Rumor): number {
+function estimateRumorSize({ text }: Rumor): number {
   return 2 * ENTRY_BYTES + text.length;
 }

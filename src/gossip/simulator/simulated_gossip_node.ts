@@ -1,8 +1,6 @@
 /**
- * A machine of a simulated gossip network: its clock, and at times a process on it, which is the
- * real protocol behind the real codec. Only the clock outlives a process.
- *
- * @module
+ * Simulates one machine of a gossip network: its clock, and its process, which runs the real
+ * protocol and codec. Only the clock survives a restart.
  */
 
 import type { NodeRun, RumorHeard, SaidRumor } from "../history/gossip_history.ts";
@@ -18,20 +16,20 @@ import { RumorPacker } from "../protocol/rumor_packer.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import type { GossipMaker, GossipSimulationOptions } from "./gossip_simulation_options.ts";
-import type { GossipSimulation } from "./gossip_simulation.ts";
 import { ExchangeRecorder } from "./exchange_recorder.ts";
 import { type Parcel, unpack } from "./parcel.ts";
 import {
   type MachineProcess,
   SimulatedMachine,
 } from "../../simulation/simulator/simulated_machine.ts";
+import type { GossipWorld } from "./gossip_world.ts";
 
 const PACKER = new RumorPacker();
 
 const PORT = 7000;
 
-/** The stream of a process's own settings. */
-const MIXED = 1;
+/** The label of the random stream for a process's individual settings. */
+const SETTINGS_STREAM = 1;
 
 /** A running process notices within this time that the machines file has changed. */
 const READ_AGAIN_MS: Millis = 2000;
@@ -39,98 +37,97 @@ const READ_AGAIN_MS: Millis = 2000;
 /** A running process resolves a silent host name again within this time. */
 const RESOLVE_AGAIN_MS: Millis = 4000;
 
-/** A node's name. */
 function nodeName(node: ProcessId): string {
   return `n${node}`;
 }
 
-/** Its address, after it has moved so many times. */
+/** Returns a node's address after `moves` moves. */
 function nodeAddress(node: ProcessId, moves: number): string {
   return `${nodeName(node)}:${PORT + moves}`;
 }
 
-/** The node with this name or at this address. */
+/** Returns the node with this name or address. */
 export function nodeOf(nameOrAddress: string): ProcessId {
   return parseInt(nameOrAddress.slice(1), 10);
 }
 
-/** A rumor as the observer names it. */
+/** Converts a rumor's ID to the form that the history uses. */
 export function saidRumor({ origin, run, seq }: RumorId): SaidRumor {
   return { origin: nodeOf(origin), run, seq };
 }
 
 /** How a machine's processes start. */
 export interface NodeStart {
-  /** The one other node that each process knows; null if it knows none. */
+  /** The one other node that each process knows at its start; null for a founder. */
   readonly contact: ProcessId | null;
-  /** Whether no other node starts with its address. */
+  /** Whether no other node uses this one as its contact. */
   readonly mayMove: boolean;
-  /** The node whose name its processes have by mistake; null for a name of its own. */
+  /** The node whose name this machine's processes reuse; null if the machine has its own name. */
   readonly namesake: SimulatedGossipNode | null;
 }
 
-/** A running process. */
 interface Process extends MachineProcess<GossipNode> {
   readonly run: number;
-  /** All it has heard, its own included. */
+  /** All rumors that the process has received, including its own. */
   readonly heard: HeardRumors;
   readonly exchanges: ExchangeRecorder;
   readonly beganAt: Millis;
-  /** Its user's rumors. */
+  /** The number of rumors that its user has started. */
   said: number;
-  /** Whether others answer it, so that it can wait for them before it leaves. */
+  /** Whether other nodes acknowledge its rumors, so that it can wait for them before it leaves. */
   readonly isPatient: boolean;
 }
 
-/** A machine. */
-export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipSimulation, Process> {
+export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorld, Process> {
   readonly #start: NodeStart;
   #moves = 0;
-  /** When its host name last got a new IP address, and when all running processes will know. */
+  /**
+   * When the host name last got a new IP address, and by when all running processes have resolved
+   * it.
+   */
   #ipChange = { at: -Infinity, knownAt: -Infinity };
   #incarnation = 0;
   #isOn = true;
-  /** How it hears rumors right now. */
-  #hearing: RumorHeard["by"] | "nothing" = "nothing";
+  /** The way in which rumors arrive in the current turn. */
+  #arrivalKind: RumorHeard["by"] | "nothing" = "nothing";
 
-  constructor(world: GossipSimulation, random: Random, self: ProcessId, start: NodeStart) {
+  constructor(world: GossipWorld, random: Random, self: ProcessId, start: NodeStart) {
     super(world, random, self, 1 + random.between(-0.5, 0.5) * world.options.faults.driftRate);
     this.#start = start;
   }
 
-  /** Where its process is, or was. */
+  /** The address of the current or latest process. */
   get address(): string {
     return nodeAddress(this.self, this.#moves);
   }
 
-  /** The process; null if none runs. */
+  /** The process's identity; null if no process is running. */
   get run(): NodeRun | null {
     return this.process === null ? null : { node: this.self, run: this.process.run };
   }
 
-  /** The process status; null if none runs. */
   get status(): GossipStatus | null {
     return this.process?.node.status ?? null;
   }
 
-  /** The rumors the process keeps. */
+  /** The rumors that the process keeps. */
   get kept(): readonly Rumor[] {
     return this.process?.node.rumors ?? [];
   }
 
-  /** All the process has heard. */
+  /** All rumors that the process has received. */
   get heard(): HeardRumors | null {
     return this.process?.heard ?? null;
   }
 
-  /** The nodes that the process takes for up, itself included, in numerical order. */
+  /** The nodes that the process considers up, including itself, in numerical order. */
   get up(): ProcessId[] {
     const members = this.process?.node.members ?? [];
     return members.filter(({ state }) => state === "alive" || state === "suspect")
       .map(({ name }) => nodeOf(name)).sort((one, other) => one - other);
   }
 
-  /** Starts a process if none runs. */
+  /** Starts a process, unless one is running. */
   start(): void {
     if (this.process !== null) return;
     this.#isOn = true;
@@ -148,7 +145,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipSimu
     if (!isFirst) this.#move();
     const { address } = this;
     const identity = { name: nodeName(namesake?.self ?? self), address };
-    const mixed = drawMixed(options, this.random.fork(run, MIXED));
+    const mixed = drawMixed(options, this.random.fork(run, SETTINGS_STREAM));
     const makeNode: GossipMaker = options.makeNode ?? ((...gossip) => new GossipNode(...gossip));
     const exchanges = new ExchangeRecorder(self, this.world.time, this.clock);
     this.world.exchanges.push(exchanges);
@@ -158,17 +155,17 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipSimu
       this.random.fork(run),
       now,
     );
-    const isPatient = options.wantsReceipts ||
+    const awaitsAcks = options.wantsReceipts ||
       (options.mixedRate === 0 && options.reaction === "feedback");
-    const heard = new HeardRumors(options.maxPieces ?? Infinity);
+    const onRumor = new HeardRumors(options.maxPieces ?? Infinity);
     this.began({
       node,
       run,
-      heard,
+      heard: onRumor,
       exchanges,
       beganAt: this.world.time.nowMs,
       said: 0,
-      isPatient,
+      isPatient: awaitsAcks,
       tickAt: Infinity,
       isLeaving: false,
     });
@@ -176,7 +173,9 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipSimu
     this.#join();
   }
 
-  /** Starts a process at a new address, and tells it of this node. No machines file is updated. */
+  /**
+   * Starts a process at a new address, which joins through `contact`. No machines file is updated.
+   */
   startElsewhere(contact: ProcessId): void {
     this.#moves++;
     this.world.counts.moved++;
@@ -188,11 +187,11 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipSimu
   #move(): void {
     const { world, random } = this;
     const { faults, faultPeriodMs } = world.options;
-    const strikes = (rate: number) => rate > 0 && world.isFaultPeriod && random.chance(rate);
-    if (this.#start.mayMove ? random.chance(faults.moveRate) : strikes(faults.seedMoveRate)) {
+    const occurs = (rate: number) => rate > 0 && world.isFaultPeriod && random.chance(rate);
+    if (this.#start.mayMove ? random.chance(faults.moveRate) : occurs(faults.seedMoveRate)) {
       this.#moves++;
       if (!this.#start.mayMove) world.seedMoved(this.self);
-    } else if (strikes(faults.ipChangeRate)) {
+    } else if (occurs(faults.ipChangeRate)) {
       const at = world.time.nowMs;
       const knownAt = Math.min(faultPeriodMs, at + random.between(0, RESOLVE_AGAIN_MS));
       this.#ipChange = { at, knownAt };
@@ -206,7 +205,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipSimu
     this.enter((gossip, now) => gossip.join({ name: nodeName(contact), address }, now));
   }
 
-  /** The machines file has a new address for this node. */
+  /** Called when the machines file has a new address for `seed`. */
   fileChanged(seed: ProcessId): void {
     const { process, world } = this;
     if (process === null || this.#start.contact !== seed) return;
@@ -215,31 +214,35 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipSimu
     });
   }
 
-  /** Whether its process still sends datagrams to an earlier IP address of the other machine. */
+  /**
+   * Returns whether this process still sends datagrams to a former IP address of the other machine.
+   */
   hasOldIpOf(other: SimulatedGossipNode): boolean {
     const { at, knownAt } = other.#ipChange;
     return this.world.time.nowMs < knownAt && this.process !== null && this.process.beganAt < at;
   }
 
-  /** From now on, its process need not start anti-entropy. */
+  /** Records that the process is no longer expected to start anti-entropy. */
   endLog(): void {
     if (this.isPaused) this.process?.exchanges.add({ step: "resumed" });
     this.process?.exchanges.add({ step: "stopped" });
   }
 
-  /** Whether the machine is up, so that it refuses connections if no process runs. */
+  /**
+   * Whether the machine is up, in which case it refuses connections while no process is running.
+   */
   get isOn(): boolean {
     return this.#isOn;
   }
 
-  /** Ends the process, and in some cases stops its machine. */
+  /** Kills the process, and sometimes its machine. */
   crash(): void {
     if (this.process === null) return;
     this.#isOn = !this.random.chance(this.world.options.faults.silentRate);
     this.ended("crash");
   }
 
-  /** Tells the process to leave. */
+  /** Makes the process leave gracefully. */
   leave(): void {
     if (!this.isUp) return;
     this.process!.isLeaving = true;
@@ -249,28 +252,29 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipSimu
 
   // --- input
 
-  /** Takes in a message to this address. Returns false if no process is there. */
-  receive(parcel: Parcel, address: string): boolean {
+  /** Receives a message for this address. Returns false if no process is there. */
+  receive(packet: Parcel, address: string): boolean {
     if (this.process === null || address !== this.address) return false;
-    if (!this.hasRoom(parcel.bytes)) return true;
-    const message = unpack(parcel);
+    if (!this.hasRoom(packet.bytes)) return true;
+    const message = unpack(packet);
     const { exchanges } = this.process;
     if (message === null) this.world.defect("a message is malformed");
-    else this.#hear(hearingOf(message), (gossip, now) => exchanges.deliver(message, gossip, now));
+    else {this.#receiveAs(arrivalKind(message), (gossip, now) =>
+        exchanges.deliver(message, gossip, now));}
     return true;
   }
 
-  /** A check's connection was accepted or refused. */
+  /** Reports the outcome of a connection attempt to the protocol. */
   checked(address: string, isAccepted: boolean): void {
     if (!isAccepted) this.world.counts.refused++;
     this.enter((gossip, now) => gossip[isAccepted ? "accepted" : "refused"](address, now));
   }
 
-  /** Its user says something. */
+  /** Starts a rumor. */
   say(text: string): void {
     const process = this.process;
     if (process === null) return;
-    this.#hear("self", (gossip, now) => {
+    this.#receiveAs("self", (gossip, now) => {
       if (process.isLeaving) return;
       const { run } = process;
       const seq = ++process.said;
@@ -280,12 +284,15 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipSimu
     });
   }
 
-  /** Gives the process input through which it may hear rumors. */
-  #hear(by: RumorHeard["by"] | "nothing", input: (gossip: GossipNode, now: Millis) => void): void {
+  /** Passes input to the protocol, and attributes any resulting rumors to `by`. */
+  #receiveAs(
+    by: RumorHeard["by"] | "nothing",
+    input: (gossip: GossipNode, now: Millis) => void,
+  ): void {
     this.enter((gossip, now) => {
-      this.#hearing = by;
+      this.#arrivalKind = by;
       input(gossip, now);
-      this.#hearing = "nothing";
+      this.#arrivalKind = "nothing";
     });
   }
 
@@ -294,27 +301,29 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipSimu
   #outbox(run: number, exchanges: ExchangeRecorder): GossipOutbox {
     const step = (action: () => void) => {
       if (this.process !== null && this.process.run !== run) return;
-      // A node may act while being constructed, but not between two turns.
-      if (!this.isInTurn && this.process !== null) this.world.defect("a call back");
+      // A node may produce output during its construction, but not between turns.
+      if (!this.isInTurn && this.process !== null) {
+        this.world.defect("the protocol produced output outside a turn");
+      }
       action();
     };
-    const who = { node: this.self, run };
+    const nodeRun = { node: this.self, run };
     return {
-      send: (address, message) => step(() => this.#send(who, address, message)),
+      send: (address, message) => step(() => this.#send(nodeRun, address, message)),
       check: (address) => step(() => this.world.check(this.self, address)),
-      heard: (rumor) => step(() => this.#heard(who, rumor)),
+      heard: (rumor) => step(() => this.#onRumor(nodeRun, rumor)),
       peer: (name, isUp, address) =>
         step(() => {
           exchanges.add({ step: "peer", address, isUp });
-          this.world.observe({ event: "peer", ...who, other: nodeOf(name), isUp });
+          this.world.observe({ event: "peer", ...nodeRun, other: nodeOf(name), isUp });
         }),
-      displaced: (address) => step(() => this.#displaced(address)),
+      displaced: (address) => step(() => this.#onDisplaced(address)),
       left: () => step(() => this.ended("leave")),
     };
   }
 
-  /** Another process has the same name: this one gives way. */
-  #displaced(address: string): void {
+  /** Stops the process, because another one has the same name. */
+  #onDisplaced(address: string): void {
     if (this.world.options.faults.namesakes === 0) {
       return this.world.defect(`node ${this.self} was displaced by ${address}`);
     }
@@ -322,28 +331,28 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipSimu
     this.ended("crash");
   }
 
-  #send(who: NodeRun, address: string, message: GossipMessage): void {
+  #send(nodeRun: NodeRun, address: string, message: GossipMessage): void {
     if (message.type === "offer") {
-      for (const rumor of message.rumors) this.world.told(who, rumor);
+      for (const rumor of message.rumors) this.world.recordSend(nodeRun, rumor);
     } else if (message.type === "push") {
       for (const rumor of message.rumors) {
-        if (!PACKER.isLarge(rumor)) this.world.told(who, rumor);
+        if (!PACKER.isLarge(rumor)) this.world.recordSend(nodeRun, rumor);
       }
     }
     this.process?.exchanges.sent(address, message);
     this.world.transmit(this.self, address, message);
   }
 
-  #heard(who: NodeRun, rumor: Rumor): void {
-    const by = this.#hearing;
+  #onRumor(nodeRun: NodeRun, rumor: Rumor): void {
+    const by = this.#arrivalKind;
     if (by === "nothing") {
-      this.world.defect(`node ${this.self} heard a rumor from nobody`);
+      this.world.defect(`node ${this.self} reported a rumor that it hadn't received`);
       return;
     }
     const said = saidRumor(rumor);
     this.process!.heard.add(said);
     this.process!.exchanges.heard(rumor);
-    this.world.observe({ event: "heard", ...who, rumor: said, text: rumor.text, by });
+    this.world.observe({ event: "heard", ...nodeRun, rumor: said, text: rumor.text, by });
   }
 
   protected override goOn(): void {
@@ -351,27 +360,27 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipSimu
     super.goOn();
   }
 
-  /** Follows every turn. */
+  /** Called after every turn. */
   protected override setTimer(): void {
     this.process?.exchanges.turnEnded(this.process.node);
     super.setTimer();
   }
 
-  protected override ended(why: "crash" | "leave"): void {
+  protected override ended(cause: "crash" | "leave"): void {
     this.endLog();
-    const { run, isPatient } = this.process!;
-    super.ended(why);
-    const isGoodbye = why === "leave" && isPatient;
+    const { run, isPatient: awaitsAcks } = this.process!;
+    super.ended(cause);
+    const isGoodbye = cause === "leave" && awaitsAcks;
     this.world.observe({ event: "ended", node: this.self, run, isGoodbye });
-    this.world.ended(this.self);
+    this.world.onExit(this.self);
   }
 }
 
-function hearingOf({ type }: GossipMessage): RumorHeard["by"] | "nothing" {
+function arrivalKind({ type }: GossipMessage): RumorHeard["by"] | "nothing" {
   return type === "push" ? "rumor" : type === "supply" ? "supply" : "nothing";
 }
 
-/** Settings that a process has of its own. */
+/** Draws the settings in which a process differs from the others. */
 function drawMixed(
   { mixedRate }: GossipSimulationOptions,
   random: Random,

@@ -28,7 +28,7 @@ export interface RingBug {
 /** The comment on each bug states what the real protocol does instead. */
 const BUGS: readonly RingBug[] = [
   {
-    // Correct: `start` creates a token only with the votes of a majority in a new epoch.
+    // correct: `start` creates a token only with the votes of a majority in a new epoch.
     name: "start-twice",
     explanation:
       "each start creates a token immediately, without asking the other nodes, so a second start " +
@@ -37,7 +37,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: (...args) => new StartsWithoutElection(...args),
   },
   {
-    // Correct: `unlock` does nothing at a node that doesn't hold the lock.
+    // correct: `unlock` does nothing at a node that doesn't hold the lock.
     name: "unlock-forges",
     explanation:
       "unlock passes the token on even if the node doesn't have it, so a node that stops " +
@@ -46,7 +46,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: (...args) => new UnlockForgesToken(...args),
   },
   {
-    // Correct: a new token needs the votes of a majority of all machines.
+    // correct: a new token needs the votes of a majority of all machines.
     name: "regenerate-without-quorum",
     explanation:
       "a node that suspects a lost token creates a new one with only its own vote, so two such " +
@@ -55,7 +55,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: withRules({ votesNeeded: () => 1 }),
   },
   {
-    // Correct: a token of a lower epoch is discarded.
+    // correct: a token of a lower epoch is discarded.
     name: "no-epoch",
     explanation:
       "nodes ignore the epoch of a token, so a token that was presumed lost keeps circulating " +
@@ -64,7 +64,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: withRules({ isDead: () => false }),
   },
   {
-    // Correct: if the successor is silent, a token of a higher epoch is created.
+    // correct: if the successor is silent, a token of a higher epoch is created.
     name: "skip-silent-successor",
     explanation:
       "if the next member doesn't acknowledge the token, it is sent to the one after that, so " +
@@ -73,7 +73,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: withRules({ afterSilence: "skip" }),
   },
   {
-    // Correct: a token that is no newer than the last one is acknowledged and dropped.
+    // correct: a token that is no newer than the last one is acknowledged and dropped.
     name: "duplicate-token-taken",
     explanation:
       "a token that arrives again, because the network duplicated it or its acknowledgement was " +
@@ -82,7 +82,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: (...args) => new AcceptsDuplicateToken(...args),
   },
   {
-    // Correct: only the incarnation to which a token was sent accepts it.
+    // correct: only the incarnation to which a token was sent accepts it.
     name: "token-to-anybody",
     explanation:
       "a restarted node accepts a token that was sent to its previous process, which may have " +
@@ -91,7 +91,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: (...args) => new AcceptsPredecessorsToken(...args),
   },
   {
-    // Correct: a vote is made durable before it is sent.
+    // correct: a vote is made durable before it is sent.
     name: "vote-forgotten",
     explanation:
       "votes don't survive a restart, so a node can vote for two candidates in the same epoch, " +
@@ -100,7 +100,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: withOutbox(() => ({ store: () => {} })),
   },
   {
-    // Correct: a vote is made durable before it is sent.
+    // correct: a vote is made durable before it is sent.
     name: "promise-before-vote",
     explanation:
       "votes are stored only after they were sent, so a node that crashes in between can vote " +
@@ -119,7 +119,7 @@ const BUGS: readonly RingBug[] = [
     }),
   },
   {
-    // Correct: after a crash, a node doesn't vote for the length of a lease.
+    // correct: after a crash, a node doesn't vote for the length of a lease.
     name: "no-quarantine",
     explanation:
       "a node that was killed votes as soon as it restarts, though it may have just promised to " +
@@ -128,7 +128,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: (options, ...rest) => new TokenRing({ ...options, isQuarantined: false }, ...rest),
   },
   {
-    // Correct: after a leave, a node doesn't vote until all its earlier support has expired.
+    // correct: after a leave, a node doesn't vote until all its earlier support has expired.
     name: "leave-forgets-support",
     explanation:
       "a node that left gracefully votes as soon as it restarts, though it promised to support " +
@@ -138,7 +138,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: (...args) => new ForgetsSupportOnLeave(...args),
   },
   {
-    // Correct: the holder uses the lock only while its lease is valid. The bug resembles locks that
+    // correct: the holder uses the lock only while its lease is valid. The bug resembles locks that
     // are built on ephemeral keys.
     name: "no-lease",
     explanation:
@@ -152,7 +152,7 @@ const BUGS: readonly RingBug[] = [
     })),
   },
   {
-    // Correct: the lease runs from when the request was sent.
+    // correct: the lease runs from when the request was sent.
     name: "lease-from-answer",
     explanation:
       "a lease is counted from the time of the answers instead of the request, so when answers " +
@@ -161,7 +161,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: (...args) => new CountsLeaseFromAnswer(...args),
   },
   {
-    // Correct: the holder counts its lease 2 % shorter than the support behind it.
+    // correct: the holder counts its lease 2 % shorter than the support behind it.
     name: "lease-without-drift",
     explanation:
       "a lease is counted as long as the majority's promise, without a margin, so it outlasts " +
@@ -170,7 +170,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: (...args) => new IgnoresClockDrift(...args),
   },
   {
-    // Correct: after a sleep, answers to earlier requests are ignored.
+    // correct: after a sleep, answers to earlier requests are ignored.
     name: "lease-after-sleep",
     explanation:
       "a machine that has slept treats the answers that arrived meanwhile as new, so it grants " +
@@ -179,7 +179,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: (...args) => new TrustsAnswersAfterSleep(...args),
   },
   {
-    // Correct: a fencing number consists of the epoch and the grant's number within it.
+    // correct: a fencing number consists of the epoch and the grant's number within it.
     name: "fence-restarts",
     explanation:
       "fencing numbers count the grants of one token, and start again with the next token, so a " +
@@ -190,7 +190,7 @@ const BUGS: readonly RingBug[] = [
     })),
   },
   {
-    // Correct: a candidate requests votes only after a majority has agreed in a pre-vote.
+    // correct: a candidate requests votes only after a majority has agreed in a pre-vote.
     name: "no-pre-vote",
     explanation:
       "a candidate gets votes although it can't hear them, and its voters wait for it each time " +
@@ -199,7 +199,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: withRules({ hasPreVote: false }),
   },
   {
-    // Correct: a node that no majority answers releases the token.
+    // correct: a node that no majority answers releases the token.
     name: "no-check-quorum",
     explanation:
       "a node keeps the token although no majority answers it, so a node that can send but not " +
@@ -208,7 +208,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: withRules({ hasCheckQuorum: false }),
   },
   {
-    // Correct: the token goes to the next member that answers.
+    // correct: the token goes to the next member that answers.
     name: "token-to-deaf",
     explanation:
       "the token is passed to the next member even if that member doesn't answer, so it is lost " +
@@ -217,7 +217,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: withRules({ checksSuccessor: false }),
   },
   {
-    // Correct: a node has a quorum only if a majority answers it.
+    // correct: a node has a quorum only if a majority answers it.
     name: "one-way-quorum",
     explanation:
       "a node treats the quorum of the token's owner as its own, so a node that no other can " +
@@ -226,7 +226,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: (...args) => new TrustsOwnersQuorum(...args),
   },
   {
-    // Correct: a rejected datagram counts only as lost.
+    // correct: a rejected datagram counts only as lost.
     name: "rejected-means-dead",
     explanation:
       "a machine whose port rejects datagrams is presumed dead and excluded from the majority, " +
@@ -235,7 +235,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: (...args) => new PresumesRejectingDead(...args),
   },
   {
-    // Correct: a node with a new list waits until a majority of the previous list has it too.
+    // correct: a node with a new list waits until a majority of the previous list has it too.
     name: "previous-list-ignored",
     explanation:
       "a node with a new machines file doesn't wait for a majority of the previous one, so " +
@@ -244,7 +244,7 @@ const BUGS: readonly RingBug[] = [
     makeRing: withChangedList(({ history }) => ({ history: { ...history!, previous: [] } })),
   },
   {
-    // Correct: the epochs of a new list continue above those of the previous list.
+    // correct: the epochs of a new list continue above those of the previous list.
     name: "new-list-forgets-epochs",
     explanation:
       "a node with a new machines file forgets its votes, so fencing numbers start again when a " +
@@ -256,7 +256,7 @@ const BUGS: readonly RingBug[] = [
     })),
   },
   {
-    // Correct: a node reports from the new list only after its support for the old list's token has
+    // correct: a node reports from the new list only after its support for the old list's token has
     // expired.
     name: "new-list-forgets-support",
     explanation:

@@ -1,0 +1,31 @@
+/** The view of a gossip simulation that its machines share. */
+
+import type { ProcessId } from "../../core/protocol/process.ts";
+import type { FaultSpans } from "../../simulation/simulator/fault_spans.ts";
+import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
+import type { Untimed } from "../../simulation/simulator/world_simulation.ts";
+import type { ExchangeLog } from "../history/exchange_steps.ts";
+import type { GossipEvent, NodeRun } from "../history/gossip_history.ts";
+import type { GossipMessage, RumorId } from "../protocol/messages.ts";
+import type { GossipFaultCounts } from "./gossip_faults.ts";
+import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
+
+/** A run in progress. `GossipSimulation` implements and documents these members. */
+export interface GossipWorld {
+  readonly options: GossipSimulationOptions;
+  readonly time: VirtualTime;
+  readonly spans: FaultSpans;
+  readonly counts: GossipFaultCounts;
+  readonly exchanges: ExchangeLog[];
+  readonly isFaultPeriod: boolean;
+  addressOf(node: ProcessId): string;
+  seedMoved(seed: ProcessId): void;
+  newRun(): number;
+  observe(observation: Untimed<GossipEvent>): void;
+  recordSend(sender: NodeRun, id: RumorId): void;
+  begun(node: ProcessId): void;
+  transmit(from: ProcessId, address: string, message: GossipMessage): void;
+  check(from: ProcessId, address: string): void;
+  onExit(self: ProcessId): void;
+  defect(description: string): void;
+}
