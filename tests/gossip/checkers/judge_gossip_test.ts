@@ -169,7 +169,7 @@ Deno.test("another process of the node may hear it again", () => {
 
 Deno.test("a rumor is heard that nobody has said, or has said so, or as somebody's own", () => {
   assert.deepEqual(new Story().hear(1, rumor(0)).judge({ settledAt: Infinity }), [
-    "intact: node 1 heard rumor 1 of node 0 (process 10) at 0.001 s, which nobody had said",
+    "intact: node 1 heard rumor 1 of node 0 (process 10) at 0.001 s, which no node had said",
   ]);
   const [changed] = new Story().say(0).hear(1, rumor(0), "0!").hear(2, rumor(0)).judge();
   assert.match(changed!, /^intact: node 1 heard rumor 1 of .* with a different text$/);
@@ -193,11 +193,11 @@ Deno.test("a list lacks something, has something else, or stands in another orde
     });
   assert.deepEqual(judge([rumor(0), rumor(1)]), []);
   assert.deepEqual(judge([rumor(1)]), [
-    "kept: at the end, the list of node 2 lacked rumor 1 of node 0 (process 10), though there was room " +
+    "kept: at the end, the list of node 2 was missing rumor 1 of node 0 (process 10), though there was room " +
     "for it",
   ]);
   assert.deepEqual(judge([rumor(1), rumor(0)]), [
-    "kept: at the end, the list of node 2 had rumor 1 of node 1 (process 11) in place 1, where " +
+    "kept: at the end, the list of node 2 had rumor 1 of node 1 (process 11) at position 1, where " +
     "rumor 1 of node 0 (process 10) should be",
   ]);
   assert.match(judge([rumor(0), rumor(1), rumor(2)])[0]!, /^kept: .* where nothing should be$/);
@@ -211,7 +211,7 @@ Deno.test("a list drops the oldest where it is too short, and no others", () => 
       knowledge: [0, 1, 2].map((node) => story.knowledge(node, { kept })),
     });
   assert.deepEqual(judge([rumor(1), rumor(2)], { keepRumors: 2 }), []);
-  assert.match(judge([rumor(2)], { keepRumors: 2 })[0]!, /^kept: .* lacked rumor 1 of node 1/);
+  assert.match(judge([rumor(2)], { keepRumors: 2 })[0]!, /^kept: .* was missing rumor 1 of node 1/);
   assert.match(judge([rumor(0), rumor(1), rumor(2)], { keepRumors: 2 })[0]!, /which is too many$/);
   assert.deepEqual(judge([rumor(2)], { keepBytes: 300 }), []);
   assert.match(judge([rumor(1), rumor(2)], { keepBytes: 3 })[0]!, /had 2 rumors of 4 bytes, which/);
@@ -221,12 +221,15 @@ Deno.test("a coming is told twice, or a going of who never came, or of oneself",
   const story = new Story().peer(0, 1, true).peer(0, 1, false).peer(0, 1, true).peer(1, 0, true);
   assert.deepEqual(story.judge({ settledAt: 5 }), []);
   assert.deepEqual(story.peer(0, 1, true).judge({ settledAt: 6 }), [
-    "peers: node 0 was told at 0.005 s that node 1 is up, as it already was",
+    "peers: node 0 was notified at 0.005 s that node 1 is up, as it already was",
   ]);
   const [never] = new Story().peer(0, 1, false).judge({ settledAt: 6 });
-  assert.equal(never, "peers: node 0 was told at 0.001 s that node 1 is down, as it already was");
+  assert.equal(
+    never,
+    "peers: node 0 was notified at 0.001 s that node 1 is down, as it already was",
+  );
   const [itself] = new Story().peer(0, 0, true).judge({ settledAt: 6 });
-  assert.equal(itself, "peers: node 0 was told at 0.001 s that itself is up");
+  assert.equal(itself, "peers: node 0 was notified at 0.001 s that itself is up");
 });
 
 Deno.test("somebody comes or goes though all is well, is missing, or is there though gone", () => {
@@ -262,24 +265,24 @@ Deno.test("somebody still tells, or tells again", () => {
   const story = new Story().tellAll(0);
   const knowledge = [0, 1, 2].map((node) => story.knowledge(node, { hot: node }));
   assert.deepEqual(story.judge({ knowledge, stillAt: Infinity }), [
-    "silent: node 1 was still telling 1 rumor at the end, at 1 s",
+    "silent: node 1 was still spreading 1 rumor at the end, at 1 s",
   ]);
   story.tell(1, rumor(0), 1);
   assert.deepEqual(story.judge({ stillAt: 4 }), []);
   assert.deepEqual(story.judge({ stillAt: 3 }), [
-    "silent: node 1 told rumor 1 of node 0 (process 10) at 0.004 s, though all nodes had " +
+    "silent: node 1 sent rumor 1 of node 0 (process 10) at 0.004 s, though all nodes had " +
     "every rumor from 0.003 s on",
   ]);
 });
 
 Deno.test("a rumor is told too often by one, or by all", () => {
   assert.deepEqual(new Story().tellAll(0).tell(1, rumor(0), 11).judge(), [
-    "bounded: node 1 told rumor 1 of node 0 (process 10) 11 times, but at most 10 are allowed",
+    "bounded: node 1 sent rumor 1 of node 0 (process 10) 11 times, but at most 10 are allowed",
   ]);
   const story = new Story().tellAll(0);
   for (const node of [0, 1, 2]) story.tell(node, rumor(0), 7);
   assert.deepEqual(story.judge(), [
-    "bounded: all nodes together told rumor 1 of node 0 (process 10) 21 times, but at most 20 " +
+    "bounded: all nodes together sent rumor 1 of node 0 (process 10) 21 times, but at most 20 " +
     "are allowed",
   ]);
   // What was said before all was well may have cost more.
@@ -289,7 +292,10 @@ Deno.test("a rumor is told too often by one, or by all", () => {
 Deno.test("a violation says which rumor it is about, at whom and when", () => {
   const placesOf = (story: Story, change: Partial<GossipHistory> = {}) =>
     judgeGossip(story.history(change)).map(({ property, place: { message, processes, at } }) => [
-      ...[property, message, processes, at],
+      property,
+      message,
+      processes,
+      at,
     ]);
   const story = new Story().tellAll(0).hear(2, rumor(0)).say(1).peer(0, 1, true);
   const knowledge = [0, 1, 2].map((node) => story.knowledge(node, { kept: [rumor(node % 2)] }));
@@ -311,7 +317,8 @@ function randomHistory(random: Random): GossipHistory {
   const story = new Story();
   for (const node of [0, 1, 2]) if (random.chance(0.2)) story.say(node);
   for (let i = 0; i < 6; i++) {
-    const [node, other] = [random.below(3), random.below(3)];
+    const node = random.below(3);
+    const other = random.below(3);
     if (random.chance(0.7)) story.hear(node, rumor(random.chance(0.9) ? 0 : other));
     else story.peer(node, other, random.chance(0.7));
   }
@@ -389,18 +396,24 @@ Deno.test("a rumor reaches the last node too late, or never", () => {
   const story = acquainted().say(0).hear(1, rumor(0)).pass(7);
   assert.equal(paceOf(story.hear(2, rumor(0))), undefined);
   const late = acquainted().say(0).hear(1, rumor(0)).pass(9).hear(2, rumor(0));
-  assert.match(paceOf(late)!, /^rumor 1 of node 0 .* was said at .*, and the last node knew only/);
+  assert.match(
+    paceOf(late)!,
+    /^rumor 1 of node 0 .* was said at .*, and the last node learned of it only/,
+  );
   const never = acquainted().say(0).hear(2, rumor(0));
-  assert.match(paceOf(never)!, /, and node 1 still didn't know at 1 s, though 0.01 s are enough$/);
+  assert.match(
+    paceOf(never)!,
+    /, and node 1 still hadn't learned of it at 1 s, though the limit is 0.01 s$/,
+  );
 });
 
 Deno.test("who goes and comes must be noticed in time, by all that are still there", () => {
   const gone = () => acquainted().end(2).peer(0, 2, false);
-  assert.match(paceOf(gone())!, /^node 2 ended at .*, and node 1 still didn't know/);
-  assert.match(paceOf(gone().pass(9).peer(1, 2, false))!, /the last node knew only/);
+  assert.match(paceOf(gone())!, /^node 2 exited at .*, and node 1 still hadn't learned of it/);
+  assert.match(paceOf(gone().pass(9).peer(1, 2, false))!, /the last node learned of it only/);
   assert.equal(paceOf(gone().end(1).peer(0, 1, false)), undefined);
   const back = gone().peer(1, 2, false).begin(2).peer(2, 0, true).peer(2, 1, true).peer(0, 2, true);
-  assert.match(paceOf(back)!, /^node 2 started at .*, and node 1 still didn't know/);
+  assert.match(paceOf(back)!, /^node 2 started at .*, and node 1 still hadn't learned of it/);
   assert.equal(paceOf(back.peer(1, 2, true)), undefined);
 });
 
@@ -420,7 +433,10 @@ Deno.test("a node claims to have reached more or fewer than it has", () => {
     return checkMeasured(story.history({ knowledge, settledAt: 4 }))?.witness;
   };
   assert.equal(judge(2), undefined);
-  assert.match(judge(3)!, /^at the end, node 0 took rumor 1 .* to have reached 3 other nodes, but/);
+  assert.match(
+    judge(3)!,
+    /^at the end, node 0 counted rumor 1 .* as having reached 3 other nodes, but/,
+  );
   assert.match(judge(1)!, /to have reached 1 other nodes, but it was heard by 2$/);
 });
 
@@ -470,7 +486,7 @@ Deno.test("a digest must get the oldest lacking rumors that fit, and a reply onl
   assert.match(judge(0, [2, 3], true), /didn't supply the oldest/);
   assert.match(judge(0, [1, 2], false), /said that there are no more/);
   assert.match(judge(3, [], false, digestOf(3, false)), /prolonged an exchange/);
-  assert.match(judge(4, [], false), /didn't ask for the rumors/);
+  assert.match(judge(4, [], false), /didn't ask its partner for the rumors/);
   assert.match(judge(4, [], false, digestOf(3, true)), /replied with a question/);
   assert.match(judge(4, [], false, digestOf(2, false)), /listed 2 of its 3 rumors/);
   assert.match(judge(4, [], false, digestOf(4, false)), /that it hadn't heard/);

@@ -32,7 +32,10 @@ ioTest(`with 20 % loss and a partition that heals, all have all that was said${s
     network.runProcess(
       network.words(
         names[i]!,
-        ...["--json", "--quiet", "--link", "loss=20%"],
+        "--json",
+        "--quiet",
+        "--link",
+        "loss=20%",
         ...i === 0 ? [] : ["--peers", names[i - 1]!],
       ),
       { prefix },

@@ -20,9 +20,25 @@ import { ioTest } from "../../permissions.ts";
 
 const REPORT: GossipReport = {
   unheard: 0,
-  ...{ heard: 0, kept: 0, hot: 0, up: 0, down: 0, meanHops: 0, maxHops: 0, measures: [] },
-  ...{ rumorsSent: 0, duplicates: 0, supplied: 0, messagesSent: 0, peers: [], sought: [] },
-  ...{ datagrams: 0, frames: 0, bytes: 0, unsent: 0, malformed: 0 },
+  heard: 0,
+  kept: 0,
+  hot: 0,
+  up: 0,
+  down: 0,
+  meanHops: 0,
+  maxHops: 0,
+  measures: [],
+  rumorsSent: 0,
+  duplicates: 0,
+  supplied: 0,
+  messagesSent: 0,
+  peers: [],
+  sought: [],
+  datagrams: 0,
+  frames: 0,
+  bytes: 0,
+  unsent: 0,
+  malformed: 0,
   refused: {},
 };
 
@@ -36,7 +52,12 @@ function sessionOf(peers: GossipReport["peers"] = []) {
   const streams = new FakeStreams();
   const did: string[] = [];
   const rumor: Rumor = {
-    ...{ origin: "a", run: 255, seq: 1, text: "x", wantsReceipt: true, hops: 0 },
+    origin: "a",
+    run: 255,
+    seq: 1,
+    text: "x",
+    wantsReceipt: true,
+    hops: 0,
   };
   const node: GossipPort = {
     join: (name, { port }) => void did.push(`join ${name} ${port}`),
@@ -187,7 +208,8 @@ Deno.test("a session answers each command once", () => {
 
 Deno.test("who has only addresses of another family can't be added", () => {
   const machines = ["::1", "127.0.0.1", "::2", "host"].map((host, i) => ({
-    ...{ name: "abcd"[i]!, address: { host, port: 7000 + i } },
+    name: "abcd"[i]!,
+    address: { host, port: 7000 + i },
   }));
   const add = (name: string) => refuseToAdd(name, { machines, path: "m", self: "a" }, []);
   assert.throws(() => add("b"), {
@@ -227,8 +249,13 @@ Deno.test("the measures follow from what a node counts", () => {
   ]);
   const summary = summarize({
     ...REPORT,
-    ...{ heard: 4, rumorsSent: 10, messagesSent: 31, duplicates: 5, supplied: 1 },
-    ...{ meanHops: 2.25, maxHops: 4 },
+    heard: 4,
+    rumorsSent: 10,
+    messagesSent: 31,
+    duplicates: 5,
+    supplied: 1,
+    meanHops: 2.25,
+    maxHops: 4,
     measures: [
       measure(0, 0, 0, null, 0),
       measure(10, 9, 2, 100, 3),
@@ -237,15 +264,24 @@ Deno.test("the measures follow from what a node counts", () => {
     ],
   });
   assert.deepEqual(summary, {
-    ...{ rumors: 4, sent: 10, duplicates: 5, supplied: 1, traffic: 2.5, messagesPerRumor: 7.75 },
-    ...{ hops: { mean: 2.25, max: 4 }, followed: 3, residue: 7 / 25, missing: 6 / 25 },
-    ...{ lastMs: { mean: 175, max: 250 }, lastHops: { mean: 4, max: 5 } },
+    rumors: 4,
+    sent: 10,
+    duplicates: 5,
+    supplied: 1,
+    traffic: 2.5,
+    messagesPerRumor: 7.75,
+    hops: { mean: 2.25, max: 4 },
+    followed: 3,
+    residue: 7 / 25,
+    missing: 6 / 25,
+    lastMs: { mean: 175, max: 250 },
+    lastHops: { mean: 4, max: 5 },
   });
   assert.deepEqual(describeSummary(summary), [
-    "Rumors: 4, sent 10 times (2.5 per rumor); 5 arrived though they were known, 1 arrived by " +
+    "Rumors: 4, sent 10 times (2.5 per rumor); 5 duplicates received, 1 arrived by " +
     "anti-entropy; 7.75 messages per rumor in total",
     "Hops to this node: 2.25 on average, 4 at most",
-    "The latest 3 said here: telling missed 28 % of the other nodes, and 24 % haven't " +
+    "The latest 3 said here: rumor mongering missed 28 % of the other nodes, and 24 % haven't " +
     "sent a receipt; the last node had it after 175 ms (hops 4) on average, 250 ms (hops 5) at most",
   ]);
 });

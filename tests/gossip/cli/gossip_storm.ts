@@ -315,7 +315,10 @@ if (import.meta.main) {
   };
   say(`${nodes} nodes, ${seconds} s without and then ${faults} faults, --seed ${seed}`);
   const result = await storm({
-    ...{ nodes: nodes!, seconds: seconds!, faults: faults!, seed },
+    nodes: nodes!,
+    seconds: seconds!,
+    faults: faults!,
+    seed,
     onNews: say,
   });
   say(`everybody had everything, once, in the end: ${JSON.stringify(result)}`);

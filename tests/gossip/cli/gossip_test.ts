@@ -26,7 +26,9 @@ ioTest(
   "the story: one adds another, who then knows it too; what one says, all hear once",
   async () => {
     await using network = Gossips.of("a", "b", "c");
-    const [a, b, c] = [network.start("a"), network.start("b"), network.startProcess("c")];
+    const a = network.start("a");
+    const b = network.start("b");
+    const c = network.startProcess("c");
     const { address, name } = await a.event("listening");
     assert.deepEqual({ address, name }, { address: network.addresses[0], name: "a" });
     await Promise.all([b, c].map((node) => node.event("listening")));
@@ -106,7 +108,8 @@ function idsOf(node: Program): Set<unknown> {
 ioTest("what was said before and after a node came is in all lists, each once", async () => {
   await using network = Gossips.of("a", "b", "c", "d");
   const a = network.start("a");
-  const [b, c] = [network.start("b", "--peers", "a"), network.start("c", "--peers", "a")];
+  const b = network.start("b", "--peers", "a");
+  const c = network.start("c", "--peers", "a");
   await network.meet([a, b, c]);
   const words = Array.from({ length: 300 }, (_, i) => `word ${i}`);
   for (const [i, node] of [a, b, c].entries()) {
@@ -209,7 +212,7 @@ ioTest("for people and pipes a rumor is a line, with who said it and its hops", 
   await a.output(
     /^Up: a and b\nKept: 2, of which \d are still spreading\nRumors: 2, sent \d+ times/m,
   );
-  await a.output(/^say TEXT {2}tell everybody\n/m);
+  await a.output(/^say TEXT {2}spread a rumor to all nodes\n/m);
   for (
     const complaint of [
       /^mpcomm gossip: ad: no command "ad": did you mean add\?$/m,
@@ -237,7 +240,8 @@ ioTest("a node whose port is taken says so", async () => {
 
 ioTest("of two nodes with one name the earlier one says so, sums up and ends", async () => {
   await using network = Gossips.of("a", "b", "c");
-  const [a, b] = [network.start("a"), network.start("b", "--peers", "a")];
+  const a = network.start("a");
+  const b = network.start("b", "--peers", "a");
   await network.meet([a, b]);
   await ask(a, "say once");
   await hears(b, "once");

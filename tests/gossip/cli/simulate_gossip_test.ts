@@ -38,8 +38,13 @@ ioTest("each k has one line, with what the trials came to", async () => {
   assert.deepEqual(
     { mode, reaction, stop, nodes, fanout, trials, seed },
     {
-      ...{ mode: "push", reaction: "feedback", stop: "counter", nodes: 1000, fanout: 1 },
-      ...{ trials: 5, seed: 5 },
+      mode: "push",
+      reaction: "feedback",
+      stop: "counter",
+      nodes: 1000,
+      fanout: 1,
+      trials: 5,
+      seed: 5,
     },
   );
 });
@@ -69,7 +74,8 @@ ioTest("every option makes a difference", async () => {
   const traffic = new Set<unknown>();
   for (const each of [line, ...lines]) traffic.add((await simulate(each))[0]!.traffic);
   assert.equal(traffic.size, 1 + changed.length);
-  const [plain, said] = [await simulate(line), await simulate(`${line} --feedback`)];
+  const plain = await simulate(line);
+  const said = await simulate(`${line} --feedback`);
   assert.deepEqual(plain, said, "feedback is the default");
 });
 
@@ -80,7 +86,10 @@ ioTest("one trial has no error that is known", async () => {
     [0, 1.5, 1, 0.5],
   );
   assert.deepEqual(event!.standardErrors, {
-    ...{ residue: null, traffic: null, tLast: null, tAverage: null },
+    residue: null,
+    traffic: null,
+    tLast: null,
+    tAverage: null,
   });
 });
 
@@ -133,7 +142,10 @@ ioTest(
       for (const one of Object.values(verdict as Record<string, "within">)) verdicts[one]++;
     }
     assert.deepEqual(events.at(-1), {
-      ...{ event: "against", paper: "demers", figures: 39, ...verdicts },
+      event: "against",
+      paper: "demers",
+      figures: 39,
+      ...verdicts,
     });
     assert.ok(verdicts.within >= 25, JSON.stringify(verdicts));
   },

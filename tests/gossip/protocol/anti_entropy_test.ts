@@ -59,13 +59,15 @@ function exchange(asking: Side, other: Side): string[] {
 }
 
 Deno.test("two who have the same say no more than that", () => {
-  const [ada, bob] = [new Side(), new Side()];
+  const ada = new Side();
+  const bob = new Side();
   for (const side of [ada, bob]) side.hear("x", 1);
   assert.deepEqual(exchange(ada, bob), ["digest", "supply"]);
 });
 
 Deno.test("each gives the other what it lacks", () => {
-  const [ada, bob] = [new Side(), new Side()];
+  const ada = new Side();
+  const bob = new Side();
   for (const seq of [1, 2, 4]) ada.hear("x", seq);
   for (const seq of [2, 3]) bob.hear("x", seq);
   bob.hear("y", 1);
@@ -75,7 +77,8 @@ Deno.test("each gives the other what it lacks", () => {
 });
 
 Deno.test("thousands of rumors, and large ones, come in pieces, all of them", () => {
-  const [ada, bob] = [new Side(), new Side()];
+  const ada = new Side();
+  const bob = new Side();
   for (let seq = 1; seq <= 2000; seq++) bob.hear("x", seq);
   for (let seq = 1; seq <= 5; seq++) bob.hear("y", seq, "z".repeat(100_000));
   const said = exchange(ada, bob);
@@ -84,7 +87,8 @@ Deno.test("thousands of rumors, and large ones, come in pieces, all of them", ()
 });
 
 Deno.test("what is kept no more can't be supplied, and is asked for in vain", () => {
-  const [ada, bob] = [new Side(), new Side()];
+  const ada = new Side();
+  const bob = new Side();
   bob.seen.add({ origin: "x", run: 1, seq: 1 });
   bob.hear("x", 2);
   exchange(ada, bob);

@@ -18,7 +18,8 @@ Deno.test("of two records the higher incarnation is newer, and then the graver s
 });
 
 Deno.test("of two processes of one name and incarnation, all prefer the same one", () => {
-  const [a, b] = [record("ada", "alive", 1, "a:1"), record("ada", "alive", 1, "b:1")];
+  const a = record("ada", "alive", 1, "a:1");
+  const b = record("ada", "alive", 1, "b:1");
   assert.equal(isNewer(b, a), true);
   assert.equal(isNewer(a, b), false);
 });

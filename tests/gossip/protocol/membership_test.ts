@@ -548,7 +548,9 @@ Deno.test("who asks to join gets all that is known, and is known from then on", 
   assert.ok(welcome?.type === "welcome" && welcome.to === "ben:1");
   assert.deepEqual(welcome.members, lone.membership.members);
   assert.deepEqual(welcome.members.map(({ name, state }) => `${name} ${state}`).toSorted(), [
-    ...["ada alive", "ben alive", "cyd dead"],
+    "ada alive",
+    "ben alive",
+    "cyd dead",
   ]);
 });
 

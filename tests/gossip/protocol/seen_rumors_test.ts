@@ -49,7 +49,8 @@ Deno.test("it knows the same as a set, in any sequence", () => {
 });
 
 Deno.test("who lacks something sees it in the other's digest", () => {
-  const [ada, bob] = [new SeenRumors(), new SeenRumors()];
+  const ada = new SeenRumors();
+  const bob = new SeenRumors();
   assert.equal(ada.lacksAnyOf(bob.digest()), false);
   for (const seq of [1, 2, 3]) ada.add(id("x", 1, seq));
   assert.equal(bob.lacksAnyOf(ada.digest()), true);

@@ -121,7 +121,7 @@ Deno.test("a fencing number that is there again, or is lower", () => {
     const story = round().ask(4, 0, 1).ask(4, 1, 2)
       .grant(5, 1, 7).end(6, 1).grant(8, 2, fence).end(9, 2);
     assert.deepEqual(story.judge(), [
-      `fencing: node 1 got the lock with fencing number ${fence} at 0.008 s, after node 0 had got it ` +
+      `fencing: node 1 got the lock with fencing number ${fence} at 0.008 s, after node 0 got it ` +
       "with 7",
     ]);
   }
@@ -131,8 +131,8 @@ Deno.test("a token that comes twice, or too early, or goes back", () => {
   for (const [sequence, came] of [[3, 2], [5, 2], [2, 0]] as const) {
     const story = round().arrive(4, came, sequence);
     assert.deepEqual(story.judge(), [
-      `one-token: in epoch 1 token ${sequence} came to node ${came} at 0.004 s, after token 3 had ` +
-      `come to node 2: this one first appeared at node ${came}, and the other was made at node 0 at ` +
+      `one-token: in epoch 1 token ${sequence} arrived at node ${came} at 0.004 s, after token 3 had ` +
+      `arrived at node 2: this one first appeared at node ${came}, and the other was created at node 0 at ` +
       "0.001 s",
     ]);
   }
@@ -146,8 +146,8 @@ Deno.test("a dead token that goes on beside a new one is one in its epoch", () =
 
 Deno.test("another token comes although all is well", () => {
   assert.deepEqual(round().arrive(5, 0, 9, 2).judge(), [
-    "alive: although there were no more faults, a token of epoch 2 came to node 0 at 0.005 s, " +
-    "after one of epoch 1 had come to node 0",
+    "alive: although there were no more faults, a token of epoch 2 arrived at node 0 at 0.005 s, " +
+    "after one of epoch 1 had arrived at node 0",
   ]);
   assert.deepEqual(round().arrive(5, 0, 9, 2).arrive(6, 1, 10, 2).judge({ settledAt: 6 }), []);
 });
@@ -165,13 +165,13 @@ Deno.test("in the end somebody isn't up, not in the view, or knows something els
     "alive: node 1 wasn't up at the end",
   ]);
   assert.deepEqual(round().judge({ knowledge: [known, known, { ...known, members: [0, 2] }] }), [
-    "alive: at the end, node 2 knew a view of 2 of 3 nodes",
+    "alive: at the end, node 2 had a view of 2 of 3 nodes",
   ]);
   for (const other of [{ epoch: 2 }, { view: 4 }, { members: [0, 2, 1] }]) {
     const [witness] = round().judge({ knowledge: [known, known, { ...known, ...other }] });
     assert.match(
       witness!,
-      /^alive: at the end, node 0 knew epoch 1 and view 3 \(0, 1, 2\), and node 2 /,
+      /^alive: at the end, node 0 had epoch 1 and view 3 \(0, 1, 2\), and node 2 /,
     );
   }
 });
@@ -187,7 +187,7 @@ Deno.test("the token passes by a waiter", () => {
   const story = new Story().arrive(1, 0, 1).ask(2, 2, 1)
     .arrive(3, 1, 2).arrive(4, 0, 3).arrive(5, 1, 4).arrive(6, 2, 5).grant(6, 1, 1).end(7, 1);
   assert.deepEqual(story.judge(), [
-    "rotation: the token came to node 1 a second time at 0.005 s, while node 2 had been " +
+    "rotation: the token arrived at node 1 a second time at 0.005 s, while node 2 had been " +
     "waiting for it since 0.002 s",
   ]);
   assert.deepEqual(story.judge({ settledAt: 3.5 }), []);
@@ -212,7 +212,7 @@ Deno.test("a free lock is not granted in time", () => {
       .arrive(901, 2, 3).judge({ bounds });
   assert.deepEqual(waiting(601), []);
   assert.deepEqual(waiting(602), [
-    "pace: node 1 asked for the lock at 0.002 s and waited for 0.602 s while nobody used it; the " +
+    "pace: node 1 asked for the lock at 0.002 s and waited for 0.602 s while it was free; the " +
     "network explains only 0.601 s",
   ]);
 });
@@ -227,29 +227,35 @@ Deno.test("a lost token is replaced late, and that only counts while nothing els
   const story = new Story().arrive(1, 0, 1).arrive(1500, 1, 2, 2).arrive(1501, 2, 3, 2);
   const judge = (calmUntil: number) =>
     story.judge({
-      ...{ settledAt: 1501, quietAt: 1600, endAt: 1700 },
+      settledAt: 1501,
+      quietAt: 1600,
+      endAt: 1700,
       crashes: [{ node: 0, at: 10, calmUntil }],
     });
   assert.deepEqual(judge(1009), []);
   assert.deepEqual(judge(1010), [
-    "pace: node 0 crashed with the token at 0.01 s, and there was no other one until 1.5 s, " +
-    "although nothing else went wrong",
+    "pace: node 0 crashed with the token at 0.01 s, and it wasn't replaced until 1.5 s, " +
+    "although there was no other fault",
   ]);
 });
 
 Deno.test("candidates ask for one epoch after another without a pause", () => {
   const judge = (epoch: number) =>
     new Story().arrive(1, 0, 1).arrive(100, 1, 2, epoch).judge({
-      ...{ settledAt: 100, quietAt: Infinity },
+      settledAt: 100,
+      quietAt: Infinity,
       bounds: {
-        ...{ hopMs: 1, grantMs: 1, noticeMs: 1, repairMs: 1 },
+        hopMs: 1,
+        grantMs: 1,
+        noticeMs: 1,
+        repairMs: 1,
         campaigns: { processes: 3, pauseMs: 50 },
       },
     }).filter((words) => words.startsWith("pace"));
   // Two for each token, and three for each of three nodes.
   assert.deepEqual(judge(13), []);
   assert.deepEqual(judge(14), [
-    "pace: a token of epoch 14 came to node 1 at 0.1 s, but candidates that pause can't have asked " +
+    "pace: a token of epoch 14 arrived at node 1 at 0.1 s, but candidates that back off can't have asked " +
     "for more than 13 epochs by then",
   ]);
 });
@@ -260,7 +266,7 @@ Deno.test("a token is replaced though nothing was wrong", () => {
     story.judge({ settledAt: 51, calm: [{ since, until: Infinity }] });
   assert.deepEqual(judge(50), []);
   assert.deepEqual(judge(20), [
-    "alive: at 0.05 s a new token of epoch 2 came to node 1, although nothing had gone wrong " +
+    "alive: at 0.05 s a new token of epoch 2 arrived at node 1, although there had been no faults " +
     "since 0.02 s",
   ]);
 });
@@ -268,15 +274,15 @@ Deno.test("a token is replaced though nothing was wrong", () => {
 Deno.test("a ring needs long to make a token once all is well", () => {
   const story = new Story().arrive(1, 0, 1).arrive(50, 1, 2, 2).arrive(51, 2, 3, 2);
   assert.deepEqual(story.judge({ settledAt: 50 }), [
-    "alive: the last token was seen at 0.001 s, and a new one was made only at 0.05 s, though there " +
-    "had been no more faults for long",
+    "alive: the last token was seen at 0.001 s, and a new one was created only at 0.05 s, " +
+    "long after the last fault",
   ]);
 });
 
 Deno.test("a node still thinks that it is cut off", () => {
   const known = { epoch: 1, view: 1, members: [0, 1, 2], isCutOff: false };
   assert.deepEqual(round().judge({ knowledge: [known, { ...known, isCutOff: true }, known] }), [
-    "alive: at the end, node 1 thought that it can't reach a majority",
+    "alive: at the end, node 1 reported no quorum",
   ]);
 });
 
@@ -284,7 +290,8 @@ Deno.test("a node still thinks that it is cut off", () => {
 function randomHistory(random: Random): RingHistory {
   const story = new Story();
   const open: number[] = [];
-  let [at, request] = [0, 0];
+  let at = 0;
+  let request = 0;
   for (let i = 0; i < 8; i++) {
     at += random.below(2);
     const what = random.below(3);

@@ -92,7 +92,8 @@ export async function storm(rounds: number, seed: number, onFault: (what: string
       round++;
       await pause(300 + random.below(1500));
       const name = names[random.below(names.length)]!;
-      const [node, lock] = [nodes.get(name)!, locks.get(name)!];
+      const node = nodes.get(name)!;
+      const lock = locks.get(name)!;
       const fault = random.below(4);
       onFault(
         `${round}: ${fault < 2 ? "kill -9" : "stop"} ${fault % 2 === 0 ? "" : "lock of "}${name}`,

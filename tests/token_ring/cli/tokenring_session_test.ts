@@ -11,8 +11,18 @@ import {
 import { FakeStreams } from "../../core/cli/fake_streams.ts";
 
 const STATUS = {
-  ...{ node: "a", isStarted: true, epoch: 1, value: 5, view: ["a"], holder: null, fence: null },
-  ...{ hasQuorum: true, reached: 1, machines: 1, waiting: 0, malformed: 0 },
+  node: "a",
+  isStarted: true,
+  epoch: 1,
+  value: 5,
+  view: ["a"],
+  holder: null,
+  fence: null,
+  hasQuorum: true,
+  reached: 1,
+  machines: 1,
+  waiting: 0,
+  malformed: 0,
 };
 
 /** A node that does nothing but note what it is told. */

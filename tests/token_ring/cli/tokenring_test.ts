@@ -10,7 +10,9 @@ ioTest(
   "the story: start at one node, the token passes all, lock keeps it, unlock lets it go",
   async () => {
     await using ring = Ring.of("a", "b", "c");
-    const [a, b, c] = [ring.start("a"), ring.startProcess("b"), ring.start("c")];
+    const a = ring.start("a");
+    const b = ring.startProcess("b");
+    const c = ring.start("c");
     await Promise.all([a, b, c].map((node) => node.event("listening")));
     assert.equal((await ask(a, "lock")).reason, "there is no token yet: start first");
     assert.equal((await ask(a, "unlock")).reason, "you don't have the lock");
@@ -87,7 +89,8 @@ ioTest("a minority says so, and gives the lock to nobody", async () => {
   await assert.rejects(Deno.stat(command[1]!), Deno.errors.NotFound);
   assert.equal(a.events("locked").length, 0);
   // Two more make a majority.
-  const [b, c] = [ring.start("b"), ring.start("c")];
+  const b = ring.start("b");
+  const c = ring.start("c");
   await a.event("locked");
   await Promise.all([b, c].map((node) => node.event("holder", (event) => event.name === "a")));
 });

@@ -209,8 +209,15 @@ function fixtureWords(plan: Plan): string[] {
   const config = fileURLToPath(new URL("../../../deno.json", import.meta.url));
   const fixture = fileURLToPath(new URL("guarded_command_fixture.ts", import.meta.url));
   return [
-    ...[Deno.execPath(), "run", "--quiet", "--no-prompt", "--config", config, "-A"],
-    ...[fixture, JSON.stringify(plan)],
+    Deno.execPath(),
+    "run",
+    "--quiet",
+    "--no-prompt",
+    "--config",
+    config,
+    "-A",
+    fixture,
+    JSON.stringify(plan),
   ];
 }
 

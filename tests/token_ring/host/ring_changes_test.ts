@@ -147,7 +147,10 @@ ioTest("a second process can't be the same node by listening at another address"
   const first = machines.nodes.get("a")!;
   machines.nodes.delete("a");
   const listen = { host: "127.0.0.1", port: freePort() };
-  await assert.rejects(machines.run("a", "a", { listen }), /a runs already at another address/);
+  await assert.rejects(
+    machines.run("a", "a", { listen }),
+    /a is already running at another address/,
+  );
   await first.leave();
   await machines.run("a", "a", { listen });
   assert.deepEqual(machines.nodes.get("a")!.address, listen);

@@ -42,7 +42,10 @@ class Node {
     const self = machines.findIndex((machine) => machine.name === name);
     const { address } = machines[self]!;
     const lists = new RingLists({
-      ...{ self, machines, leaseMs, group: (await identifyRing(machines, leaseMs)).group },
+      self,
+      machines,
+      leaseMs,
+      group: (await identifyRing(machines, leaseMs)).group,
       isSealed: false,
       destinations: new RingDestinations(machines, { address, onHeard: null }),
       send(bytes, { host }) {

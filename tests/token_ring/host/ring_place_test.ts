@@ -19,7 +19,11 @@ class Place extends TemporaryFolder {
   readonly warned = Promise.withResolvers<string>();
   readonly options: TokenRingHostOptions = {
     machines: [{ name: "a", address: { host: "127.0.0.1", port: this.port } }],
-    ...{ self: 0, next: null, leaseMs: 1000, paceMs: 10, stateFile: `${this}/a.json` },
+    self: 0,
+    next: null,
+    leaseMs: 1000,
+    paceMs: 10,
+    stateFile: `${this}/a.json`,
     onEvent: (event: RingEvent) => {
       if (event.type === "warning") this.warned.resolve(event.reason);
     },
@@ -32,8 +36,19 @@ class Place extends TemporaryFolder {
 
 /** What `b6ae84b` answers to a question for its status. */
 const OLD_STATUS = {
-  ...{ type: "status", node: "a", isStarted: true, epoch: 1, value: 5, view: ["a"], holder: "a" },
-  ...{ fence: 7, hasQuorum: true, reached: 1, machines: 1, waiting: 0, malformed: 0 },
+  type: "status",
+  node: "a",
+  isStarted: true,
+  epoch: 1,
+  value: 5,
+  view: ["a"],
+  holder: "a",
+  fence: 7,
+  hasQuorum: true,
+  reached: 1,
+  machines: 1,
+  waiting: 0,
+  malformed: 0,
 };
 
 /** A lock of an earlier version that is the node. */
@@ -58,7 +73,10 @@ ioTest(
     using place = new Place();
     const old = await openOld(place.port);
     const opening = place.open();
-    assert.match(await place.warned.promise, /has the place of a: this node takes part as soon/);
+    assert.match(
+      await place.warned.promise,
+      /is using the address of a: this node takes part as soon/,
+    );
     await old.close();
     const node = await opening;
     assert.equal(node!.status.isTemporary, false);
@@ -94,8 +112,12 @@ ioTest(
     const granted = Promise.withResolvers<number>();
     const lost = Promise.withResolvers<string>();
     const handle = client.lock({
-      ...{ granted: granted.resolve, extended() {}, busy() {}, quorum() {} },
-      ...{ lost: lost.resolve, refused: lost.resolve },
+      granted: granted.resolve,
+      extended() {},
+      busy() {},
+      quorum() {},
+      lost: lost.resolve,
+      refused: lost.resolve,
     });
     await granted.promise;
     const leaving = first!.leave();
@@ -117,12 +139,18 @@ ioTest("a node that is leaving can be asked until its address is free", async ()
   const together = Promise.withResolvers<void>();
   const open = (self: number) =>
     RingNode.open({
-      ...{ machines, self, next: null, leaseMs: 1000, paceMs: 10, stateFile: `${folder}/${self}` },
+      machines,
+      self,
+      next: null,
+      leaseMs: 1000,
+      paceMs: 10,
+      stateFile: `${folder}/${self}`,
       onEvent: (event) => {
         if (event.type === "view" && event.members.length === 2) together.resolve();
       },
     });
-  const [first, second] = [await open(0), await open(1)];
+  const first = await open(0);
+  const second = await open(1);
   first.start();
   await together.promise;
   await second.close();
@@ -138,8 +166,12 @@ ioTest("a lock that waits gives way and may ask again", async () => {
   const temporary = await RingNode.open({ ...place.options, isTemporary: true });
   const lost = Promise.withResolvers<string>();
   temporary.lock({
-    ...{ granted() {}, extended() {}, busy() {}, quorum() {} },
-    ...{ lost: lost.resolve, refused: lost.resolve },
+    granted() {},
+    extended() {},
+    busy() {},
+    quorum() {},
+    lost: lost.resolve,
+    refused: lost.resolve,
   });
   const node = await place.open();
   assert.equal(await lost.promise, "the node is stopping");
@@ -152,8 +184,12 @@ ioTest("a lock in use keeps the node's place until it is released", async () => 
   temporary.start();
   const granted = Promise.withResolvers<number>();
   const handle = temporary.lock({
-    ...{ granted: granted.resolve, extended() {}, busy() {}, quorum() {} },
-    ...{ lost: assert.fail, refused: assert.fail },
+    granted: granted.resolve,
+    extended() {},
+    busy() {},
+    quorum() {},
+    lost: assert.fail,
+    refused: assert.fail,
   });
   await granted.promise;
   const opening = place.open();

@@ -323,7 +323,7 @@ ioTest("the file of a node that still runs with its previous list isn't taken ov
   const moved = await ownerOf("a 11", "b 2", "c 3");
   {
     using _running = new VoteFileLock(place.usualPath(OWNER), "a");
-    await assert.rejects(place.openUsual(moved), /a runs already at another address/);
+    await assert.rejects(place.openUsual(moved), /a is already running at another address/);
   }
   await place.openUsual(moved);
 });

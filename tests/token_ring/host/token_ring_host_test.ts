@@ -154,7 +154,8 @@ ioTest(
   "from outside the lock is got in the client's own time, also where nobody has made the token",
   async () => {
     await using all = await Nodes.open(3);
-    const [first, second] = [new Wish(), new Wish()];
+    const first = new Wish();
+    const second = new Wish();
     const client = await all.client(1);
     const handle = client.lock(first);
     await first.hears("granted");
@@ -178,7 +179,8 @@ ioTest(
   async () => {
     await using all = await Nodes.open(1);
     all.nodes[0]!.start();
-    const [first, second] = [new Wish(), new Wish()];
+    const first = new Wish();
+    const second = new Wish();
     const client = await all.client(0);
     client.lock(first);
     await first.hears("granted");
@@ -216,7 +218,8 @@ ioTest("a token that flies goes over connections, and hardly a datagram is left"
   const sent = (): number => all.nodes.reduce((sum, { counts }) => sum + counts.datagrams, 0);
   // Until there is a connection tokens are datagrams. Whenever it pauses, some are acknowledged.
   for (let isFlying = false; !isFlying;) {
-    const [hopsBefore, sentBefore] = [all.hops, sent()];
+    const hopsBefore = all.hops;
+    const sentBefore = sent();
     await all.until(() => all.hops >= hopsBefore + 200);
     isFlying = sent() - sentBefore < 100;
   }
@@ -226,7 +229,8 @@ ioTest(
   "a connection that brings nonsense, or belongs to another ring, brings no tokens",
   async () => {
     await using all = await Nodes.open(2);
-    const [from, { name: node, address }] = [all.machines[0]!.name, all.machines[1]!];
+    const from = all.machines[0]!.name;
+    const { name: node, address } = all.machines[1]!;
     const { group } = await identifyRing(all.machines, LEASE_MS);
     for (const wrong of [{ group: group + 1, node }, { group, node: from }]) {
       const connection = await connectTcp("node", address);
@@ -246,7 +250,8 @@ ioTest(
 
 ioTest("of two connections from one node only the later brings tokens", async () => {
   await using all = await Nodes.open(2);
-  const [from, { name: node, address }] = [all.machines[0]!.name, all.machines[1]!];
+  const from = all.machines[0]!.name;
+  const { name: node, address } = all.machines[1]!;
   const { group } = await identifyRing(all.machines, LEASE_MS);
   const connections = [await connectTcp("node", address), await connectTcp("node", address)];
   for (const connection of connections) {
@@ -318,7 +323,8 @@ ioTest("an address that is taken is told apart from other failures", async () =>
 
 Deno.test("a ring is named by its machines, and a list by its sequence, spelling and lease", async () => {
   const machine = (name: string, host: string) => ({ name, address: { host, port: 7001 } });
-  const [a, b] = [machine("a", "Alpha"), machine("b", "::1")];
+  const a = machine("a", "Alpha");
+  const b = machine("b", "::1");
   const same = await identifyRing([a, b], 1500);
   assert.deepEqual(await identifyRing([machine("a", "alpha"), b], 1500), same);
   for (const list of [[b, a], [a, machine("b", "0:0:0::0:1")], [machine("a", "alpha."), b]]) {

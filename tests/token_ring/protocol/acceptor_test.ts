@@ -80,8 +80,8 @@ Deno.test("releasing its own lease doesn't end a node's quarantine", () => {
 
 Deno.test("a vote that may not be cast is a mistake of the caller", () => {
   const node = acceptor({ epoch: 3, candidate: 1 });
-  assert.throws(() => node.cast(3, 2, 0), /only cast where it may be/);
-  assert.throws(() => node.cast(2, 1, 0), /only cast where it may be/);
+  assert.throws(() => node.cast(3, 2, 0), /only cast when it is allowed/);
+  assert.throws(() => node.cast(2, 1, 0), /only cast when it is allowed/);
 });
 
 /** What may come to an acceptor. */

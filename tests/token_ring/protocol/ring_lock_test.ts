@@ -57,7 +57,9 @@ Deno.test("all requests of a node that waited when the token came are served in 
   const ring = startedRing(3, 1000);
   ring.lock(1, 20);
   ring.runUntil(() => ring.of("granted", 1).length === 1);
-  const [first, second, third] = [ring.lock(2, 1), ring.lock(2, 1), ring.lock(2, 1)];
+  const first = ring.lock(2, 1);
+  const second = ring.lock(2, 1);
+  const third = ring.lock(2, 1);
   ring.lock(0, 1);
   ring.runUntil(() => ring.of("unlocked").length === 5);
   assert.deepEqual(ring.grants, [1, 2, 2, 2, 0]);
@@ -239,7 +241,8 @@ Deno.test("when an epoch has no fencing numbers left, a higher one begins", () =
     to: member.incarnation,
     token: { epoch, sequence: sequence + 1, grants, view, waiting: [] },
   });
-  const [last, next] = [ring.lock(owner, 1), ring.lock(owner, 1)];
+  const last = ring.lock(owner, 1);
+  const next = ring.lock(owner, 1);
   ring.runUntil(() => ring.isGranted(owner, next), 3000);
   const [one, two] = ring.of("granted", owner);
   assert.equal(one!.request, last);

@@ -80,7 +80,8 @@ Deno.test("all nodes make the same ring of the same members, in whatever order t
 Deno.test("a wish that nobody else has, in a ring where it is the only one, is fulfilled", () => {
   fc.assert(fc.property(anyMembers, fc.nat(), fc.nat(), (members, who, whom) => {
     const plain = members.map((member) => ({ ...member, next: null }));
-    const [from, to] = [plain[who % plain.length]!, plain[whom % plain.length]!];
+    const from = plain[who % plain.length]!;
+    const to = plain[whom % plain.length]!;
     if (from === to) return;
     const ring = inRingOrder(
       plain.map((member) => member === from ? { ...member, next: to.node } : member),

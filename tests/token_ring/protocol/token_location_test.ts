@@ -61,11 +61,14 @@ Deno.test("a token is news once, and after an older epoch whatever its sequence"
   assert.ok(location.isNews(token(1, 1)));
   location.came(token(1, 7));
   assert.deepEqual([1, 7, 8].map((sequence) => location.isNews(token(1, sequence))), [
-    ...[false, false, true],
+    false,
+    false,
+    true,
   ]);
   assert.ok(location.isNews(token(2, 1)));
   assert.deepEqual([6, 7].map((sequence) => location.isOutdated(token(1, sequence))), [
-    ...[true, false],
+    true,
+    false,
   ]);
 });
 
