@@ -1,6 +1,6 @@
 /**
- * The checkers of a gossip network: a history in which all is well, one for each thing that may be wrong
- * with it, and plain twins that must agree on random histories.
+ * Tests the gossip checkers with a correct history, one history for each kind of violation, and
+ * naive reference checkers that must agree on random histories.
  */
 
 import assert from "node:assert/strict";
@@ -44,32 +44,32 @@ const LIMITS = {
   paceMs: { rumor: 10, down: 10, up: 10 },
 };
 
-/** Process `10 + node` is the only one of each node, unless something else is said. */
-function runOf(node: number): number {
+/** By default, each node has a single process, numbered `10 + node`. */
+function defaultRun(node: number): number {
   return 10 + node;
 }
 
 function rumor(origin: number, seq = 1): SaidRumor {
-  return { origin, run: runOf(origin), seq };
+  return { origin, run: defaultRun(origin), seq };
 }
 
-/** Writes a history, in which all is well from time 0 on unless something else is said. */
-class Story {
+/** Builds a history that by default is settled from time 0. */
+class HistoryBuilder {
   readonly events: GossipEvent[] = [];
   readonly tellings: Telling[] = [];
   #at = 0;
 
-  /** The user of a node says its next rumor, which the node hears. */
+  /** A node creates its next rumor, and delivers it. */
   say(node: number, text = `${node}`, seq = this.#said(node) + 1): this {
-    this.#add({ event: "said", node, run: runOf(node), seq, text });
+    this.#add({ event: "said", node, run: defaultRun(node), seq, text });
     return this.hear(node, rumor(node, seq), text, "self");
   }
 
   hear(node: number, heard: SaidRumor, text = `${heard.origin}`, by: RumorHeard["by"] = "rumor") {
-    return this.#add({ event: "heard", node, run: runOf(node), rumor: heard, text, by });
+    return this.#add({ event: "heard", node, run: defaultRun(node), rumor: heard, text, by });
   }
 
-  /** A rumor that all hear. */
+  /** A rumor that all nodes deliver. */
   tellAll(origin: number, text?: string): this {
     this.say(origin, text);
     const heard = rumor(origin, this.#said(origin));
@@ -78,34 +78,34 @@ class Story {
   }
 
   begin(node: number): this {
-    return this.#add({ event: "began", node, run: runOf(node) });
+    return this.#add({ event: "began", node, run: defaultRun(node) });
   }
 
   end(node: number, isGoodbye = false): this {
-    return this.#add({ event: "ended", node, run: runOf(node), isGoodbye });
+    return this.#add({ event: "ended", node, run: defaultRun(node), isGoodbye });
   }
 
-  /** Nothing happens for a while. */
+  /** Lets time pass. */
   pass(time: number): this {
     this.#at += time;
     return this;
   }
 
   peer(node: number, other: number, isUp: boolean): this {
-    return this.#add({ event: "peer", node, run: runOf(node), other, isUp });
+    return this.#add({ event: "peer", node, run: defaultRun(node), other, isUp });
   }
 
   tell(node: number, told: SaidRumor, times: number): this {
-    this.tellings.push({ node, run: runOf(node), rumor: told, times, lastAt: this.#at });
+    this.tellings.push({ node, run: defaultRun(node), rumor: told, times, lastAt: this.#at });
     return this;
   }
 
-  /** What a node knows in which all is well. */
+  /** Returns a node's correct final state. */
   knowledge(node: number, change: Partial<GossipNodeKnowledge> = {}): GossipNodeKnowledge {
     const heard = this.events.flatMap((event) =>
       event.event === "heard" && event.node === node ? [event.rumor] : []
     );
-    return { run: runOf(node), kept: heard, reached: [], hot: 0, up: [0, 1, 2], ...change };
+    return { run: defaultRun(node), kept: heard, reached: [], hot: 0, up: [0, 1, 2], ...change };
   }
 
   history(change: Partial<GossipHistory> = {}): GossipHistory {
@@ -144,188 +144,200 @@ function others(node: number): number[] {
   return [0, 1, 2].filter((other) => other !== node);
 }
 
-Deno.test("a story in which all is well", () => {
-  const story = new Story().tellAll(0).tellAll(1, "what?").tellAll(0).tell(0, rumor(0), 10);
-  assert.deepEqual(story.judge(), []);
+Deno.test("a correct history has no violations", () => {
+  const builder = new HistoryBuilder().tellAll(0).tellAll(1, "what?").tellAll(0).tell(
+    0,
+    rumor(0),
+    10,
+  );
+  assert.deepEqual(builder.judge(), []);
 });
 
 Deno.test("a rumor is heard twice by one process", () => {
-  const story = new Story().tellAll(0).hear(2, rumor(0));
-  const knowledge = [0, 1, 2].map((node) => ({ ...story.knowledge(node), kept: [rumor(0)] }));
-  assert.deepEqual(story.judge({ knowledge }), [
+  const builder = new HistoryBuilder().tellAll(0).hear(2, rumor(0));
+  const finalState = [0, 1, 2].map((node) => ({ ...builder.knowledge(node), kept: [rumor(0)] }));
+  assert.deepEqual(builder.judge({ knowledge: finalState }), [
     "once: node 2 heard rumor 1 of node 0 (process 10) again at 0.005 s, after hearing it at " +
     "0.004 s",
   ]);
 });
 
 Deno.test("another process of the node may hear it again", () => {
-  const story = new Story().tellAll(0);
-  const again: GossipEvent = { ...story.events.at(-1) as RumorHeard, run: 99 };
-  story.events.push(again);
-  const knowledge = [0, 1, 2].map((node) => ({ ...story.knowledge(node), kept: [rumor(0)] }));
-  knowledge[2] = { ...knowledge[2]!, run: 99 };
-  assert.deepEqual(story.judge({ knowledge }), []);
+  const builder = new HistoryBuilder().tellAll(0);
+  const again: GossipEvent = { ...builder.events.at(-1) as RumorHeard, run: 99 };
+  builder.events.push(again);
+  const finalState = [0, 1, 2].map((node) => ({ ...builder.knowledge(node), kept: [rumor(0)] }));
+  finalState[2] = { ...finalState[2]!, run: 99 };
+  assert.deepEqual(builder.judge({ knowledge: finalState }), []);
 });
 
-Deno.test("a rumor is heard that nobody has said, or has said so, or as somebody's own", () => {
-  assert.deepEqual(new Story().hear(1, rumor(0)).judge({ settledAt: Infinity }), [
+Deno.test("a delivered rumor was never said, has another text, or is wrongly delivered as the node's own", () => {
+  assert.deepEqual(new HistoryBuilder().hear(1, rumor(0)).judge({ settledAt: Infinity }), [
     "intact: node 1 heard rumor 1 of node 0 (process 10) at 0.001 s, which no node had said",
   ]);
-  const [changed] = new Story().say(0).hear(1, rumor(0), "0!").hear(2, rumor(0)).judge();
+  const [changed] = new HistoryBuilder().say(0).hear(1, rumor(0), "0!").hear(2, rumor(0)).judge();
   assert.match(changed!, /^intact: node 1 heard rumor 1 of .* with a different text$/);
-  const [own] = new Story().say(0).hear(1, rumor(0), "0", "self").hear(2, rumor(0)).judge();
+  const [own] = new HistoryBuilder().say(0).hear(1, rumor(0), "0", "self").hear(2, rumor(0))
+    .judge();
   assert.match(own!, /^intact: node 1 heard rumor 1 of node 0 .* as its own$/);
 });
 
 Deno.test("a node doesn't hear what its own user says", () => {
-  const story = new Story();
-  story.events.push({ event: "said", at: 5, node: 1, run: 11, seq: 1, text: "" });
-  assert.deepEqual(story.judge(), [
+  const builder = new HistoryBuilder();
+  builder.events.push({ event: "said", at: 5, node: 1, run: 11, seq: 1, text: "" });
+  assert.deepEqual(builder.judge(), [
     "intact: node 1 didn't hear its own rumor 1, said at 0.005 s",
   ]);
 });
 
-Deno.test("a list lacks something, has something else, or stands in another order", () => {
-  const story = new Story().tellAll(0).tellAll(1);
-  const judge = (kept: readonly SaidRumor[]) =>
-    story.judge({
-      knowledge: [0, 1, 2].map((node) => story.knowledge(node, node === 2 ? { kept } : {})),
+Deno.test("a store is missing a rumor, has a wrong one, or is out of order", () => {
+  const builder = new HistoryBuilder().tellAll(0).tellAll(1);
+  const check = (kept: readonly SaidRumor[]) =>
+    builder.judge({
+      knowledge: [0, 1, 2].map((node) => builder.knowledge(node, node === 2 ? { kept } : {})),
     });
-  assert.deepEqual(judge([rumor(0), rumor(1)]), []);
-  assert.deepEqual(judge([rumor(1)]), [
+  assert.deepEqual(check([rumor(0), rumor(1)]), []);
+  assert.deepEqual(check([rumor(1)]), [
     "kept: at the end, the list of node 2 was missing rumor 1 of node 0 (process 10), though there was room " +
     "for it",
   ]);
-  assert.deepEqual(judge([rumor(1), rumor(0)]), [
+  assert.deepEqual(check([rumor(1), rumor(0)]), [
     "kept: at the end, the list of node 2 had rumor 1 of node 1 (process 11) at position 1, where " +
     "rumor 1 of node 0 (process 10) should be",
   ]);
-  assert.match(judge([rumor(0), rumor(1), rumor(2)])[0]!, /^kept: .* where nothing should be$/);
+  assert.match(check([rumor(0), rumor(1), rumor(2)])[0]!, /^kept: .* where nothing should be$/);
 });
 
-Deno.test("a list drops the oldest where it is too short, and no others", () => {
-  const story = new Story().tellAll(0).tellAll(1).tellAll(2);
-  const judge = (kept: readonly SaidRumor[], limits: Partial<typeof LIMITS>) =>
-    story.judge({
+Deno.test("a full store evicts its oldest rumors, and no others", () => {
+  const builder = new HistoryBuilder().tellAll(0).tellAll(1).tellAll(2);
+  const check = (kept: readonly SaidRumor[], limits: Partial<typeof LIMITS>) =>
+    builder.judge({
       limits: { ...LIMITS, ...limits },
-      knowledge: [0, 1, 2].map((node) => story.knowledge(node, { kept })),
+      knowledge: [0, 1, 2].map((node) => builder.knowledge(node, { kept })),
     });
-  assert.deepEqual(judge([rumor(1), rumor(2)], { keepRumors: 2 }), []);
-  assert.match(judge([rumor(2)], { keepRumors: 2 })[0]!, /^kept: .* was missing rumor 1 of node 1/);
-  assert.match(judge([rumor(0), rumor(1), rumor(2)], { keepRumors: 2 })[0]!, /which is too many$/);
-  assert.deepEqual(judge([rumor(2)], { keepBytes: 300 }), []);
-  assert.match(judge([rumor(1), rumor(2)], { keepBytes: 3 })[0]!, /had 2 rumors of 4 bytes, which/);
+  assert.deepEqual(check([rumor(1), rumor(2)], { keepRumors: 2 }), []);
+  assert.match(check([rumor(2)], { keepRumors: 2 })[0]!, /^kept: .* was missing rumor 1 of node 1/);
+  assert.match(check([rumor(0), rumor(1), rumor(2)], { keepRumors: 2 })[0]!, /which is too many$/);
+  assert.deepEqual(check([rumor(2)], { keepBytes: 300 }), []);
+  assert.match(check([rumor(1), rumor(2)], { keepBytes: 3 })[0]!, /had 2 rumors of 4 bytes, which/);
 });
 
-Deno.test("a coming is told twice, or a going of who never came, or of oneself", () => {
-  const story = new Story().peer(0, 1, true).peer(0, 1, false).peer(0, 1, true).peer(1, 0, true);
-  assert.deepEqual(story.judge({ settledAt: 5 }), []);
-  assert.deepEqual(story.peer(0, 1, true).judge({ settledAt: 6 }), [
+Deno.test("a duplicate up event, a down event without an up, and an event about the node itself", () => {
+  const builder = new HistoryBuilder().peer(0, 1, true).peer(0, 1, false).peer(0, 1, true).peer(
+    1,
+    0,
+    true,
+  );
+  assert.deepEqual(builder.judge({ settledAt: 5 }), []);
+  assert.deepEqual(builder.peer(0, 1, true).judge({ settledAt: 6 }), [
     "peers: node 0 was notified at 0.005 s that node 1 is up, as it already was",
   ]);
-  const [never] = new Story().peer(0, 1, false).judge({ settledAt: 6 });
+  const [never] = new HistoryBuilder().peer(0, 1, false).judge({ settledAt: 6 });
   assert.equal(
     never,
     "peers: node 0 was notified at 0.001 s that node 1 is down, as it already was",
   );
-  const [itself] = new Story().peer(0, 0, true).judge({ settledAt: 6 });
+  const [itself] = new HistoryBuilder().peer(0, 0, true).judge({ settledAt: 6 });
   assert.equal(itself, "peers: node 0 was notified at 0.001 s that itself is up");
 });
 
-Deno.test("somebody comes or goes though all is well, is missing, or is there though gone", () => {
-  assert.deepEqual(new Story().peer(0, 1, true).judge(), [
+Deno.test("a false membership event, a missing member, and a member that is down", () => {
+  assert.deepEqual(new HistoryBuilder().peer(0, 1, true).judge(), [
     "members: although there had been no faults since 0 s, node 0 reported node 1 as up at " +
     "0.001 s",
   ]);
-  const story = new Story();
-  const see = (up: readonly number[], last: GossipNodeKnowledge | null = story.knowledge(2)) =>
-    story.judge({ knowledge: [story.knowledge(0), story.knowledge(1, { up }), last] });
+  const builder = new HistoryBuilder();
+  const see = (up: readonly number[], last: GossipNodeKnowledge | null = builder.knowledge(2)) =>
+    builder.judge({ knowledge: [builder.knowledge(0), builder.knowledge(1, { up }), last] });
   assert.deepEqual(see([0, 1]), ["members: at the end, node 1 did not see node 2"]);
   assert.deepEqual(see([0, 1, 2], null), [
     "members: at the end, node 0 saw node 2, which was not up",
   ]);
 });
 
-Deno.test("somebody hasn't heard what is in another one's list, which makes a residue", () => {
-  const story = new Story().tellAll(0).say(1).hear(0, rumor(1));
-  assert.deepEqual(story.judge(), [
+Deno.test("a node that is missing a rumor from another node's store adds to the residue", () => {
+  const builder = new HistoryBuilder().tellAll(0).say(1).hear(0, rumor(1));
+  assert.deepEqual(builder.judge(), [
     "everywhere: at the end, rumor 1 of node 1 (process 11) was in some node's list, but node " +
     "2 hadn't heard it; 1 of 2 rumors weren't everywhere, which is a residue of 25.00 %",
   ]);
-  assert.deepEqual(story.judge({ settledAt: Infinity }), []);
+  assert.deepEqual(builder.judge({ settledAt: Infinity }), []);
 });
 
-Deno.test("what is in nobody's list needs to be nowhere", () => {
-  const story = new Story().say(1).tellAll(0);
-  const knowledge = [0, 1, 2].map((node) => story.knowledge(node, { kept: [rumor(0)] }));
-  assert.deepEqual(story.judge({ knowledge, limits: { ...LIMITS, keepRumors: 1 } }), []);
+Deno.test("a rumor that no node stores needn't be anywhere", () => {
+  const builder = new HistoryBuilder().say(1).tellAll(0);
+  const finalState = [0, 1, 2].map((node) => builder.knowledge(node, { kept: [rumor(0)] }));
+  assert.deepEqual(
+    builder.judge({ knowledge: finalState, limits: { ...LIMITS, keepRumors: 1 } }),
+    [],
+  );
 });
 
-Deno.test("somebody still tells, or tells again", () => {
-  const story = new Story().tellAll(0);
-  const knowledge = [0, 1, 2].map((node) => story.knowledge(node, { hot: node }));
-  assert.deepEqual(story.judge({ knowledge, stillAt: Infinity }), [
+Deno.test("a rumor is still hot at the end, or is sent after the network is quiet", () => {
+  const builder = new HistoryBuilder().tellAll(0);
+  const finalState = [0, 1, 2].map((node) => builder.knowledge(node, { hot: node }));
+  assert.deepEqual(builder.judge({ knowledge: finalState, stillAt: Infinity }), [
     "silent: node 1 was still spreading 1 rumor at the end, at 1 s",
   ]);
-  story.tell(1, rumor(0), 1);
-  assert.deepEqual(story.judge({ stillAt: 4 }), []);
-  assert.deepEqual(story.judge({ stillAt: 3 }), [
+  builder.tell(1, rumor(0), 1);
+  assert.deepEqual(builder.judge({ stillAt: 4 }), []);
+  assert.deepEqual(builder.judge({ stillAt: 3 }), [
     "silent: node 1 sent rumor 1 of node 0 (process 10) at 0.004 s, though all nodes had " +
     "every rumor from 0.003 s on",
   ]);
 });
 
-Deno.test("a rumor is told too often by one, or by all", () => {
-  assert.deepEqual(new Story().tellAll(0).tell(1, rumor(0), 11).judge(), [
+Deno.test("a rumor is sent too often by one node, or by all together", () => {
+  assert.deepEqual(new HistoryBuilder().tellAll(0).tell(1, rumor(0), 11).judge(), [
     "bounded: node 1 sent rumor 1 of node 0 (process 10) 11 times, but at most 10 are allowed",
   ]);
-  const story = new Story().tellAll(0);
-  for (const node of [0, 1, 2]) story.tell(node, rumor(0), 7);
-  assert.deepEqual(story.judge(), [
+  const builder = new HistoryBuilder().tellAll(0);
+  for (const node of [0, 1, 2]) builder.tell(node, rumor(0), 7);
+  assert.deepEqual(builder.judge(), [
     "bounded: all nodes together sent rumor 1 of node 0 (process 10) 21 times, but at most 20 " +
     "are allowed",
   ]);
-  // What was said before all was well may have cost more.
-  assert.deepEqual(story.judge({ settledAt: 2 }), []);
+  // Rumors created before the network settled may cost more.
+  assert.deepEqual(builder.judge({ settledAt: 2 }), []);
 });
 
-Deno.test("a violation says which rumor it is about, at whom and when", () => {
-  const placesOf = (story: Story, change: Partial<GossipHistory> = {}) =>
-    judgeGossip(story.history(change)).map(({ property, place: { message, processes, at } }) => [
+Deno.test("a violation names the rumor, the nodes and the time", () => {
+  const placesOf = (builder: HistoryBuilder, change: Partial<GossipHistory> = {}) =>
+    judgeGossip(builder.history(change)).map(({ property, place: { message, processes, at } }) => [
       property,
       message,
       processes,
       at,
     ]);
-  const story = new Story().tellAll(0).hear(2, rumor(0)).say(1).peer(0, 1, true);
-  const knowledge = [0, 1, 2].map((node) => story.knowledge(node, { kept: [rumor(node % 2)] }));
-  assert.deepEqual(placesOf(story, { knowledge }), [
+  const builder = new HistoryBuilder().tellAll(0).hear(2, rumor(0)).say(1).peer(0, 1, true);
+  const finalState = [0, 1, 2].map((node) => builder.knowledge(node, { kept: [rumor(node % 2)] }));
+  assert.deepEqual(placesOf(builder, { knowledge: finalState }), [
     ["once", "0.10.1", [2], 5],
     ["kept", "0.10.1", [1], 1000],
     ["members", null, [0], 8],
     ["everywhere", "1.11.1", [0, 2], 1000],
   ]);
-  const loud = new Story().tellAll(0).tell(1, rumor(0), 11);
+  const loud = new HistoryBuilder().tellAll(0).tell(1, rumor(0), 11);
   assert.deepEqual(placesOf(loud, { stillAt: 3 }), [
     ["silent", "0.10.1", [1], 4],
     ["bounded", "0.10.1", [1], 4],
   ]);
 });
 
-/** Few nodes and few rumors, so that much of it is wrong. */
+/** Few nodes and few rumors, so that violations are frequent. */
 function randomHistory(random: Random): GossipHistory {
-  const story = new Story();
-  for (const node of [0, 1, 2]) if (random.chance(0.2)) story.say(node);
+  const builder = new HistoryBuilder();
+  for (const node of [0, 1, 2]) if (random.chance(0.2)) builder.say(node);
   for (let i = 0; i < 6; i++) {
     const node = random.below(3);
     const other = random.below(3);
-    if (random.chance(0.7)) story.hear(node, rumor(random.chance(0.9) ? 0 : other));
-    else story.peer(node, other, random.chance(0.7));
+    if (random.chance(0.7)) builder.hear(node, rumor(random.chance(0.9) ? 0 : other));
+    else builder.peer(node, other, random.chance(0.7));
   }
-  return story.history();
+  return builder.history();
 }
 
-/** Compares each pair of hearings. */
+/** Compares each pair of deliveries. */
 function isOnce({ events }: GossipHistory): boolean {
   const heard = events.filter((event): event is RumorHeard => event.event === "heard");
   return heard.every((one, i) =>
@@ -335,8 +347,8 @@ function isOnce({ events }: GossipHistory): boolean {
   );
 }
 
-/** Looks at the comings and goings of each pair of nodes alone. */
-function doTakeTurns({ events }: GossipHistory): boolean {
+/** Checks the up and down events of each pair of nodes separately. */
+function doAlternate({ events }: GossipHistory): boolean {
   return [0, 1, 2].every((node) =>
     [0, 1, 2].every((other) => {
       const turns = events.flatMap((event) =>
@@ -348,9 +360,9 @@ function doTakeTurns({ events }: GossipHistory): boolean {
   );
 }
 
-/** Looks in each list for what each node has not heard. */
-function isEverywhere({ events, knowledge }: GossipHistory): boolean {
-  return knowledge.every((known) =>
+/** Searches each store for rumors that a node hasn't delivered. */
+function isEverywhere({ events, knowledge: finalState }: GossipHistory): boolean {
+  return finalState.every((known) =>
     known!.kept.every((kept) =>
       [0, 1, 2].every((node) =>
         events.some((event) =>
@@ -361,14 +373,14 @@ function isEverywhere({ events, knowledge }: GossipHistory): boolean {
   );
 }
 
-Deno.test("the checkers agree with plain ones on random histories", () => {
+Deno.test("the checkers agree with naive ones on random histories", () => {
   const random = new Random(1);
   const counts = { once: 0, peers: 0, everywhere: 0 };
   for (let i = 0; i < 10_000; i++) {
     const history = randomHistory(random);
     const sentence = JSON.stringify(history.events);
     assert.equal(checkOnce(history) === null, isOnce(history), sentence);
-    assert.equal(checkPeers(history) === null, doTakeTurns(history), sentence);
+    assert.equal(checkPeers(history) === null, doAlternate(history), sentence);
     assert.equal(checkEverywhere(history) === null, isEverywhere(history), sentence);
     if (checkOnce(history) !== null) counts.once++;
     if (checkPeers(history) !== null) counts.peers++;
@@ -380,135 +392,145 @@ Deno.test("the checkers agree with plain ones on random histories", () => {
 });
 
 /** Three nodes that know one another from the start. */
-function acquainted(): Story {
-  const story = new Story();
-  for (const node of [0, 1, 2]) story.begin(node);
-  for (const node of [0, 1, 2]) for (const other of others(node)) story.peer(node, other, true);
-  return story;
+function connectedNetwork(): HistoryBuilder {
+  const builder = new HistoryBuilder();
+  for (const node of [0, 1, 2]) builder.begin(node);
+  for (const node of [0, 1, 2]) for (const other of others(node)) builder.peer(node, other, true);
+  return builder;
 }
 
-/** What is said of the time that things took. */
-function paceOf(story: Story): string | undefined {
-  return checkPace(story.history())?.witness;
+/** Returns the latency violation, if any. */
+function latencyViolation(builder: HistoryBuilder): string | undefined {
+  return checkPace(builder.history())?.witness;
 }
 
 Deno.test("a rumor reaches the last node too late, or never", () => {
-  const story = acquainted().say(0).hear(1, rumor(0)).pass(7);
-  assert.equal(paceOf(story.hear(2, rumor(0))), undefined);
-  const late = acquainted().say(0).hear(1, rumor(0)).pass(9).hear(2, rumor(0));
+  const builder = connectedNetwork().say(0).hear(1, rumor(0)).pass(7);
+  assert.equal(latencyViolation(builder.hear(2, rumor(0))), undefined);
+  const late = connectedNetwork().say(0).hear(1, rumor(0)).pass(9).hear(2, rumor(0));
   assert.match(
-    paceOf(late)!,
+    latencyViolation(late)!,
     /^rumor 1 of node 0 .* was said at .*, and the last node learned of it only/,
   );
-  const never = acquainted().say(0).hear(2, rumor(0));
+  const never = connectedNetwork().say(0).hear(2, rumor(0));
   assert.match(
-    paceOf(never)!,
+    latencyViolation(never)!,
     /, and node 1 still hadn't learned of it at 1 s, though the limit is 0.01 s$/,
   );
 });
 
-Deno.test("who goes and comes must be noticed in time, by all that are still there", () => {
-  const gone = () => acquainted().end(2).peer(0, 2, false);
-  assert.match(paceOf(gone())!, /^node 2 exited at .*, and node 1 still hadn't learned of it/);
-  assert.match(paceOf(gone().pass(9).peer(1, 2, false))!, /the last node learned of it only/);
-  assert.equal(paceOf(gone().end(1).peer(0, 1, false)), undefined);
+Deno.test("all live nodes must notice an exit and a restart in time", () => {
+  const gone = () => connectedNetwork().end(2).peer(0, 2, false);
+  assert.match(
+    latencyViolation(gone())!,
+    /^node 2 exited at .*, and node 1 still hadn't learned of it/,
+  );
+  assert.match(
+    latencyViolation(gone().pass(9).peer(1, 2, false))!,
+    /the last node learned of it only/,
+  );
+  assert.equal(latencyViolation(gone().end(1).peer(0, 1, false)), undefined);
   const back = gone().peer(1, 2, false).begin(2).peer(2, 0, true).peer(2, 1, true).peer(0, 2, true);
-  assert.match(paceOf(back)!, /^node 2 started at .*, and node 1 still hadn't learned of it/);
-  assert.equal(paceOf(back.peer(1, 2, true)), undefined);
+  assert.match(
+    latencyViolation(back)!,
+    /^node 2 started at .*, and node 1 still hadn't learned of it/,
+  );
+  assert.equal(latencyViolation(back.peer(1, 2, true)), undefined);
 });
 
-Deno.test("a rumor may be lost with a crash, but not with a goodbye", () => {
+Deno.test("a rumor may be lost in a crash, but not in a graceful leave", () => {
   const end = (isGoodbye: boolean) =>
-    acquainted().say(2).end(2, isGoodbye).peer(0, 2, false).peer(1, 2, false);
-  assert.equal(paceOf(end(false)), undefined);
-  assert.match(paceOf(end(true))!, /and its node left before any other had it$/);
+    connectedNetwork().say(2).end(2, isGoodbye).peer(0, 2, false).peer(1, 2, false);
+  assert.equal(latencyViolation(end(false)), undefined);
+  assert.match(latencyViolation(end(true))!, /and its node left before any other had it$/);
 });
 
 Deno.test("a node claims to have reached more or fewer than it has", () => {
-  const judge = (reached: number) => {
-    const story = acquainted().say(0).hear(1, rumor(0)).hear(2, rumor(0));
-    const knowledge = [0, 1, 2].map((node) => story.knowledge(node));
-    knowledge[0] = { ...knowledge[0]!, reached: [reached] };
-    // They began before all was well.
-    return checkMeasured(story.history({ knowledge, settledAt: 4 }))?.witness;
+  const check = (reached: number) => {
+    const builder = connectedNetwork().say(0).hear(1, rumor(0)).hear(2, rumor(0));
+    const finalState = [0, 1, 2].map((node) => builder.knowledge(node));
+    finalState[0] = { ...finalState[0]!, reached: [reached] };
+    // The processes started before the network settled.
+    return checkMeasured(builder.history({ knowledge: finalState, settledAt: 4 }))?.witness;
   };
-  assert.equal(judge(2), undefined);
+  assert.equal(check(2), undefined);
   assert.match(
-    judge(3)!,
+    check(3)!,
     /^at the end, node 0 counted rumor 1 .* as having reached 3 other nodes, but/,
   );
-  assert.match(judge(1)!, /to have reached 1 other nodes, but it was heard by 2$/);
+  assert.match(check(1)!, /as having reached 1 other nodes, but it was heard by 2$/);
 });
 
 // --- firewalls
 
 Deno.test("behind a firewall, only a node that it isolates may be reported down, and only once", () => {
-  const judge = (story: Story, isolated: number | null, recoveredAt = Infinity) => {
+  const check = (builder: HistoryBuilder, isolated: number | null, recoveredAt = Infinity) => {
     const firewalls = [{ description: "a firewall", isolated, at: 0, recoveredAt }];
-    return checkFirewalls(story.history({ firewalls }))?.witness ?? "";
+    return checkFirewalls(builder.history({ firewalls }))?.witness ?? "";
   };
-  const once = new Story().pass(5).peer(0, 1, false);
-  assert.match(judge(once, null), /node 1 as down .* although others reached it/);
-  assert.match(judge(once, 2), /although others reached it/);
-  assert.deepEqual([judge(once, 0), judge(once, 1), judge(once, null, 5)], ["", "", ""]);
-  assert.match(judge(once.peer(0, 1, true).peer(0, 1, false), 1), /for the second time/);
+  const once = new HistoryBuilder().pass(5).peer(0, 1, false);
+  assert.match(check(once, null), /node 1 as down .* although others reached it/);
+  assert.match(check(once, 2), /although others reached it/);
+  assert.deepEqual([check(once, 0), check(once, 1), check(once, null, 5)], ["", "", ""]);
+  assert.match(check(once.peer(0, 1, true).peer(0, 1, false), 1), /for the second time/);
 });
 
 // --- anti-entropy
 
 /** A history with one process that takes these steps, each at its time. */
-function stepsOf(...steps: (readonly [at: number, ExchangeAction])[]): GossipHistory {
+function exchangeHistory(...steps: (readonly [at: number, ExchangeAction])[]): GossipHistory {
   const timed = steps.map(([at, action]) => ({ ...action, at, localAt: at }));
-  return new Story().history({ exchanges: [{ node: 0, steps: timed }] });
+  return new HistoryBuilder().history({ exchanges: [{ node: 0, steps: timed }] });
 }
 
-function digestOf(last: number, isQuestion: boolean): Digest {
+function makeDigest(last: number, isQuestion: boolean): Digest {
   const entries = last === 0 ? [] : [{ origin: "n1", run: 1, pieces: [[1, last] as const] }];
   return { type: "digest", entries, isQuestion };
 }
 
-Deno.test("a digest must get the oldest lacking rumors that fit, and a reply only if it has more", () => {
+Deno.test("a digest must get the oldest missing rumors that fit, and a reply only if it has more", () => {
   const kept = [1, 2, 3].map((seq): Rumor => (
     { origin: "n1", run: 1, seq, text: "x", wantsReceipt: false, hops: 1 }
   ));
-  const judge = (theirs: number, seqs: number[], isMore: boolean, reply?: Digest) => {
+  const check = (theirs: number, seqs: number[], isMore: boolean, reply?: Digest) => {
     const rumors = seqs.map((seq) => ({ ...kept[seq - 1]!, hops: 2 }));
     const messages = [{ type: "supply", rumors, isMore } as const, ...reply ? [reply] : []];
     const sent = messages.map((message) => ({ to: "b", message }));
-    return checkExchanges(stepsOf(
+    return checkExchanges(exchangeHistory(
       ...kept.map((rumor) => [0, { step: "heard", rumor }] as const),
-      [1, { step: "digest", from: "b", message: digestOf(theirs, true), kept, sent }],
+      [1, { step: "digest", from: "b", message: makeDigest(theirs, true), kept, sent }],
     ))?.witness ?? "";
   };
-  assert.equal(judge(0, [1, 2], true), "");
-  assert.equal(judge(4, [], false, digestOf(3, false)), "");
-  assert.match(judge(0, [1], true), /supplied 1 rumors instead of 2/);
-  assert.match(judge(0, [2, 3], true), /didn't supply the oldest/);
-  assert.match(judge(0, [1, 2], false), /said that there are no more/);
-  assert.match(judge(3, [], false, digestOf(3, false)), /prolonged an exchange/);
-  assert.match(judge(4, [], false), /didn't ask its partner for the rumors/);
-  assert.match(judge(4, [], false, digestOf(3, true)), /replied with a question/);
-  assert.match(judge(4, [], false, digestOf(2, false)), /listed 2 of its 3 rumors/);
-  assert.match(judge(4, [], false, digestOf(4, false)), /that it hadn't heard/);
+  assert.equal(check(0, [1, 2], true), "");
+  assert.equal(check(4, [], false, makeDigest(3, false)), "");
+  assert.match(check(0, [1], true), /supplied 1 rumors instead of 2/);
+  assert.match(check(0, [2, 3], true), /didn't supply the oldest/);
+  assert.match(check(0, [1, 2], false), /said that there are no more/);
+  assert.match(check(3, [], false, makeDigest(3, false)), /prolonged an exchange/);
+  assert.match(check(4, [], false), /didn't ask its partner for the rumors/);
+  assert.match(check(4, [], false, makeDigest(3, true)), /replied with a question/);
+  assert.match(check(4, [], false, makeDigest(2, false)), /listed 2 of its 3 rumors/);
+  assert.match(check(4, [], false, makeDigest(4, false)), /that it hadn't heard/);
 });
 
 Deno.test("exchanges must start when they are due, and only then", () => {
-  const opened = { step: "opened", sent: { to: "b", message: digestOf(0, true) } } as const;
+  const opened = { step: "opened", sent: { to: "b", message: makeDigest(0, true) } } as const;
   const message = { type: "supply", rumors: [], isMore: false } as const;
   const supply = { step: "supply", from: "b", message, isAnyNew: false, sent: [] } as const;
   const stopped = { step: "stopped" } as const;
   const exchange = (at: number) => [[at, opened], [at + 1, supply]] as const;
-  const judge = (...steps: Parameters<typeof stepsOf>) =>
-    checkSchedule(stepsOf([0, { step: "peer", address: "b", isUp: true }], ...steps))?.witness ??
+  const check = (...steps: Parameters<typeof exchangeHistory>) =>
+    checkSchedule(exchangeHistory([0, { step: "peer", address: "b", isUp: true }], ...steps))
+      ?.witness ??
       "";
-  assert.equal(judge(...exchange(1000), [16_000, stopped]), "");
-  assert.equal(judge([5000, { step: "resumed" }], [5000, stopped]), "");
-  assert.match(judge([1001, stopped]), /with a peer that came up$/);
-  assert.match(judge(...exchange(1000), [16_001, stopped]), /at its interval$/);
-  assert.match(judge([1000, opened], [2001, stopped]), /got no answer$/);
+  assert.equal(check(...exchange(1000), [16_000, stopped]), "");
+  assert.equal(check([5000, { step: "resumed" }], [5000, stopped]), "");
+  assert.match(check([1001, stopped]), /with a peer that came up$/);
+  assert.match(check(...exchange(1000), [16_001, stopped]), /at its interval$/);
+  assert.match(check([1000, opened], [2001, stopped]), /got no answer$/);
   assert.match(
-    judge(...exchange(1), [9, { step: "cooled" }], ...exchange(500), [3000, stopped]),
+    check(...exchange(1), [9, { step: "cooled" }], ...exchange(500), [3000, stopped]),
     /had cooled$/,
   );
-  assert.match(judge(...[10, 20, 30, 40, 50].flatMap(exchange)), /without a cause/);
+  assert.match(check(...[10, 20, 30, 40, 50].flatMap(exchange)), /without a cause/);
 });

@@ -7,21 +7,21 @@ import type { Program } from "../../core/cli/processes.ts";
 import { ioTest } from "../../permissions.ts";
 
 const reason = await whyNoNamespaces();
-/** Says in the list of tests why some are skipped. */
+/** Shows in the test's name why it is skipped. */
 const skipped = reason === null ? "" : ` (skipped: ${reason})`;
 
-/** So many nodes, of which so many are cut off for a while. The simulator has hundreds. */
+/** The number of nodes, and how many are cut off for a while. The simulator tests hundreds. */
 const COUNT = effort(5);
 const CUT_OFF = Math.floor(0.4 * COUNT);
 const PORT = 7001;
 
-/** The texts of a node's list, sorted: in which order they came differs. */
+/** Returns the texts in a node's store, sorted because the order of arrival differs. */
 async function listOf(node: Program): Promise<string[]> {
   const { rumors } = await ask(node, "list");
   return (rumors as { text: string }[]).map(({ text }) => text).sort();
 }
 
-ioTest(`with 20 % loss and a partition that heals, all have all that was said${skipped}`, {
+ioTest(`with 20 % loss and a partition that heals, all nodes get all rumors${skipped}`, {
   ignore: reason !== null,
 }, async () => {
   await using machines = await Machines.create(COUNT);

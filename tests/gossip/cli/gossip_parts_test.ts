@@ -47,7 +47,7 @@ const MACHINES = ["a", "b", "c"].map((name, i) => ({
   address: { host: "h", port: 7001 + i },
 }));
 
-/** A session whose node notes what it is told. */
+/** A session whose fake node records its calls. */
 function sessionOf(peers: GossipReport["peers"] = []) {
   const streams = new FakeStreams();
   const did: string[] = [];
@@ -74,7 +74,7 @@ function sessionOf(peers: GossipReport["peers"] = []) {
   return { session, did, streams };
 }
 
-Deno.test("when the file changes, added nodes and known ones that are down are sought again", () => {
+Deno.test("when the file changes, added nodes and known ones that are down are contacted again", () => {
   const moved = MACHINES.map(({ name, address }) => ({
     name,
     address: { host: "h", port: address.port + 1000 },
@@ -90,11 +90,11 @@ Deno.test("when the file changes, added nodes and known ones that are down are s
   session.updateMachines(moved);
   assert.deepEqual(did, ["join c 8003"]);
 
-  const stranger = sessionOf();
-  stranger.session.updateMachines(moved);
-  assert.deepEqual(stranger.did, [], "the file alone adds nobody");
-  stranger.session.add("b");
-  assert.deepEqual(stranger.did, ["join b 8002"]);
+  const unrelated = sessionOf();
+  unrelated.session.updateMachines(moved);
+  assert.deepEqual(unrelated.did, [], "the file alone adds nobody");
+  unrelated.session.add("b");
+  assert.deepEqual(unrelated.did, ["join b 8002"]);
 });
 
 ioTest(
@@ -104,7 +104,7 @@ ioTest(
     await using cleanup = new AsyncDisposableStack();
     cleanup.defer(() => Deno.remove(folder, { recursive: true }));
     const path = `${folder}/m.txt`;
-    const news = new News();
+    const changed = new News();
     const warnings: string[] = [];
     let ports: number[] = [];
     await Deno.writeTextFile(path, "a h:1\nb nowhere\n");
@@ -113,22 +113,22 @@ ioTest(
       MACHINES,
       (machines) => {
         ports = machines.map(({ address }) => address.port);
-        news.tell();
+        changed.tell();
       },
       (text) => warnings.push(text),
       5,
     );
-    await news.until("a warning", () => warnings.length > 0);
+    await changed.until("a warning", () => warnings.length > 0);
     assert.deepEqual(ports, [7001, 7002, 7003]);
     await Deno.writeTextFile(`${path}.new`, "a h:1\nb h:2\n");
     await Deno.rename(`${path}.new`, path);
-    await news.until("the new addresses", () => ports.join() === "1,2");
+    await changed.until("the new addresses", () => ports.join() === "1,2");
     assert.equal(warnings.length, 1);
     assert.match(warnings[0]!, /m\.txt:2: .*; keeping the addresses that were read before$/);
   },
 );
 
-Deno.test("a line is a command, and the text to say stands as it is", () => {
+Deno.test("a line is a command, and the text of say is kept unchanged", () => {
   const cases: [line: string, did: string[], answered: string[]][] = [
     ["", [], []],
     ["  \t ", [], []],
@@ -152,7 +152,7 @@ Deno.test("a line is a command, and the text to say stands as it is", () => {
   }
 });
 
-Deno.test("what is no command is refused with a reason", () => {
+Deno.test("an invalid command is refused with a reason", () => {
   const cases: [line: string, word: string, reason: RegExp][] = [
     ["say", "say", /^there is nothing to say: say TEXT$/],
     ["say   ", "say", /^there is nothing to say/],
@@ -206,7 +206,7 @@ Deno.test("a session answers each command once", () => {
   assert.equal(streams.events.length, 8);
 });
 
-Deno.test("who has only addresses of another family can't be added", () => {
+Deno.test("a node with an address of another IP version can't be added", () => {
   const machines = ["::1", "127.0.0.1", "::2", "host"].map((host, i) => ({
     name: "abcd"[i]!,
     address: { host, port: 7000 + i },
@@ -226,7 +226,7 @@ Deno.test("nothing is done after quit", async () => {
   assert.deepEqual(streams.events, [{ event: "ok", command: "quit" }]);
 });
 
-Deno.test("who has said goodbye may be added again, and who has died is looked for anyway", () => {
+Deno.test("a node that has left may be added again, and a dead one is retried anyway", () => {
   const [left, dead] = (["left", "dead"] as const).map((state) =>
     sessionOf([{ name: "b", address: "h:7002", incarnation: 1, state }])
   );
@@ -296,14 +296,14 @@ function measure(
   return { others, reached, missed, lastMs, lastHops };
 }
 
-Deno.test("there are words enough, all plain, each once", async () => {
+Deno.test("the built-in words are numerous, plain and unique", async () => {
   const words = await loadWords(undefined);
   assert.ok(words.length >= 300);
   assert.equal(new Set(words).size, words.length);
   for (const word of words) assert.match(word, /^[a-z]{2,10}$/);
 });
 
-ioTest("words are the lines of a file, whatever ends them", () =>
+ioTest("words are the lines of a file, with any line ending", () =>
   inFolder(async (folder) => {
     const file = `${folder}/words.txt`;
     for (const text of ["a b\n#c\n", "\uFEFFa b \r\n\r\n#c", "a b\r\u00a0#c\r"]) {
@@ -312,7 +312,7 @@ ioTest("words are the lines of a file, whatever ends them", () =>
     }
   }));
 
-Deno.test("a generator says what it is told to draw", async () => {
+Deno.test("a generator says the words that it draws", async () => {
   const said = Promise.withResolvers<string>();
   const draw = (random: Random) => `word ${random.below(1)}`;
   const generator = new ChatGenerator(new Random(1), said.resolve, SYSTEM_CLOCK, draw);

@@ -1,11 +1,10 @@
 /**
- * A large gossip network on a busy machine. At first nothing goes wrong, and nobody may be taken for
- * gone. Then nodes are killed, stopped for a moment, stopped for long, and leave: all others must notice
- * what lasts, and in the end everybody must have everything, once.
+ * A stress test of a large gossip network on a busy machine. At first there are no faults, and no
+ * node may be reported down. Then nodes are killed, paused briefly, paused for long, and leave. All
+ * others must detect the long outages, and in the end every node must have every rumor exactly
+ * once.
  *
- * `deno task campaigns gossip [--nodes 50] [--seconds 600] [--faults 24] [--seed S]` is a campaign.
- *
- * @module
+ * Run it with `deno task campaigns gossip [--nodes 50] [--seconds 600] [--faults 24] [--seed S]`.
  */
 
 import assert from "node:assert/strict";
@@ -15,68 +14,69 @@ import { Random } from "../../../src/core/protocol/random.ts";
 import { Gossips, heardBy, hears, upOf } from "./gossips.ts";
 import type { RunningProcess } from "../../core/cli/processes.ts";
 
-/** Threads that do nothing but take time from the nodes. */
+/** Threads that only compete with the nodes for CPU time. */
 const BUSY_THREADS = 2;
 
-/** Between two words while nothing goes wrong, at most. */
+/** The maximum time between two rumors while there are no faults. */
 const WORD_PAUSE_MS = 5000;
 
-/** A stop that nobody may take for an end. */
+/** A pause that must not be reported as a failure. */
 const SHORT_STOP_MS = { min: 1000, max: 3000 };
 
-/** So much longer than it takes to be noticed nodes are away, at most. */
+/** The maximum time for which nodes stay away after they were detected. */
 const AWAY_MS = 10_000;
 
-/** Whoever takes a short stop for an end says so by then, after it. */
+/** A false report about a short pause would appear within this time after it. */
 const ALARM_MS = 10_000;
 
-/** What goes wrong, in turn. */
+/** The faults, in rotation. */
 const FAULTS = ["kill", "short stop", "long stop", "quit"] as const;
 
-/** So many nodes at once, at most. */
+/** The maximum number of nodes that one fault affects. */
 const MAX_VICTIMS = 3;
 
-/** What a storm is like. */
 export interface StormOptions {
-  /** From 5. */
+  /** At least 5. */
   readonly nodes: number;
-  /** For so long nothing goes wrong. */
+  /** The length of the phase without faults. */
   readonly seconds: number;
-  /** So many things go wrong then, one after the other. */
+  /** The number of consecutive faults after that. */
   readonly faults: number;
   readonly seed: number;
-  /** Is told what happens. */
+  /** Receives progress messages. */
   readonly onNews: (what: string) => void;
 }
 
-/** What a storm has seen. Times are in milliseconds, and the longest. */
-export type StormResult = ReturnType<typeof nothingSeen>;
+/** The results. Times are maxima, in milliseconds. */
+export type StormResult = ReturnType<typeof emptyResult>;
 
-function nothingSeen() {
+function emptyResult() {
   return {
-    /** All that was said. */
+    /** The number of rumors. */
     words: 0,
-    /** How often a node said of another one that it had gone, though it hadn't. */
+    /** How often a live node was reported down. */
     falseAlarms: 0,
-    /** From saying a word until all had it, while nothing went wrong. */
+    /** The time for a rumor to reach all nodes, without faults. */
     wordMs: 0,
-    /** The same between the faults, until all had it that nothing had happened to. */
+    /** The same during faults, for the unaffected nodes. */
     faultyWordMs: 0,
-    /** Until all others had noticed that nodes were killed, were stopped for long, or had left. */
+    /** The time until all other nodes had detected a kill, a long pause, or a graceful leave. */
     killMs: 0,
     stopMs: 0,
     quitMs: 0,
-    /** From when nodes ran again, until all knew it and they had everything. */
+    /**
+     * The time from a restart until all nodes had noticed it and the restarted nodes had all
+     * rumors.
+     */
     backMs: 0,
   };
 }
 
 /**
- * Runs a storm.
+ * Runs the stress test.
  *
- * @throws {Error} if a word doesn't reach somebody, if an end isn't noticed, or if somebody doesn't come
- * back.
- * @throws {AssertionError} if a node told something twice, or something that nobody said.
+ * @throws {Error} if a rumor misses a node, an exit goes undetected, or a node doesn't come back.
+ * @throws {AssertionError} if a node delivered a rumor twice, or one that was never said.
  */
 export async function storm(options: StormOptions): Promise<StormResult> {
   const { nodes, seconds, faults } = options;
@@ -92,56 +92,56 @@ class Storm {
   readonly #gossips: Gossips;
   readonly #nodes: Map<string, RunningProcess>;
   readonly #random: Random;
-  readonly #onNews: StormOptions["onNews"];
+  readonly #onProgress: StormOptions["onNews"];
   readonly #texts: string[] = [];
-  /** Who may be taken for gone. */
+  /** The nodes that may be reported down. */
   readonly #away = new Set<string>();
-  /** So many of the events of a node have been looked at. */
-  readonly #lookedAt = new WeakMap<RunningProcess, number>();
-  readonly #result = nothingSeen();
+  /** How many of each node's events have been checked. */
+  readonly #checkedCount = new WeakMap<RunningProcess, number>();
+  readonly #result = emptyResult();
 
   constructor(
     gossips: Gossips,
     nodes: readonly RunningProcess[],
-    { seed, onNews }: Pick<StormOptions, "seed" | "onNews">,
+    { seed, onNews: onProgress }: Pick<StormOptions, "seed" | "onNews">,
   ) {
     this.#gossips = gossips;
     this.#nodes = new Map(gossips.names.map((name, i) => [name, nodes[i]!]));
     this.#random = new Random(seed);
-    this.#onNews = onNews;
+    this.#onProgress = onProgress;
   }
 
-  /** Nothing goes wrong. Words are said now and then. */
+  /** The phase without faults, with occasional rumors. */
   async calm(seconds: number): Promise<void> {
     const end = performance.now() + 1000 * seconds;
     while (performance.now() < end) {
       await pause(this.#random.below(WORD_PAUSE_MS));
       this.#longest("wordMs", await this.#say());
-      this.#lookForAlarms();
+      this.#checkForAlarms();
     }
     this.#assertAllHaveAll();
     const { words, wordMs, falseAlarms } = this.#result;
-    const news = `${words} words, the slowest took ${wordMs} ms; ${falseAlarms} false alarms`;
-    this.#onNews(`${seconds} s in which nothing went wrong: ${news}`);
+    const message = `${words} words, the slowest took ${wordMs} ms; ${falseAlarms} false alarms`;
+    this.#onProgress(`${seconds} s in which nothing went wrong: ${message}`);
   }
 
-  /** Something goes wrong, and is over when this resolves. */
+  /** Injects a fault, and resolves when the network has recovered. */
   async strike(fault: (typeof FAULTS)[number]): Promise<void> {
     const victims = this.#draw(1 + this.#random.below(MAX_VICTIMS));
-    this.#onNews(`${fault} of ${victims.join(", ")}`);
+    this.#onProgress(`${fault} of ${victims.join(", ")}`);
     if (fault === "short stop") return await this.#stopBriefly(victims);
-    this.#lookForAlarms();
+    this.#checkForAlarms();
     for (const name of victims) this.#away.add(name);
     if (fault === "kill") await this.#kill(victims);
     else if (fault === "long stop") await this.#stop(victims);
     else await this.#quit(victims);
   }
 
-  /** Everybody says a last word, has everything and leaves. */
+  /** Each node says a last rumor, receives all rumors, and leaves. */
   async end(): Promise<StormResult> {
     for (const name of this.#gossips.names) this.#longest("faultyWordMs", await this.#say(name));
     this.#assertAllHaveAll();
-    this.#lookForAlarms();
+    this.#checkForAlarms();
     const nodes = [...this.#nodes.values()];
     for (const node of nodes) await node.type("quit\n");
     for (const node of nodes) {
@@ -154,20 +154,20 @@ class Storm {
   async #kill(victims: readonly string[]): Promise<void> {
     for (const name of victims) this.#nodes.get(name)!.kill("SIGKILL");
     this.#longest("killMs", await this.#untilGone(victims));
-    await this.#startAgain(victims, () => this.#random.below(2) === 0);
+    await this.#restart(victims, () => this.#random.below(2) === 0);
   }
 
   async #quit(victims: readonly string[]): Promise<void> {
     for (const name of victims) await this.#nodes.get(name)!.type("quit\n");
     this.#longest("quitMs", await this.#untilGone(victims));
-    // Nobody looks for those who have said goodbye.
-    await this.#startAgain(victims, () => true);
+    // Nodes that have left aren't retried.
+    await this.#restart(victims, () => true);
   }
 
   async #stop(victims: readonly string[]): Promise<void> {
     for (const name of victims) this.#nodes.get(name)!.kill("SIGSTOP");
     this.#longest("stopMs", await this.#untilGone(victims));
-    await this.#goOn();
+    await this.#keepRunning();
     for (const name of victims) this.#nodes.get(name)!.kill("SIGCONT");
     await this.#untilBack(victims);
   }
@@ -179,13 +179,13 @@ class Storm {
     for (const name of victims) this.#nodes.get(name)!.kill("SIGCONT");
     this.#longest("faultyWordMs", await this.#say());
     await pause(ALARM_MS);
-    this.#lookForAlarms();
+    this.#checkForAlarms();
   }
 
-  /** Starts nodes that have ended. Those that don't add one of the others are left to be found. */
-  async #startAgain(victims: readonly string[], doesAdd: () => boolean): Promise<void> {
+  /** Restarts nodes. Those that add no peer have to be found by the others. */
+  async #restart(victims: readonly string[], doesAdd: () => boolean): Promise<void> {
     for (const name of victims) await this.#nodes.get(name)!.end();
-    await this.#goOn();
+    await this.#keepRunning();
     for (const name of victims) {
       const more = doesAdd() ? ["--peers", this.#draw(1)[0]!] : [];
       this.#nodes.set(name, this.#gossips.startProcess(name, ...more));
@@ -193,14 +193,14 @@ class Storm {
     await this.#untilBack(victims);
   }
 
-  /** The others live on for a while. */
-  async #goOn(): Promise<void> {
+  /** Keeps the other nodes running for a while. */
+  async #keepRunning(): Promise<void> {
     this.#longest("faultyWordMs", await this.#say());
     await pause(this.#random.below(AWAY_MS));
     this.#longest("faultyWordMs", await this.#say());
   }
 
-  /** Resolves when all others take these for gone, with the time that it took. */
+  /** Resolves with the time until all other nodes have reported these as down. */
   async #untilGone(victims: readonly string[]): Promise<number> {
     return await timed(async () => {
       for (const [, node] of this.#present) {
@@ -209,8 +209,7 @@ class Storm {
     });
   }
 
-  /** Resolves when all take these for being there, and the other way round, and they have everything
-   * that was ever said. */
+  /** Resolves when these nodes and the others see each other as up, and these have all rumors. */
   async #untilBack(victims: readonly string[]): Promise<void> {
     const ms = await timed(async () => {
       for (const node of this.#nodes.values()) {
@@ -222,11 +221,11 @@ class Storm {
       }
     });
     this.#longest("backMs", ms);
-    this.#lookForAlarms();
+    this.#checkForAlarms();
     for (const name of victims) this.#away.delete(name);
   }
 
-  /** Somebody says a word. Resolves when all that are there have it, with the time that it took. */
+  /** Says a rumor, and resolves with the time until all present nodes have it. */
   async #say(name = this.#draw(1)[0]!): Promise<number> {
     const text = `${this.#texts.length}, says ${name}`;
     this.#texts.push(text);
@@ -237,12 +236,12 @@ class Storm {
     });
   }
 
-  /** Those that nothing happens to. */
+  /** The nodes that the current fault doesn't affect. */
   get #present(): [string, RunningProcess][] {
     return [...this.#nodes].filter(([name]) => !this.#away.has(name));
   }
 
-  /** Some of those, different ones. */
+  /** Picks distinct present nodes at random. */
   #draw(count: number): string[] {
     const names = this.#present.map(([name]) => name);
     return Array.from(
@@ -251,22 +250,22 @@ class Storm {
     );
   }
 
-  /** Each node told all that was said, and once. */
+  /** Asserts that each node delivered each rumor exactly once. */
   #assertAllHaveAll(): void {
     const all = this.#texts.toSorted();
     for (const [name, node] of this.#nodes) assert.deepEqual(heardBy(node), all, name);
   }
 
-  /** Looks at what was said since the last time of nodes that should be there. */
-  #lookForAlarms(): void {
+  /** Checks the events since the last call for false down reports. */
+  #checkForAlarms(): void {
     for (const [name, node] of this.#nodes) {
       const events = node.events("peer");
-      for (const { name: other, state } of events.slice(this.#lookedAt.get(node) ?? 0)) {
+      for (const { name: other, state } of events.slice(this.#checkedCount.get(node) ?? 0)) {
         if (state !== "down" || this.#away.has(String(other))) continue;
         this.#result.falseAlarms++;
-        this.#onNews(`false alarm: ${name} says that ${other} is gone`);
+        this.#onProgress(`false alarm: ${name} says that ${other} is gone`);
       }
-      this.#lookedAt.set(node, events.length);
+      this.#checkedCount.set(node, events.length);
     }
   }
 
@@ -275,9 +274,9 @@ class Storm {
   }
 }
 
-/** Takes time from all others until it is disposed of. */
+/** Loads the CPU until it is disposed of. */
 function keepBusy(): Disposable {
-  // In turns: a thread that never comes to the end of one can't be ended.
+  // Spin in slices, since a thread that never yields can't be terminated.
   const turn = "for (const end = performance.now() + 100; performance.now() < end;);";
   const url = `data:application/javascript,setInterval(() => { ${turn} }, 0);`;
   const threads = Array.from(
@@ -291,7 +290,7 @@ function keepBusy(): Disposable {
   };
 }
 
-/** How long something takes, in whole milliseconds. */
+/** Returns how long an action takes, in whole milliseconds. */
 async function timed(action: () => Promise<void>): Promise<number> {
   const since = performance.now();
   await action();

@@ -11,10 +11,10 @@ import { RunningProcess } from "../../core/cli/processes.ts";
 import { hasTerminal, ON_TERMINAL, Onlooker, PORTS } from "../../core/cli/on_terminal.ts";
 import { ioTest } from "../../permissions.ts";
 
-/** No complaint is broken, however long the name of the file is. */
+/** Wide enough that no error message wraps, however long the file's name is. */
 const person = new Onlooker(PORTS, 400);
 
-ioTest("on a terminal a node asks who it is, how many to add, and for their names one by one", {
+ioTest("on a terminal a node asks for its name, the number of peers, and each peer's name", {
   ignore: !await hasTerminal(),
 }, async () => {
   await using network = Gossips.of("a", "b", "c");

@@ -23,7 +23,7 @@ async function listOf(node: Program): Promise<Listed[]> {
 }
 
 ioTest(
-  "the story: one adds another, who then knows it too; what one says, all hear once",
+  "one node adds another, which learns of it too; all deliver each rumor once",
   async () => {
     await using network = Gossips.of("a", "b", "c");
     const a = network.start("a");
@@ -61,7 +61,7 @@ ioTest(
     const status = await ask(b, "status");
     assert.deepEqual([status.up, status.down, status.rumors, status.kept], [2, 0, 2, 2]);
     const peers = status.peers as { name: string; state: string }[];
-    // Whoever doesn't answer at once is suspect for a moment.
+    // A node that doesn't answer immediately is briefly a suspect.
     assert.match(
       peers.map(({ name, state }) => `${name} ${state}`).join(),
       /^a (alive|suspect),c (alive|suspect)$/,
@@ -105,7 +105,7 @@ function idsOf(node: Program): Set<unknown> {
   return new Set(node.events("rumor").map(({ id }) => id));
 }
 
-ioTest("what was said before and after a node came is in all lists, each once", async () => {
+ioTest("rumors from before and after a node joined are in all lists, each once", async () => {
   await using network = Gossips.of("a", "b", "c", "d");
   const a = network.start("a");
   const b = network.start("b", "--peers", "a");
@@ -123,7 +123,7 @@ ioTest("what was said before and after a node came is in all lists, each once", 
   }
 });
 
-ioTest("kill -9 is noticed by all; who comes back is told what it missed", {
+ioTest("all nodes notice kill -9, and the restarted node gets the rumors that it missed", {
   ignore: !isPosix,
 }, async () => {
   await using network = Gossips.of("a", "b", "c", "d", "e");
@@ -135,7 +135,7 @@ ioTest("kill -9 is noticed by all; who comes back is told what it missed", {
     await node.event("peer", (event) => event.name === "a" && event.state === "down");
   }
   await ask(others[0]!, "say meanwhile");
-  const again = network.start("a"); // It adds nobody: the others look for it.
+  const again = network.start("a"); // It adds no peer, so the others have to find it.
   await hears(again, "before");
   await hears(again, "meanwhile");
   await ask(again, "say back");
@@ -145,7 +145,7 @@ ioTest("kill -9 is noticed by all; who comes back is told what it missed", {
   }
 });
 
-ioTest("Ctrl-C is a goodbye", { ignore: !isPosix }, async () => {
+ioTest("Ctrl-C is a graceful leave", { ignore: !isPosix }, async () => {
   await using network = Gossips.of("a", "b", "c");
   const [a, ...others] = await network.startWithProcess();
   a.kill("SIGINT");
@@ -155,13 +155,13 @@ ioTest("Ctrl-C is a goodbye", { ignore: !isPosix }, async () => {
   const { code, events } = await a.end();
   assert.equal(code, 130);
   assert.equal(events.at(-1)!.event, "summary");
-  // Who has said goodbye may be added again, though nobody is there so far.
+  // A node that has left may be added again, even before it is back.
   assert.equal((await ask(others[0]!, "add a")).event, "ok");
   const again = network.start("a");
   await network.meet([again, ...others]);
 });
 
-ioTest("the end of a script is no quit", async () => {
+ioTest("the end of a script's input doesn't stop the node", async () => {
   await using network = Gossips.of("a", "b");
   const a = network.startProcess("a");
   await a.type("say hello");
@@ -197,7 +197,7 @@ ioTest("--generate takes words from a file", async () => {
   assert.deepEqual(a.events("ok"), [], "nobody has given a command");
 });
 
-ioTest("for people and pipes a rumor is a line, with who said it and its hops", async () => {
+ioTest("in text output a rumor is one line, with its origin and hops", async () => {
   await using network = Gossips.of("a", "b");
   await using a = startHere(network.words("a"));
   await a.complaint(/^a at 127\.0\.0\.1:\d+: add another node, or wait until one adds this one\n/);
@@ -229,7 +229,7 @@ ioTest("for people and pipes a rumor is a line, with who said it and its hops", 
   assert.match(stderr, /^Rumors: 2, sent /m);
 });
 
-ioTest("a node whose port is taken says so", async () => {
+ioTest("a node reports that its port is taken", async () => {
   await using network = Gossips.of("a", "b");
   const a = network.start("a");
   await a.event("listening");
@@ -238,27 +238,30 @@ ioTest("a node whose port is taken says so", async () => {
   assertRefused(await runHere(network.words("a")), 1, line);
 });
 
-ioTest("of two nodes with one name the earlier one says so, sums up and ends", async () => {
-  await using network = Gossips.of("a", "b", "c");
-  const a = network.start("a");
-  const b = network.start("b", "--peers", "a");
-  await network.meet([a, b]);
-  await ask(a, "say once");
-  await hears(b, "once");
-  const other = `${network.folder}/other.txt`;
-  const [address, , elsewhere] = network.addresses;
-  await Deno.writeTextFile(other, `a ${address}\nb ${elsewhere}\n`);
-  await using namesake = startHere(
-    ["gossip", "--machines", other, "--name", "b", "--peers", "a", "--json"],
-  );
-  await namesake.event("listening");
-  const { code, stderr } = await b.end();
-  assert.equal(code, 1);
-  assert.deepEqual(b.events("summary").map(({ rumors }) => rumors), [1]);
-  const complaint =
-    `another node, at ${elsewhere}, is also called b, and was started later: names must differ`;
-  assert.equal(stderr, `mpcomm gossip: ${complaint}\n`);
-});
+ioTest(
+  "of two nodes with one name, the earlier one reports the conflict and a summary, and exits",
+  async () => {
+    await using network = Gossips.of("a", "b", "c");
+    const a = network.start("a");
+    const b = network.start("b", "--peers", "a");
+    await network.meet([a, b]);
+    await ask(a, "say once");
+    await hears(b, "once");
+    const other = `${network.folder}/other.txt`;
+    const [address, , elsewhere] = network.addresses;
+    await Deno.writeTextFile(other, `a ${address}\nb ${elsewhere}\n`);
+    await using duplicate = startHere(
+      ["gossip", "--machines", other, "--name", "b", "--peers", "a", "--json"],
+    );
+    await duplicate.event("listening");
+    const { code, stderr } = await b.end();
+    assert.equal(code, 1);
+    assert.deepEqual(b.events("summary").map(({ rumors }) => rumors), [1]);
+    const complaint =
+      `another node, at ${elsewhere}, is also called b, and was started later: names must differ`;
+    assert.equal(stderr, `mpcomm gossip: ${complaint}\n`);
+  },
+);
 
 ioTest("bad files are refused with the line", async () => {
   await using network = Gossips.of("a", "b");
@@ -284,7 +287,7 @@ ioTest("bad files are refused with the line", async () => {
   assertRefused(gone, 2, "mpcomm gossip: --words: /none: no such file or folder");
 });
 
-ioTest("the bounds that the help tells are those that are kept", async () => {
+ioTest("the bounds in the help are the ones enforced", async () => {
   await using network = Gossips.of("a", "b");
   const { stdout } = await runHere(["gossip", "--help"]);
   const help = stdout.replace(/\s+/g, " ");
@@ -305,7 +308,7 @@ ioTest("the bounds that the help tells are those that are kept", async () => {
   }
 });
 
-ioTest("what doesn't go together is refused in one line", async () => {
+ioTest("conflicting options are refused in one line", async () => {
   await using network = Gossips.of("a", "b");
   const { file } = network;
   const cases: [words: string[], complaint: RegExp][] = [

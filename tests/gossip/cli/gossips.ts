@@ -1,8 +1,4 @@
-/**
- * A gossip network beside a test.
- *
- * @module
- */
+/** A gossip network for tests. */
 
 import { Nodes } from "../../core/cli/nodes.ts";
 import type { PrintedEvent, Program } from "../../core/cli/processes.ts";
@@ -11,7 +7,7 @@ import type { PrintedEvent, Program } from "../../core/cli/processes.ts";
 export class Gossips extends Nodes {
   protected readonly usual = ["--json", "--quiet"];
 
-  /** A network of these; nobody runs yet. */
+  /** Creates a network of these nodes without starting them. */
   static of(...names: string[]): Gossips {
     return new Gossips(names);
   }
@@ -30,7 +26,7 @@ export class Gossips extends Nodes {
   }
 }
 
-/** Whom a node takes for being up, as far as it has printed. */
+/** Returns the nodes that this one has reported as up. */
 export function upOf(node: Program): Set<string> {
   const up = new Set<string>();
   for (const { name, state } of node.events("peer")) {
@@ -40,8 +36,7 @@ export function upOf(node: Program): Set<string> {
   return up;
 }
 
-/** The texts of the rumors that a node has heard, in any order; what was heard twice stands there
- * twice. */
+/** Returns the texts of the rumors that a node has delivered, including any duplicates. */
 export function heardBy(node: Program): string[] {
   return node.events("rumor").map(({ text }) => String(text)).sort();
 }

@@ -42,7 +42,7 @@ testCampaign(SWARM, {
   ],
 });
 
-ioTest("without anti-entropy not everybody has everything, which nobody promised", async () => {
+ioTest("without anti-entropy some nodes miss rumors, which is not a violation", async () => {
   const ending = await SWARM.run(
     "--seed 1 --plain --k 1 --fanout 1 --nodes 10 --anti-entropy off --liveness 15s",
   );

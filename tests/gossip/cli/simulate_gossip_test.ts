@@ -13,7 +13,7 @@ import { ioTest } from "../../permissions.ts";
 
 const GOSSIP = ["simulate", "gossip"];
 
-/** Runs it for programs; returns what it printed. */
+/** Runs the command with `--json`, and returns its events. */
 async function simulate(
   line: string,
   run: (args: readonly string[]) => Promise<Ending> = runHere,
@@ -24,7 +24,7 @@ async function simulate(
   return ending.events;
 }
 
-ioTest("each k has one line, with what the trials came to", async () => {
+ioTest("each k has one line with the results of its trials", async () => {
   const line = "--nodes 1000 --mode push --feedback --stop counter --k 1..3 --trials 5 --seed 5";
   const events = await simulate(line);
   assert.deepEqual(events.map(({ event, k }) => [event, k]), [1, 2, 3].map((k) => ["gossip", k]));
@@ -49,7 +49,7 @@ ioTest("each k has one line, with what the trials came to", async () => {
   );
 });
 
-ioTest("the same seed does the same, and another one something else", async () => {
+ioTest("the same seed gives the same results, and another seed different ones", async () => {
   const line = "--nodes 50 --mode pull --blind --stop coin --k 2 --trials 20 --seed";
   const [first, second, other] = await Promise.all(
     [simulate(`${line} 1`), simulate(`${line} 1`, runToEnd), simulate(`${line} 2`)],
@@ -79,7 +79,7 @@ ioTest("every option makes a difference", async () => {
   assert.deepEqual(plain, said, "feedback is the default");
 });
 
-ioTest("one trial has no error that is known", async () => {
+ioTest("a single trial has no standard error", async () => {
   const [event] = await simulate("--nodes 2 --k 1 --trials 1 --seed 1");
   assert.deepEqual(
     [event!.residue, event!.traffic, event!.tLast, event!.tAverage],
@@ -93,7 +93,7 @@ ioTest("one trial has no error that is known", async () => {
   });
 });
 
-ioTest("people get a table, and are told what its columns are", async () => {
+ioTest("text output is a table with an explanation of its columns", async () => {
   const line = "--nodes 100 --k 1..2 --trials 20 --seed 3";
   const { code, stdout, stderr } = await runHere([...GOSSIP, ...line.split(" ")]);
   assert.deepEqual({ code, stderr }, { code: 0, stderr: "" });
@@ -109,7 +109,7 @@ ioTest("people get a table, and are told what its columns are", async () => {
   assert.equal(lines.length, 5);
 });
 
-ioTest("a seed that isn't given is told", async () => {
+ioTest("a random seed is printed", async () => {
   const { stdout } = await runHere([...GOSSIP, "--nodes", "20", "--k", "2", "--trials", "5"]);
   const seed = /from seed (\d+)$/m.exec(stdout)?.[1];
   const again = await runHere(
@@ -119,7 +119,7 @@ ioTest("a seed that isn't given is told", async () => {
 });
 
 ioTest(
-  "against the paper: each row has the paper's figures and how far ours are from them",
+  "against the paper: each row has the paper's values and our deviations",
   async () => {
     const events = await simulate("--against demers --trials 30 --seed 1");
     const rows = events.filter(({ event }) => event === "gossip");
@@ -152,7 +152,7 @@ ioTest(
 );
 
 ioTest(
-  "against the paper: people get its three tables beside ours, and whether all are within",
+  "against the paper: text output has its three tables beside ours, and a verdict",
   async () => {
     const line = "--against demers --trials 5 --seed 1";
     const { code, stdout, stderr } = await runHere([...GOSSIP, ...line.split(" ")]);
@@ -171,7 +171,7 @@ ioTest(
   },
 );
 
-ioTest("Ctrl-C ends it after what has been done", async () => {
+ioTest("Ctrl-C stops after printing the finished rows", async () => {
   const line = "--nodes 200 --k 1..1000 --trials 300 --seed 1 --json";
   await using running = RunningProcess.start([...GOSSIP, ...line.split(" ")]);
   await running.count("gossip", 2);
@@ -182,7 +182,7 @@ ioTest("Ctrl-C ends it after what has been done", async () => {
   assert.match(stderr, /^ *2 +0\.03/m);
 });
 
-ioTest("Ctrl-C leaves a trial that takes long", async () => {
+ioTest("Ctrl-C interrupts a long trial", async () => {
   const line = "--nodes 100000 --mode pull --k 1000 --trials 1000000";
   await using running = RunningProcess.start([...GOSSIP, ...line.split(" ")]);
   await running.output(/^Simulating/);

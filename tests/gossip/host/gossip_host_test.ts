@@ -14,23 +14,23 @@ import { BOUND_MS, News } from "../../news.ts";
 import { gossip, GOSSIP_BODIES } from "../wire/gossip_fixture.ts";
 import { ioTest } from "../../permissions.ts";
 
-/** What a test may choose. */
-type Choice = Partial<Omit<GossipHostOptions, "onEvent">>;
+/** The options that a test may override. */
+type Overrides = Partial<Omit<GossipHostOptions, "onEvent">>;
 
-/** A node on this machine, and what it told of. */
+/** A node on this machine, and its events. */
 class Node implements AsyncDisposable {
   readonly events: GossipEvent[] = [];
   readonly address: { readonly host: string; readonly port: number };
   readonly name: string;
   host!: GossipHost;
-  readonly #news = new News();
+  readonly #changed = new News();
 
   private constructor(name: string, port: number) {
     this.name = name;
     this.address = { host: "127.0.0.1", port };
   }
 
-  static async open(name: string, choice: Choice = {}): Promise<Node> {
+  static async open(name: string, choice: Overrides = {}): Promise<Node> {
     const node = new Node(name, choice.address?.port ?? freePort());
     node.host = await GossipHost.open({
       name,
@@ -45,7 +45,7 @@ class Node implements AsyncDisposable {
       ...choice,
       onEvent: (event) => {
         node.events.push(event);
-        node.#news.tell();
+        node.#changed.tell();
       },
     });
     return node;
@@ -56,7 +56,7 @@ class Node implements AsyncDisposable {
     return this.events.flatMap((event) => event.type === "rumor" ? [event.rumor.text] : []);
   }
 
-  /** What it has heard of a node, such as "up down up". */
+  /** Returns its events about a node, such as "up down up". */
   fateOf(name: string): string {
     return this.events.flatMap((event) => {
       return event.type === "peer" && event.name === name ? [event.isUp ? "up" : "down"] : [];
@@ -67,12 +67,12 @@ class Node implements AsyncDisposable {
     this.host.join(other.name, other.address);
   }
 
-  /** Looks after each event. */
+  /** Checks the condition after each event. */
   async until(test: () => boolean): Promise<void> {
-    await this.#news.until("such event", test);
+    await this.#changed.until("such event", test);
   }
 
-  /** Looks in each turn of the event loop: reports change without an event. */
+  /** Checks in each turn of the event loop, since reports change without an event. */
   async reports(test: (report: GossipReport) => boolean): Promise<void> {
     const end = performance.now() + BOUND_MS;
     while (!test(this.host.report)) {
@@ -94,7 +94,7 @@ class Node implements AsyncDisposable {
 class Nodes extends AsyncDisposableStack {
   readonly all: Node[] = [];
 
-  static async open(count: number, choice: Choice = {}): Promise<Nodes> {
+  static async open(count: number, choice: Overrides = {}): Promise<Nodes> {
     const nodes = new Nodes();
     for (let i = 0; i < count; i++) {
       const node = nodes.use(await Node.open(`n${i}`, choice));
@@ -108,7 +108,7 @@ class Nodes extends AsyncDisposableStack {
   }
 }
 
-ioTest("nodes in a row of acquaintances all know all, and hear all that is said", async () => {
+ioTest("nodes joined in a chain all learn of each other, and deliver all rumors", async () => {
   await using nodes = await Nodes.open(6);
   for (const node of nodes.all) node.host.say(`from ${node.name}`);
   for (const node of nodes.all) {
@@ -126,7 +126,7 @@ ioTest("nodes in a row of acquaintances all know all, and hear all that is said"
 for (const mode of ["push", "pull", "push-pull"] as const) {
   for (const reaction of ["feedback", "blind"] as const) {
     for (const stop of ["counter", "coin"] as const) {
-      ioTest(`everybody hears a rumor with ${mode}, ${reaction} and ${stop}`, async () => {
+      ioTest(`all nodes deliver a rumor with ${mode}, ${reaction} and ${stop}`, async () => {
         await using nodes = await Nodes.open(5, { mode, reaction, stop, k: 2 });
         nodes.all[0]!.host.say("hello");
         for (const node of nodes.all) await node.hears("hello");
@@ -135,7 +135,7 @@ for (const mode of ["push", "pull", "push-pull"] as const) {
   }
 }
 
-ioTest("rumors of up to 1 MiB arrive, and none beyond that is taken", async () => {
+ioTest("rumors of up to 1 MiB arrive, and larger ones are refused", async () => {
   await using nodes = await Nodes.open(4);
   const [first, second] = nodes.all as [Node, Node];
   const texts = ["x".repeat(MAX_RUMOR_BYTES), "€".repeat(50_000), "tab\tNUL\0\r\n \u2028"];
@@ -148,7 +148,7 @@ ioTest("rumors of up to 1 MiB arrive, and none beyond that is taken", async () =
   await first.hears("half a \ufffd character");
 });
 
-ioTest("who comes late gets all by anti-entropy", async () => {
+ioTest("a late joiner gets all rumors by anti-entropy", async () => {
   await using nodes = await Nodes.open(3);
   for (let i = 0; i < 1000; i++) nodes.all[i % 3]!.host.say(`word ${i}`);
   for (const node of nodes.all) {
@@ -163,7 +163,7 @@ ioTest("who comes late gets all by anti-entropy", async () => {
 });
 
 ioTest(
-  "a goodbye is heard at once; who comes back is up again, with rumors of its own",
+  "a graceful leave is noticed immediately; a restarted node is up again, with new rumors",
   async () => {
     await using nodes = await Nodes.open(3);
     const [first, second, third] = nodes.all as [Node, Node, Node];
@@ -185,7 +185,7 @@ ioTest(
 );
 
 ioTest(
-  "who was killed is down, and up again when it is started again, though it adds nobody",
+  "a killed node is down, and up again after a restart, though it adds no peer",
   async () => {
     await using nodes = await Nodes.open(3);
     const [first, second, third] = nodes.all as [Node, Node, Node];
@@ -198,18 +198,18 @@ ioTest(
   },
 );
 
-ioTest("of two with one name at two addresses, the one that was started first ends", async () => {
+ioTest("of two nodes with one name at two addresses, the one started first exits", async () => {
   await using nodes = await Nodes.open(2);
-  await using namesake = await Node.open("n0");
-  namesake.add(nodes.all[1]!);
+  await using duplicate = await Node.open("n0");
+  duplicate.add(nodes.all[1]!);
   await assert.rejects(nodes.all[0]!.host.failed, {
     message:
-      `another node, at 127.0.0.1:${namesake.address.port}, is also called n0, and was started later: ` +
+      `another node, at 127.0.0.1:${duplicate.address.port}, is also called n0, and was started later: ` +
       "names must differ",
   });
 });
 
-ioTest("what is kept is bounded, and the oldest go first", async () => {
+ioTest("the store is bounded, and evicts the oldest rumors first", async () => {
   await using node = await Node.open("a", { keepRumors: 3, keepBytes: 10_000_000 });
   for (let i = 0; i < 5; i++) node.host.say(`word ${i}`);
   assert.deepEqual(node.host.rumors.map(({ text }) => text), ["word 2", "word 3", "word 4"]);
@@ -220,7 +220,7 @@ ioTest("what is kept is bounded, and the oldest go first", async () => {
   assert.ok(kept > 10 && kept <= 50, `${kept}`);
 });
 
-ioTest("who says something finds out whom it reached, and what that cost", async () => {
+ioTest("an origin learns which nodes its rumor reached, and at what cost", async () => {
   await using nodes = await Nodes.open(5);
   const [first] = nodes.all as [Node];
   first.host.say("hello");
@@ -238,7 +238,7 @@ ioTest("who says something finds out whom it reached, and what that cost", async
   assert.deepEqual(peers.map(({ name }) => name), ["n1", "n2", "n3", "n4"]);
 });
 
-ioTest("a node alone talks to itself and ends at once", async () => {
+ioTest("a lone node delivers its own rumors and leaves immediately", async () => {
   await using node = await Node.open("a");
   node.host.say("anybody there?");
   assert.deepEqual(node.texts, ["anybody there?"]);
@@ -246,28 +246,31 @@ ioTest("a node alone talks to itself and ends at once", async () => {
   node.host.close();
 });
 
-ioTest("a node lives on whatever strangers send, and counts what makes no sense", async () => {
-  await using nodes = await Nodes.open(2);
-  const [first, second] = nodes.all as [Node, Node];
-  const socket = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: 0 });
-  const to: Deno.NetAddr = { transport: "udp", hostname: "127.0.0.1", port: first.address.port };
-  const valid = Object.values(GOSSIP_BODIES).map((body) => gossip(body));
-  for (let round = 0; round < 20; round++) {
-    for (const message of valid) {
-      const bytes = encodeGossip(message);
-      await socket.send(bytes, to);
-      await socket.send(bytes.subarray(round % bytes.length), to);
+ioTest(
+  "a node survives arbitrary input from outsiders, and counts the malformed messages",
+  async () => {
+    await using nodes = await Nodes.open(2);
+    const [first, second] = nodes.all as [Node, Node];
+    const socket = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: 0 });
+    const to: Deno.NetAddr = { transport: "udp", hostname: "127.0.0.1", port: first.address.port };
+    const valid = Object.values(GOSSIP_BODIES).map((body) => gossip(body));
+    for (let round = 0; round < 20; round++) {
+      for (const message of valid) {
+        const bytes = encodeGossip(message);
+        await socket.send(bytes, to);
+        await socket.send(bytes.subarray(round % bytes.length), to);
+      }
+      await first.reports(({ malformed }) => malformed >= round);
     }
-    await first.reports(({ malformed }) => malformed >= round);
-  }
-  socket.close();
-  // What strangers say of themselves is believed; their rumors are heard once.
-  assert.equal(new Set(first.texts).size, first.texts.length);
-  first.host.say("still here");
-  await second.hears("still here");
-});
+    socket.close();
+    // Outsiders' own records are accepted, and their rumors are delivered once.
+    assert.equal(new Set(first.texts).size, first.texts.length);
+    first.host.say("still here");
+    await second.hears("still here");
+  },
+);
 
-ioTest("two can't have one address", async () => {
+ioTest("two nodes can't have one address", async () => {
   await using a = await Node.open("a");
   await assert.rejects(Node.open("b", { address: a.address }), {
     message: `Port ${a.address.port} on 127.0.0.1 is already in use`,

@@ -15,14 +15,14 @@ import { BOUND_MS, News } from "../../news.ts";
 import { gossip, GOSSIP_BODIES } from "../wire/gossip_fixture.ts";
 import { ioTest } from "../../permissions.ts";
 
-/** A transport, and what it was told. */
-class End implements GossipHandler, AsyncDisposable {
+/** A transport, and the calls to its handler. */
+class Endpoint implements GossipHandler, AsyncDisposable {
   readonly heard: GossipMessage[] = [];
   readonly acceptances: string[] = [];
   readonly refusals: string[] = [];
   turns = 0;
   transport!: GossipTransport;
-  readonly #news = new News();
+  readonly #changed = new News();
 
   static async open(
     { host = "127.0.0.1", port = freePort(), link = {} }: {
@@ -30,8 +30,8 @@ class End implements GossipHandler, AsyncDisposable {
       readonly port?: number;
       readonly link?: Partial<LinkSpec>;
     } = {},
-  ): Promise<End> {
-    const end = new End();
+  ): Promise<Endpoint> {
+    const end = new Endpoint();
     end.transport = await GossipTransport.open({ host, port }, end, link);
     return end;
   }
@@ -42,22 +42,22 @@ class End implements GossipHandler, AsyncDisposable {
 
   receive(message: GossipMessage): void {
     this.heard.push(message);
-    this.#news.tell();
+    this.#changed.tell();
   }
 
   accepted(address: string): void {
     this.acceptances.push(address);
-    this.#news.tell();
+    this.#changed.tell();
   }
 
   refused(address: string): void {
     this.refusals.push(address);
-    this.#news.tell();
+    this.#changed.tell();
   }
 
   endTurn(): void {
     this.turns++;
-    this.#news.tell();
+    this.#changed.tell();
   }
 
   needsTurn(): boolean {
@@ -65,7 +65,7 @@ class End implements GossipHandler, AsyncDisposable {
   }
 
   async until(test: () => boolean): Promise<void> {
-    await this.#news.until("such message", test);
+    await this.#changed.until("such message", test);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -73,12 +73,12 @@ class End implements GossipHandler, AsyncDisposable {
   }
 }
 
-/** Looks once in each turn of the event loop: for what happens without anybody's being told. */
+/** Polls in each turn of the event loop, for changes that raise no event. */
 async function turnsUntil(test: () => boolean): Promise<void> {
   while (!test()) await new Promise<void>((resolve) => setImmediate(resolve));
 }
 
-/** A push of so many characters. */
+/** Returns a push with a text of this length. */
 function push(length: number, seq = 1): GossipMessage {
   const text = "x".repeat(length);
   return gossip({
@@ -87,9 +87,9 @@ function push(length: number, seq = 1): GossipMessage {
   });
 }
 
-ioTest("small messages go as datagrams, large ones over one kept connection", async () => {
-  await using a = await End.open();
-  await using b = await End.open();
+ioTest("small messages go as datagrams, large ones over one persistent connection", async () => {
+  await using a = await Endpoint.open();
+  await using b = await Endpoint.open();
   const room = MAX_UDP_BYTES - encodeGossip(push(1000)).length + 1000;
   a.transport.send(b.address, push(room));
   await b.until(() => b.heard.length === 1);
@@ -110,8 +110,8 @@ ioTest("small messages go as datagrams, large ones over one kept connection", as
 });
 
 ioTest("a connection is replaced when a higher incarnation is heard from its address", async () => {
-  await using a = await End.open();
-  await using b = await End.open();
+  await using a = await Endpoint.open();
+  await using b = await Endpoint.open();
   const hear = async (incarnation: number) => {
     const from = { name: "b", address: b.address, incarnation, state: "alive" } as const;
     const count = a.heard.length;
@@ -127,34 +127,37 @@ ioTest("a connection is replaced when a higher incarnation is heard from its add
   assert.equal(a.transport.connections, 0, "it may lead to the IP address of the old process");
 });
 
-ioTest("a connection is opened anew when the other side was started again", async () => {
-  await using a = await End.open();
+ioTest("a connection is reopened after the other side has restarted", async () => {
+  await using a = await Endpoint.open();
   const port = freePort();
   {
-    await using b = await End.open({ port });
+    await using b = await Endpoint.open({ port });
     a.transport.send(b.address, push(5000));
     await b.until(() => b.heard.length === 1);
   }
-  // What is sent before the end was noticed is lost, as a datagram may be.
+  // Messages sent before the close was noticed are lost, as datagrams may be.
   await turnsUntil(() => a.transport.connections === 0);
-  await using b = await End.open({ port });
+  await using b = await Endpoint.open({ port });
   a.transport.send(b.address, push(5000));
   await b.until(() => b.heard.length > 0);
 });
 
-ioTest("what nobody is there for is lost, and counted where that is known at once", async () => {
-  await using a = await End.open();
-  a.transport.send(`127.0.0.1:${freePort()}`, push(10));
-  a.transport.send(`127.0.0.1:${freePort()}`, push(5000));
-  a.transport.send("no address", push(10));
-  assert.equal(a.transport.traffic.unsent, 1);
-  await a.transport.finish(BOUND_MS);
-  a.transport.send(`127.0.0.1:${freePort()}`, push(5000));
-  assert.equal(a.transport.traffic.unsent, 2);
-});
+ioTest(
+  "a message without a receiver is lost, and counted if that is known immediately",
+  async () => {
+    await using a = await Endpoint.open();
+    a.transport.send(`127.0.0.1:${freePort()}`, push(10));
+    a.transport.send(`127.0.0.1:${freePort()}`, push(5000));
+    a.transport.send("no address", push(10));
+    assert.equal(a.transport.traffic.unsent, 1);
+    await a.transport.finish(BOUND_MS);
+    a.transport.send(`127.0.0.1:${freePort()}`, push(5000));
+    assert.equal(a.transport.traffic.unsent, 2);
+  },
+);
 
-ioTest("what waits for who doesn't read is bounded", async () => {
-  await using a = await End.open();
+ioTest("the queue for a node that doesn't read is bounded", async () => {
+  await using a = await Endpoint.open();
   const silent = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = silent.addr as Deno.NetAddr;
   const messages = Array.from({ length: 12 }, (_, i) => push(1024 * 1024, i + 1));
@@ -170,8 +173,8 @@ ioTest("what waits for who doesn't read is bounded", async () => {
   silent.close();
 });
 
-ioTest("what waits for all who don't read is bounded too, and so are connections", async () => {
-  await using a = await End.open();
+ioTest("the total of all queues is bounded too, and so is the number of connections", async () => {
+  await using a = await Endpoint.open();
   const listeners = Array.from(
     { length: 70 },
     () => Deno.listen({ hostname: "127.0.0.1", port: 0 }),
@@ -182,11 +185,11 @@ ioTest("what waits for all who don't read is bounded too, and so are connections
   assert.equal(a.transport.traffic.frames, 31, "32 MiB and no more");
   await a.transport.close();
   for (const listener of listeners) listener.close();
-  await using b = await End.open();
-  await using c = await End.open();
+  await using b = await Endpoint.open();
+  await using c = await Endpoint.open();
   await using many = new AsyncDisposableStack();
   for (let i = 0; i < 70; i++) {
-    const end = many.use(await End.open());
+    const end = many.use(await Endpoint.open());
     b.transport.send(end.address, push(2000));
     await end.until(() => end.heard.length === 1);
     c.transport.send(b.address, push(2000));
@@ -195,16 +198,16 @@ ioTest("what waits for all who don't read is bounded too, and so are connections
   await b.until(() => b.heard.length === 70);
 });
 
-ioTest("who is gone is told from who is there", async () => {
-  await using a = await End.open();
-  await using b = await End.open();
+ioTest("a port check distinguishes a running node from one that has exited", async () => {
+  await using a = await Endpoint.open();
+  await using b = await Endpoint.open();
   const gone = `127.0.0.1:${freePort()}`;
   a.transport.check(b.address);
   a.transport.check(gone);
   a.transport.check(gone);
   a.transport.check("nowhere");
   await a.until(() => a.refusals.length > 0);
-  // Whatever b would say, it has said by now.
+  // Any result for b would have arrived by now.
   a.transport.check(gone);
   await a.until(() => a.refusals.length === 2);
   assert.deepEqual(a.refusals, [gone, gone]);
@@ -213,8 +216,8 @@ ioTest("who is gone is told from who is there", async () => {
   assert.equal(b.transport.traffic.malformed, 0, "a look is no message");
 });
 
-ioTest("what makes no sense is counted, and ends a connection", async () => {
-  await using a = await End.open();
+ioTest("a malformed message is counted, and closes a connection", async () => {
+  await using a = await Endpoint.open();
   const socket = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: 0 });
   const { host, port } = a.transport.address;
   const to: Deno.NetAddr = { transport: "udp", hostname: host, port };
@@ -247,24 +250,24 @@ ioTest("a taken port is refused in one line, be it taken for UDP or for TCP", as
   const address = { host: "127.0.0.1", port };
   const message = `Port ${port} on 127.0.0.1 is already in use`;
   const udp = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port });
-  await assert.rejects(GossipTransport.open(address, new End()), { message });
+  await assert.rejects(GossipTransport.open(address, new Endpoint()), { message });
   udp.close();
   const tcp = Deno.listen({ hostname: "127.0.0.1", port });
-  await assert.rejects(GossipTransport.open(address, new End()), { message });
+  await assert.rejects(GossipTransport.open(address, new Endpoint()), { message });
   tcp.close();
-  const transport = await GossipTransport.open(address, new End());
+  const transport = await GossipTransport.open(address, new Endpoint());
   await transport.close();
 });
 
 ioTest("messages find their way by IPv6 and by name", async () => {
-  await using a = await End.open();
-  await using b = await End.open({ host: "::1" });
-  await using c = await End.open({ host: "::1" });
+  await using a = await Endpoint.open();
+  await using b = await Endpoint.open({ host: "::1" });
+  await using c = await Endpoint.open({ host: "::1" });
   for (const length of [10, 5000]) b.transport.send(c.address, push(length));
   await c.until(() => c.heard.length === 2);
-  // A name is looked up meanwhile: what is sent before it is known is lost, and counted.
+  // Messages sent while the name is being resolved are lost, and counted.
   const { port } = a.transport.address;
-  await using d = await End.open();
+  await using d = await Endpoint.open();
   let sent = 0;
   await turnsUntil(() => {
     d.transport.send(`localhost:${port}`, push(10));
@@ -274,8 +277,8 @@ ioTest("messages find their way by IPv6 and by name", async () => {
 });
 
 ioTest("an emulated network loses datagrams, and leaves connections alone", async () => {
-  await using b = await End.open();
-  await using a = await End.open({ link: { lossRate: 1 } });
+  await using b = await Endpoint.open();
+  await using a = await Endpoint.open({ link: { lossRate: 1 } });
   for (let i = 0; i < 100; i++) a.transport.send(b.address, push(10));
   a.transport.send(b.address, push(5000));
   await b.until(() => b.heard.length > 0);
@@ -284,8 +287,8 @@ ioTest("an emulated network loses datagrams, and leaves connections alone", asyn
 });
 
 ioTest("every kind of message arrives as it was sent", async () => {
-  await using a = await End.open();
-  await using b = await End.open();
+  await using a = await Endpoint.open();
+  await using b = await Endpoint.open();
   const all = Object.values(GOSSIP_BODIES).map((body) => gossip(body));
   for (const message of all) a.transport.send(b.address, message);
   await b.until(() => b.heard.length === all.length);

@@ -5,7 +5,7 @@ import { RumorStore } from "../../../src/gossip/protocol/rumor_store.ts";
 import { SeenRumors } from "../../../src/gossip/protocol/seen_rumors.ts";
 import { Random } from "../../../src/core/protocol/random.ts";
 
-/** What one node has. */
+/** One node's rumors and anti-entropy. */
 class Side {
   readonly seen = new SeenRumors();
   readonly store = new RumorStore(10_000, 100_000_000);
@@ -26,7 +26,7 @@ class Side {
     return true;
   }
 
-  /** Somebody has answered that there is nothing. */
+  /** Receives an empty supply. */
   answered(): void {
     const nothing = { type: "supply", rumors: [], isMore: false } as const;
     this.antiEntropy.supplied(nothing, false, 0, () => assert.fail("nothing is to be said"));
@@ -37,7 +37,7 @@ class Side {
   }
 }
 
-/** Carries messages to and fro until there are none. Returns their types. */
+/** Passes messages back and forth until the exchange ends. Returns their types. */
 function exchange(asking: Side, other: Side): string[] {
   const said: string[] = [];
   const queue: { to: Side; from: Side; message: RumorMessage }[] = [];
@@ -58,14 +58,14 @@ function exchange(asking: Side, other: Side): string[] {
   return said;
 }
 
-Deno.test("two who have the same say no more than that", () => {
+Deno.test("two nodes with the same rumors exchange only a digest and an empty supply", () => {
   const ada = new Side();
   const bob = new Side();
   for (const side of [ada, bob]) side.hear("x", 1);
   assert.deepEqual(exchange(ada, bob), ["digest", "supply"]);
 });
 
-Deno.test("each gives the other what it lacks", () => {
+Deno.test("each node supplies what the other is missing", () => {
   const ada = new Side();
   const bob = new Side();
   for (const seq of [1, 2, 4]) ada.hear("x", seq);
@@ -76,7 +76,7 @@ Deno.test("each gives the other what it lacks", () => {
   assert.deepEqual(bob.list, ada.list);
 });
 
-Deno.test("thousands of rumors, and large ones, come in pieces, all of them", () => {
+Deno.test("thousands of rumors, and large ones, all arrive in several supplies", () => {
   const ada = new Side();
   const bob = new Side();
   for (let seq = 1; seq <= 2000; seq++) bob.hear("x", seq);
@@ -86,7 +86,7 @@ Deno.test("thousands of rumors, and large ones, come in pieces, all of them", ()
   assert.deepEqual(ada.list, bob.list);
 });
 
-Deno.test("what is kept no more can't be supplied, and is asked for in vain", () => {
+Deno.test("evicted rumors can't be supplied", () => {
   const ada = new Side();
   const bob = new Side();
   bob.seen.add({ origin: "x", run: 1, seq: 1 });
@@ -96,7 +96,7 @@ Deno.test("what is kept no more can't be supplied, and is asked for in vain", ()
   assert.deepEqual(exchange(ada, bob), ["digest", "supply"]);
 });
 
-Deno.test("an exchange is due about every interval, with anybody", () => {
+Deno.test("an exchange with a random partner is due about every interval", () => {
   const side = new Side(10_000);
   let last = 0;
   for (let i = 0; i < 100; i++) {
@@ -109,7 +109,7 @@ Deno.test("an exchange is due about every interval, with anybody", () => {
   }
 });
 
-Deno.test("who has come is asked soon, one of them for all", () => {
+Deno.test("nodes that come up trigger one early exchange", () => {
   const side = new Side(10_000);
   side.antiEntropy.met("10.0.0.7:7001", 100);
   side.antiEntropy.met("10.0.0.8:7001", 100);
@@ -120,7 +120,7 @@ Deno.test("who has come is asked soon, one of them for all", () => {
   assert.ok(side.antiEntropy.deadline >= at + 5000);
 });
 
-Deno.test("when rumors have come to rest exchanges come soon, and the next in its time", () => {
+Deno.test("early exchanges follow when rumors have cooled, and then the regular interval resumes", () => {
   const side = new Side(10_000);
   side.antiEntropy.settled(100);
   const at = side.antiEntropy.deadline;
@@ -138,7 +138,7 @@ Deno.test("when rumors have come to rest exchanges come soon, and the next in it
   assert.equal(without.antiEntropy.deadline, Infinity);
 });
 
-Deno.test("a digest that nobody answers is followed by others, but not by many", () => {
+Deno.test("an unanswered digest is retried a few times", () => {
   const side = new Side(10_000);
   const first = side.antiEntropy.deadline;
   let asked = 0;

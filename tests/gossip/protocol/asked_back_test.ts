@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { AskedBack } from "../../../src/gossip/protocol/asked_back.ts";
 
-Deno.test("who was just asked isn't asked again before an answer would be here", () => {
+Deno.test("a node isn't pulled again within a round trip", () => {
   const asked = new AskedBack();
   assert.ok(asked.mayAsk("ada:1", 5000));
   assert.ok(asked.mayAsk("ben:1", 5400));
@@ -11,7 +11,7 @@ Deno.test("who was just asked isn't asked again before an answer would be here",
   assert.ok(asked.mayAsk("ben:1", 6400));
 });
 
-Deno.test("strangers that ask under many names are asked back at a bounded rate", () => {
+Deno.test("pulls from many different addresses are pulled back at a bounded rate", () => {
   const asked = new AskedBack();
   const count = (from: number, now: number) =>
     Array.from({ length: 3000 }, (_, i) => asked.mayAsk(`n${from + i}:1`, now))

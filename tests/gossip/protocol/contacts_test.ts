@@ -3,8 +3,8 @@ import { Contacts } from "../../../src/gossip/protocol/contacts.ts";
 
 const BEN = { name: "ben", address: "ben:1" };
 
-/** When somebody is asked, up to a time. */
-function questions(contacts: Contacts, untilMs: number): number[] {
+/** Returns the times of the join requests, up to a limit. */
+function requestTimes(contacts: Contacts, untilMs: number): number[] {
   const times: number[] = [];
   while (contacts.deadline <= untilMs) {
     const now = contacts.deadline;
@@ -16,47 +16,47 @@ function questions(contacts: Contacts, untilMs: number): number[] {
   return times;
 }
 
-Deno.test("who doesn't answer is asked for ever, less and less often", () => {
+Deno.test("a silent contact is retried forever, with backoff", () => {
   const contacts = new Contacts();
   contacts.add(BEN, Infinity, 0);
   assert.equal(contacts.isAskingBriefly, false);
   const expected = [0, 200, 600, 1400, 3000, 6200, 11_200, 16_200];
-  assert.deepEqual(questions(contacts, 20_000), expected);
-  assert.equal(questions(contacts, 3_600_000).length, Math.floor((3_600_000 - 16_200) / 5000));
+  assert.deepEqual(requestTimes(contacts, 20_000), expected);
+  assert.equal(requestTimes(contacts, 3_600_000).length, Math.floor((3_600_000 - 16_200) / 5000));
 });
 
-Deno.test("who has answered is asked no more", () => {
+Deno.test("a contact that has answered isn't asked again", () => {
   const contacts = new Contacts();
   contacts.add(BEN, Infinity, 0);
-  questions(contacts, 1000);
+  requestTimes(contacts, 1000);
   contacts.answered("ben");
   assert.equal(contacts.deadline, Infinity);
 });
 
-Deno.test("some are asked a few times at most, unless it becomes more important", () => {
+Deno.test("a limited request stops after a few attempts, unless it is upgraded", () => {
   const contacts = new Contacts();
   contacts.add(BEN, 3, 0);
   assert.equal(contacts.isAskingBriefly, true);
-  assert.deepEqual(questions(contacts, 1e6), [0, 200, 600]);
+  assert.deepEqual(requestTimes(contacts, 1e6), [0, 200, 600]);
   contacts.add(BEN, Infinity, 0);
   contacts.add(BEN, 3, 0);
   assert.equal(contacts.isAskingBriefly, false);
-  assert.equal(questions(contacts, 16_200).length, 8);
+  assert.equal(requestTimes(contacts, 16_200).length, 8);
 });
 
-Deno.test("whom the user has named is asked again when he has gone, and others aren't", () => {
+Deno.test("a contact named by the user is retried after it has gone down, and other contacts aren't", () => {
   const contacts = new Contacts();
   contacts.add(BEN, Infinity, 0);
-  assert.deepEqual(questions(contacts, 0), [0]);
+  assert.deepEqual(requestTimes(contacts, 0), [0]);
   contacts.answered("ben");
   contacts.gone("ben", 1000);
   contacts.gone("somebody", 1000);
-  assert.deepEqual(questions(contacts, 16_000), [6000, 11_000, 16_000]);
+  assert.deepEqual(requestTimes(contacts, 16_000), [6000, 11_000, 16_000]);
   contacts.answered("ben");
   assert.equal(contacts.deadline, Infinity);
 });
 
-Deno.test("who goes while he is asked is asked as before", () => {
+Deno.test("a contact that goes down while it is being asked keeps its backoff", () => {
   const contacts = new Contacts();
   contacts.add(BEN, 4, 0);
   contacts.take(0);
@@ -64,10 +64,10 @@ Deno.test("who goes while he is asked is asked as before", () => {
   assert.equal(contacts.deadline, 200);
 });
 
-Deno.test("those whom the user has named are known as long as they don't answer", () => {
+Deno.test("the user's contacts are listed as long as they don't answer", () => {
   const contacts = new Contacts();
   contacts.add(BEN, Infinity, 0);
-  contacts.add({ name: "cem", address: "cem:1" }, 3, 0); // Somebody else has named him.
+  contacts.add({ name: "cem", address: "cem:1" }, 3, 0); // The user didn't name this contact.
   assert.deepEqual(contacts.sought, [BEN]);
   contacts.answered("ben");
   assert.deepEqual(contacts.sought, []);
@@ -75,7 +75,7 @@ Deno.test("those whom the user has named are known as long as they don't answer"
   assert.deepEqual(contacts.sought, [BEN]);
 });
 
-Deno.test("whoever has the name of the user's contact elsewhere doesn't take its place", () => {
+Deno.test("a node with the name of the user's contact at another address doesn't replace it", () => {
   const contacts = new Contacts();
   contacts.add(BEN, Infinity, 0);
   contacts.add({ name: "ben", address: "elsewhere:1" }, 4, 0);

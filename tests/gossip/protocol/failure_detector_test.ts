@@ -21,7 +21,7 @@ const OPTIONS: MembershipOptions = {
   suspicionMs: 5000,
 };
 
-/** A detector, the table it looks into, and what it has said, a line for each. */
+/** A detector, its member table, and its outputs as lines of text. */
 class Bench implements DetectorOutbox {
   readonly table = new MemberTable(new Random(1));
   readonly detector: FailureDetector;
@@ -40,7 +40,7 @@ class Bench implements DetectorOutbox {
     this.detector.changed(said, change, this.now);
   }
 
-  /** Calls it at all its deadlines, up to a time from now. Returns what it has said. */
+  /** Ticks at each deadline for `ms`. Returns the outputs. */
   run(ms: number): string[] {
     const end = this.now + ms;
     while (this.detector.deadline <= end) {
@@ -52,7 +52,7 @@ class Bench implements DetectorOutbox {
     return this.take();
   }
 
-  /** Goes on to the beginning of a period. Returns what it has said then. */
+  /** Advances to the start of a period. Returns the outputs at that time. */
   runToPing(): string[] {
     for (;;) {
       this.now = this.detector.deadline;
@@ -88,7 +88,7 @@ class Bench implements DetectorOutbox {
   }
 }
 
-Deno.test("who answers in time is left in peace for the rest of the period", () => {
+Deno.test("a member that answers in time isn't pinged again in that period", () => {
   const bench = new Bench("ada");
   for (let probe = 1; probe <= 5; probe++) {
     assert.deepEqual(bench.runToPing(), [`ping ada ${probe} to ada:1`]);
@@ -97,7 +97,7 @@ Deno.test("who answers in time is left in peace for the rest of the period", () 
   }
 });
 
-Deno.test("who doesn't is asked again, and by others, and is a suspect at the end of the period", () => {
+Deno.test("a silent member is pinged again and indirectly, and is a suspect at the end of the period", () => {
   const bench = new Bench("ada", "ben", "cyd");
   const [ping] = bench.runToPing();
   const target = ping!.split(" ")[1]!;
@@ -116,7 +116,7 @@ Deno.test("who doesn't is asked again, and by others, and is a suspect at the en
   assert.equal(bench.run(1)[0], `${target} is suspect`);
 });
 
-Deno.test("an answer by way of another one counts, and so does any message of his", () => {
+Deno.test("an indirect ack counts, and so does any message from the member", () => {
   for (const answer of ["ack", "message"]) {
     const bench = new Bench("ada");
     bench.runToPing();
@@ -127,7 +127,7 @@ Deno.test("an answer by way of another one counts, and so does any message of hi
   }
 });
 
-Deno.test("what answers another probe, or comes from another one, doesn't count", () => {
+Deno.test("an ack for another probe or from another member doesn't count", () => {
   const bench = new Bench("ada");
   bench.runToPing();
   bench.detector.receiveAck({ type: "ack", target: "ada", probe: 7 });
@@ -136,7 +136,7 @@ Deno.test("what answers another probe, or comes from another one, doesn't count"
   assert.ok(bench.run(1000).includes("ada is suspect"));
 });
 
-Deno.test("a suspect is told so until it contradicts, or its time is over", () => {
+Deno.test("a suspect is notified until it refutes the suspicion or times out", () => {
   const silent = new Bench("ada");
   silent.runToPing();
   silent.run(1000);
@@ -167,7 +167,7 @@ Deno.test("halfway through its own suspicion, a node asks all others about the s
   assert.deepEqual(asked(2400), []);
 });
 
-Deno.test("a suspicion that others had lasts as long, and they tell the suspect", () => {
+Deno.test("another node's suspicion has the same timeout, and that node notifies the suspect", () => {
   const bench = new Bench("ada", "ben");
   bench.learn("ada", "suspect");
   const lines: string[] = [];
@@ -189,7 +189,7 @@ Deno.test("a new suspicion of a later incarnation has its full time", () => {
   assert.ok(bench.run(1).includes("ada is dead"));
 });
 
-Deno.test("a silent member that refuses is dead a timeout later, if there is nobody else to ask", () => {
+Deno.test("a silent member that refuses is dead a timeout later, if there is no other member to ask", () => {
   const bench = new Bench("ada");
   bench.runToPing();
   bench.run(400);
@@ -239,7 +239,7 @@ Deno.test("one member that reaches the suspect outweighs the nacks, and later re
   assert.ok(!run(4999).includes("ada is dead"));
 });
 
-Deno.test("a node that is asked to verify a refusal says what the port did", () => {
+Deno.test("a node that is asked to verify a refusal reports the port's answer", () => {
   const bench = new Bench("ada", "ben");
   const ask = (address: string, probe: number) => {
     bench.detector.receivePingRequest(
@@ -262,7 +262,7 @@ Deno.test("a node that is asked to verify a refusal says what the port did", () 
   assert.deepEqual(bench.take(), [], "this port refuses although ada is alive");
 });
 
-Deno.test("who has answered isn't dead because of an answer that comes late", () => {
+Deno.test("a member that has answered isn't declared dead because of a late result", () => {
   const bench = new Bench("ada");
   bench.runToPing();
   bench.run(400);
@@ -271,7 +271,7 @@ Deno.test("who has answered isn't dead because of an answer that comes late", ()
   assert.deepEqual(bench.run(1000).filter((line) => line.includes("dead")), []);
 });
 
-Deno.test("a ping for somebody else is sent, and its answer handed on once", () => {
+Deno.test("a ping for another node is sent, and its ack is relayed once", () => {
   const bench = new Bench();
   const request = { type: "ping-request", target: "ada", address: "ada:1", probe: 77 } as const;
   bench.detector.receivePingRequest(request, "ben:1");
@@ -313,7 +313,7 @@ Deno.test("each member is probed once in a round, in another order each time (SW
   assert.ok(rounds.size > 15);
 });
 
-Deno.test("who comes is probed in the round there is, and who has gone isn't", () => {
+Deno.test("a new member is probed in the current round, and a departed one isn't", () => {
   for (let already = 0; already < 4; already++) {
     const bench = new Bench("ada", "ben", "cyd", "dan", "eve");
     const next = () => {
@@ -330,7 +330,7 @@ Deno.test("who comes is probed in the round there is, and who has gone isn't", (
   }
 });
 
-Deno.test("who is alone asks nobody, and goes on when somebody comes", () => {
+Deno.test("a lone node sends no probes, and starts when a member joins", () => {
   const bench = new Bench();
   assert.deepEqual(bench.run(5000), []);
   bench.learn("ada");

@@ -4,7 +4,7 @@ import { MAX_RUMOR_BYTES } from "../../../src/gossip/protocol/messages.ts";
 import { effort } from "../../effort.ts";
 import { VirtualGossip, type VirtualGossipOptions } from "./virtual_gossip.ts";
 
-/** What takes one hop, where nothing is lost. */
+/** The latency of one hop without loss. */
 const HOP_MS = 1;
 
 /** Nodes n0, n1 and so on, which know one another. */
@@ -15,12 +15,12 @@ function joined(size: number, options: Partial<VirtualGossipOptions> = {}): Virt
   return network;
 }
 
-/** The words 0 to `count` - 1. */
+/** Returns the texts 0 to `count` - 1. */
 function wordsUpTo(count: number): string[] {
   return Array.from({ length: count }, (_, i) => `word ${i}`);
 }
 
-/** Goes on until everybody who is there has these texts. */
+/** Runs until all running nodes have these texts. */
 function runUntilAllHave(
   network: VirtualGossip,
   texts: readonly string[],
@@ -35,7 +35,7 @@ function runUntilAllHave(
   network.runUntil(() => network.running.every(hasAll), boundMs);
 }
 
-/** Has a node leave within some time. Returns how many of its rumors nobody is known to have. */
+/** Makes a node leave within a time limit. Returns how many of its rumors are unconfirmed. */
 function unheardAfterLeaving(network: VirtualGossip, node: string, boundMs: number): number {
   network.leave(node);
   network.runUntil(() => network.left.has(node), boundMs);
@@ -49,7 +49,7 @@ function assertOnceEach(network: VirtualGossip): void {
   }
 }
 
-Deno.test("a word said anywhere in a chain of six is heard by all, once, with its hops", () => {
+Deno.test("a rumor said anywhere in a chain of six is delivered by all, once, with its hops", () => {
   const network = joined(6);
   for (const node of network.running) network.say(node, `word of ${node}`);
   runUntilAllHave(network, network.running.map((node) => `word of ${node}`));
@@ -63,14 +63,14 @@ Deno.test("a word said anywhere in a chain of six is heard by all, once, with it
   }
 });
 
-Deno.test("a word goes on at once, not at the next interval", () => {
+Deno.test("a rumor is forwarded immediately, not at the next interval", () => {
   const network = joined(20, { knobs: { intervalMs: 10_000, fanout: 4 } });
   network.say("n3", "now");
   const hasIt = (node: string) => network.texts(node).includes("now");
   assert.ok(network.runUntil(() => network.running.filter(hasIt).length >= 12) < 200);
 });
 
-Deno.test("rumors come to rest, and a quiet network says nothing of them", () => {
+Deno.test("rumors cool, and a quiet network sends none", () => {
   const network = joined(12);
   for (const node of network.running) network.say(node, node);
   network.run(30_000);
@@ -87,7 +87,7 @@ Deno.test("rumors come to rest, and a quiet network says nothing of them", () =>
 for (const mode of ["push", "pull", "push-pull"] as const) {
   for (const reaction of ["feedback", "blind"] as const) {
     for (const stop of ["counter", "coin"] as const) {
-      Deno.test(`without anti-entropy, ${mode}, ${reaction} and ${stop} reach nearly everybody`, () => {
+      Deno.test(`without anti-entropy, ${mode}, ${reaction} and ${stop} reach nearly all nodes`, () => {
         const knobs = { mode, reaction, stop, antiEntropyMs: null };
         const network = joined(30, { knobs, seed: 7 });
         for (const [i, text] of wordsUpTo(10).entries()) network.say(`n${i * 3}`, text);
@@ -102,7 +102,7 @@ for (const mode of ["push", "pull", "push-pull"] as const) {
   }
 }
 
-Deno.test("nodes with different settings tell each other all they say, and come to rest", () => {
+Deno.test("nodes with different settings exchange all rumors, and become quiet", () => {
   const settings = GOSSIP_MODES.flatMap((mode) =>
     (["feedback", "blind"] as const).map((reaction) => ({ mode, reaction }))
   );
@@ -123,7 +123,7 @@ Deno.test("nodes with different settings tell each other all they say, and come 
   }
 });
 
-Deno.test("whom a rumor has missed has it soon after it has come to rest", () => {
+Deno.test("a node that a rumor missed gets it soon after the rumor has cooled", () => {
   const knobs = { k: 1, fanout: 2 };
   const late: number[] = [];
   let missed = 0;
@@ -142,7 +142,7 @@ Deno.test("whom a rumor has missed has it soon after it has come to rest", () =>
   assert.ok(late.toSorted((a, b) => a - b)[slowQuarter]! < 4000, late.join(" "));
 });
 
-Deno.test("who begins late has everything soon", () => {
+Deno.test("a late joiner soon has all rumors", () => {
   const network = joined(3);
   const texts = wordsUpTo(1200);
   for (const [i, text] of texts.entries()) {
@@ -155,7 +155,7 @@ Deno.test("who begins late has everything soon", () => {
   assertOnceEach(network);
 });
 
-Deno.test("with a fifth of all messages lost, everybody has everything in the end", () => {
+Deno.test("with a fifth of all messages lost, all nodes eventually have all rumors", () => {
   for (let seed = 1; seed <= effort(2); seed++) {
     const network = joined(20, { seed, loss: 0.2, delayMs: [1, 20] });
     const texts = wordsUpTo(40);
@@ -169,7 +169,7 @@ Deno.test("with a fifth of all messages lost, everybody has everything in the en
 });
 
 Deno.test("both sides of a partition have everything soon after it has healed", () => {
-  // Chance lets one of twenty take a little longer, so there are not more in a long test.
+  // About one seed in twenty takes slightly longer, so a long test uses no more seeds.
   for (let seed = 1; seed <= 3; seed++) {
     const network = joined(20, { seed, loss: 0.2, delayMs: [1, 20] });
     const isFirst = (node: string) => Number(node.slice(1)) < 8;
@@ -189,7 +189,7 @@ Deno.test("both sides of a partition have everything soon after it has healed", 
   }
 });
 
-Deno.test("a node that was killed and started again has what was said before", () => {
+Deno.test("a node that was killed and restarted gets the earlier rumors", () => {
   const network = joined(5);
   network.say("n4", "before");
   runUntilAllHave(network, ["before"]);
@@ -202,7 +202,7 @@ Deno.test("a node that was killed and started again has what was said before", (
   assertOnceEach(network);
 });
 
-Deno.test("thousands of rumors at once get everywhere, and no partner is told all of them again and again", () => {
+Deno.test("thousands of simultaneous rumors reach all nodes, without being resent to a partner repeatedly", () => {
   const network = joined(5);
   network.sent = [];
   const texts = wordsUpTo(600);
@@ -215,7 +215,7 @@ Deno.test("thousands of rumors at once get everywhere, and no partner is told al
   assert.ok(told < 60 * texts.length, `each ${told / texts.length} times`);
 });
 
-Deno.test("a large rumor is offered, and comes once or so to each", () => {
+Deno.test("a large rumor is offered, and sent about once to each node", () => {
   const network = joined(10);
   network.sent = [];
   const text = "x".repeat(200_000);
@@ -237,7 +237,7 @@ Deno.test("a rumor may have a MiB of UTF-8, and no more", () => {
   runUntilAllHave(network, [most]);
 });
 
-Deno.test("who says something knows from receipts whom it has reached, and how fast", () => {
+Deno.test("an origin learns from receipts which nodes it has reached, and how fast", () => {
   const network = joined(15);
   network.say("n2", "who has it?");
   runUntilAllHave(network, ["who has it?"]);
@@ -250,7 +250,7 @@ Deno.test("who says something knows from receipts whom it has reached, and how f
   assert.deepEqual(network.node("n3").status.measures, []);
 });
 
-Deno.test("what a node says before it leaves is heard, and all know that it has gone", () => {
+Deno.test("a rumor said before leaving is delivered, and all nodes notice the departure", () => {
   const network = joined(6);
   network.say("n5", "goodbye");
   assert.equal(unheardAfterLeaving(network, "n5", 5000), 0);
@@ -259,7 +259,7 @@ Deno.test("what a node says before it leaves is heard, and all know that it has 
 });
 
 for (const mode of ["push", "pull", "push-pull"] as const) {
-  Deno.test(`${mode}: what was said just before leaving is told until somebody has it`, () => {
+  Deno.test(`${mode}: a rumor said just before leaving is repeated until another node has it`, () => {
     for (let seed = 1; seed <= effort(5); seed++) {
       const network = joined(5, { seed, delayMs: [1, 20], knobs: { mode, fanout: 1 } });
       network.loss = 0.4;
@@ -271,7 +271,7 @@ for (const mode of ["push", "pull", "push-pull"] as const) {
   });
 }
 
-Deno.test("of much that was said just before leaving nothing is left out", () => {
+Deno.test("none of many rumors said just before leaving is lost", () => {
   const network = joined(5);
   const texts = wordsUpTo(3000);
   for (const text of texts) network.say("n4", text);
@@ -279,7 +279,7 @@ Deno.test("of much that was said just before leaving nothing is left out", () =>
   runUntilAllHave(network, texts);
 });
 
-Deno.test("who leaves waits for a large rumor that is on its way", () => {
+Deno.test("a leaving node waits for a large rumor that is in flight", () => {
   const network = joined(3);
   network.delayOf = ({ type }) => type === "push" || type === "supply" ? 1800 : HOP_MS;
   const text = "long ".repeat(100_000);
@@ -288,7 +288,7 @@ Deno.test("who leaves waits for a large rumor that is on its way", () => {
   assert.ok(network.running.some((node) => network.texts(node).includes(text)), "nobody has it");
 });
 
-Deno.test("who says something and leaves before he is in the network waits until he is", () => {
+Deno.test("a node that says a rumor and leaves before it has joined waits until it has", () => {
   const network = joined(2);
   network.boot("n2", "n0");
   network.say("n2", "in passing");
@@ -296,7 +296,7 @@ Deno.test("who says something and leaves before he is in the network waits until
   runUntilAllHave(network, ["in passing"]);
 });
 
-Deno.test("who leaves alone doesn't wait, and who is heard by nobody does so for a while", () => {
+Deno.test("a lone node leaves immediately, and an unanswered one after a timeout", () => {
   const network = joined(1);
   network.say("n0", "is anybody there?");
   assert.equal(unheardAfterLeaving(network, "n0", 100), 1);
@@ -305,7 +305,7 @@ Deno.test("who leaves alone doesn't wait, and who is heard by nobody does so for
   assert.equal(unheardAfterLeaving(network, "n1", 3000), 1);
 });
 
-Deno.test("who leaves where nobody answers doesn't wait for answers", () => {
+Deno.test("a leaving node doesn't wait for feedback in a network that sends none", () => {
   const knobs = { reaction: "blind", wantsReceipts: false } as const;
   const network = joined(3, { knobs });
   network.say("n2", "goodbye");
@@ -313,7 +313,7 @@ Deno.test("who leaves where nobody answers doesn't wait for answers", () => {
   runUntilAllHave(network, ["goodbye"]);
 });
 
-Deno.test("memory is bounded: the oldest rumors are kept no more, and don't come back", () => {
+Deno.test("memory is bounded: the oldest rumors are evicted, and don't come back", () => {
   const network = joined(3, { knobs: { keepRumors: 50 } });
   for (const [i, text] of wordsUpTo(200).entries()) {
     network.say(`n${i % 3}`, text);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { LagFreeClock } from "../../../src/gossip/protocol/lag_free_clock.ts";
 
-Deno.test("for who is punctual, or nearly, it is the host's time", () => {
+Deno.test("without lag, or with little, it is the host's time", () => {
   const clock = new LagFreeClock(100, 50, 1000);
   for (const now of [1000, 1090, 1280, 1470]) {
     assert.equal(clock.at(now), now);
@@ -11,7 +11,7 @@ Deno.test("for who is punctual, or nearly, it is the host's time", () => {
   }
 });
 
-Deno.test("being late doesn't count, and what has come is read first", () => {
+Deno.test("lag doesn't count, and pending messages are read first", () => {
   const clock = new LagFreeClock(100, 50, 0);
   clock.at(0);
   clock.expect(200);
@@ -24,7 +24,7 @@ Deno.test("being late doesn't count, and what has come is read first", () => {
   assert.equal(clock.isReading(3250), false);
 });
 
-Deno.test("who is always late still goes on", () => {
+Deno.test("a process that always lags still makes progress", () => {
   const clock = new LagFreeClock(100, 50, 0);
   let due = 200;
   let done = 0;
@@ -40,7 +40,7 @@ Deno.test("who is always late still goes on", () => {
   }
 });
 
-Deno.test("a call before it is expected is not late, however long nothing was called", () => {
+Deno.test("a call before the expected time is no lag, however long ago the last call was", () => {
   const clock = new LagFreeClock(100, 50, 0);
   clock.expect(Infinity);
   assert.equal(clock.at(100_000), 100_000);

@@ -5,7 +5,7 @@ import type { MemberState } from "../../../src/gossip/protocol/messages.ts";
 import { Random } from "../../../src/core/protocol/random.ts";
 import { record } from "../wire/gossip_fixture.ts";
 
-Deno.test("of two records the higher incarnation is newer, and then the graver state", () => {
+Deno.test("of two records the higher incarnation is newer, and then the higher state", () => {
   const states: MemberState[] = ["alive", "suspect", "dead", "left"];
   const ordered = [1, 2].flatMap((incarnation) =>
     states.map((state) => record("ada", state, incarnation))
@@ -24,7 +24,7 @@ Deno.test("of two processes of one name and incarnation, all prefer the same one
   assert.equal(isNewer(a, b), false);
 });
 
-Deno.test("a change is told once: coming, going, and neither", () => {
+Deno.test("each change is reported once: up, down, or neither", () => {
   const table = new MemberTable(new Random(1));
   assert.equal(table.put(record("ada")), "up");
   assert.equal(table.put(record("ada")), "nothing");
@@ -41,14 +41,14 @@ Deno.test("a change is told once: coming, going, and neither", () => {
   assert.deepEqual(table.get("ada"), record("ada", "suspect", 2));
 });
 
-Deno.test("somebody unknown who is gone already is remembered, and has neither come nor gone", () => {
+Deno.test("an unknown member that is already down is stored without an up or down change", () => {
   const table = new MemberTable(new Random(1));
   assert.equal(table.put(record("ada", "dead")), "changed");
   assert.equal(table.upCount, 0);
   assert.deepEqual(table.records, [record("ada", "dead")]);
 });
 
-Deno.test("who is drawn is up, different, and not the one who isn't meant", () => {
+Deno.test("sampled members are up and distinct, and never the excluded one", () => {
   const table = new MemberTable(new Random(7));
   for (let i = 0; i < 10; i++) table.put(record(`n${i}`, i < 7 ? "alive" : "dead"));
   table.put(record("n6", "suspect"));
@@ -64,7 +64,7 @@ Deno.test("who is drawn is up, different, and not the one who isn't meant", () =
   assert.equal(table.draw(100, "n0").length, 6);
 });
 
-Deno.test("drawing goes on while members come and go", () => {
+Deno.test("sampling works while members come up and go down", () => {
   const table = new MemberTable(new Random(3));
   const random = new Random(4);
   const up = new Set<string>();
@@ -80,7 +80,7 @@ Deno.test("drawing goes on while members come and go", () => {
   }
 });
 
-Deno.test("when it is full, who has been gone for longest makes place for who comes", () => {
+Deno.test("in a full table, a new member evicts the one that has been down longest", () => {
   const table = new MemberTable(new Random(1), 3);
   for (const name of ["ada", "ben", "cyd"]) table.put(record(name));
   assert.equal(table.put(record("dan")), "nothing", "all of them are up");
@@ -104,7 +104,7 @@ Deno.test("the dead are tried in turn, the latest first, and each of ten within 
   }
   assert.equal(tried.slice(0, 10).join(""), "jihgfedcba");
   assert.ok(now <= 15_000, `${now}`);
-  // Who has just died comes next.
+  // The member that has just died is next.
   table.dead = [...table.dead, record("k", "dead")];
   assert.equal(lost.take(lost.deadline)[0]!.name, "k");
 });

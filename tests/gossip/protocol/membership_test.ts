@@ -14,12 +14,12 @@ import { effort } from "../../effort.ts";
 
 const { probeIntervalMs, probeTimeoutMs, suspicionMs } = DEFAULT_MEMBERSHIP;
 
-/** A network in which nothing is said but of members. */
+/** A network with only membership traffic. */
 function newNetwork(options: VirtualGossipOptions): VirtualGossip {
   return new VirtualGossip({ ...options, knobs: { ...options.knobs, antiEntropyMs: null } });
 }
 
-/** Nodes n0 to nN, which all know one another: each was told of the one before. */
+/** Nodes n0 to nN, which all know one another. Each has joined through the one before. */
 function startedNetwork(size: number, options: VirtualGossipOptions): VirtualGossip {
   const network = newNetwork(options);
   network.bootChain(size);
@@ -35,7 +35,7 @@ function isFirst(name: string): boolean {
   return Number(name.slice(1)) < 8;
 }
 
-/** Whether everybody else takes the node "elsewhere" for n3, and for up. */
+/** Returns whether all other nodes consider n3 to be up at "elsewhere". */
 function isKnownElsewhere(network: VirtualGossip): boolean {
   return network.running.every((at) =>
     at === "elsewhere" ||
@@ -43,12 +43,12 @@ function isKnownElsewhere(network: VirtualGossip): boolean {
   );
 }
 
-/** Seeds, so many where a test has its usual length. */
+/** Returns seeds; `usual` is their number in a test of the default length. */
 function seeds(usual: number): number[] {
   return Array.from({ length: effort(usual) }, (_, i) => i + 1);
 }
 
-// --- coming
+// --- joining
 
 Deno.test("from a chain of nodes that know one other each, everybody knows everybody", () => {
   for (const seed of seeds(8)) {
@@ -60,7 +60,7 @@ Deno.test("from a chain of nodes that know one other each, everybody knows every
   }
 });
 
-Deno.test("who is asked before it is there is asked again until it is", () => {
+Deno.test("a contact that isn't running yet is retried until it is", () => {
   const network = newNetwork({ seed: 1 });
   network.boot("ada", "ben");
   network.run(60_000);
@@ -71,7 +71,7 @@ Deno.test("who is asked before it is there is asked again until it is", () => {
   assert.deepEqual(network.up("ben"), ["ada"]);
 });
 
-Deno.test("two networks become one when one node of the first is told of one of the second", () => {
+Deno.test("two networks merge when a node of the first joins a node of the second", () => {
   for (const seed of seeds(5)) {
     const network = newNetwork({ seed });
     for (const side of ["a", "b"]) {
@@ -84,7 +84,7 @@ Deno.test("two networks become one when one node of the first is told of one of 
   }
 });
 
-Deno.test("however many nodes there are, they know one another, and miss one that is killed", () => {
+Deno.test("networks of any size converge, and detect a killed node", () => {
   const knobs = {
     probeIntervalMs: 2500,
     probeTimeoutMs: 1000,
@@ -101,7 +101,7 @@ Deno.test("however many nodes there are, they know one another, and miss one tha
   assert.ok(network.isComplete);
 });
 
-Deno.test("a node remembers as many as there can be, and those that are up rather than the dead", () => {
+Deno.test("the member table is bounded, and prefers live members to dead ones", () => {
   const lone = new Lone();
   for (let i = 0; i < 2 * MAX_MEMBERS; i++) lone.hear(`d${i}`, "dead");
   for (let i = 0; i < MAX_MEMBERS; i++) lone.hear(`u${i}`, "alive");
@@ -109,7 +109,7 @@ Deno.test("a node remembers as many as there can be, and those that are up rathe
   assert.equal(lone.membership.draw(2 * MAX_MEMBERS).length, MAX_MEMBERS - 1);
 });
 
-// --- going
+// --- leaving and crashing
 
 Deno.test("who is killed is missed by all within a few intervals, if its machine says so", () => {
   const times = seeds(12).map((seed) => {
@@ -123,7 +123,7 @@ Deno.test("who is killed is missed by all within a few intervals, if its machine
   assert.ok(median <= 2.5 * probeIntervalMs, `${median} ms, as a rule`);
 });
 
-Deno.test("who crashes with its machine is missed after the time to contradict", () => {
+Deno.test("a node that crashes with its machine is declared dead after the suspicion timeout", () => {
   for (const seed of seeds(8)) {
     const network = startedNetwork(20, { seed, answersChecks: false });
     network.kill("n7");
@@ -133,7 +133,7 @@ Deno.test("who crashes with its machine is missed after the time to contradict",
   }
 });
 
-Deno.test("half of them crash at once, and the others agree on who is left", () => {
+Deno.test("when half of the nodes crash together, the others agree on the survivors", () => {
   for (const seed of seeds(2)) {
     const network = startedNetwork(20, { seed, answersChecks: seed % 2 === 0, loss: 0.05 });
     for (let i = 0; i < 20; i += 2) network.kill(`n${i}`);
@@ -142,7 +142,7 @@ Deno.test("half of them crash at once, and the others agree on who is left", () 
   }
 });
 
-Deno.test("who leaves says so, and is gone for all the others soon, for good", () => {
+Deno.test("a node that leaves is soon down for all others, and stays down", () => {
   for (const seed of seeds(8)) {
     const network = startedNetwork(20, { seed, loss: seed % 2 === 0 ? 0.2 : 0 });
     network.leave("n7");
@@ -158,7 +158,7 @@ Deno.test("who leaves says so, and is gone for all the others soon, for good", (
   }
 });
 
-Deno.test("who is alone, or cut off, leaves all the same", () => {
+Deno.test("a node that is alone or cut off still leaves", () => {
   const alone = newNetwork({ seed: 1 });
   alone.boot("ada");
   alone.leave("ada");
@@ -175,7 +175,7 @@ Deno.test("all leave at once", () => {
   network.runUntil(() => network.left.size === 10, 2000);
 });
 
-// --- staying
+// --- no false positives
 
 Deno.test("50 nodes lose a fifth of all datagrams for minutes, and nobody is missed", () => {
   const network = startedNetwork(50, { seed: 1, loss: 0.2, delayMs: [1, 80] });
@@ -184,7 +184,7 @@ Deno.test("50 nodes lose a fifth of all datagrams for minutes, and nobody is mis
   assert.deepEqual(network.downs(since), []);
 });
 
-Deno.test("a node that stands still for three seconds is not missed, and misses nobody", () => {
+Deno.test("a three-second pause gets no node reported down", () => {
   for (const seed of seeds(12)) {
     const network = startedNetwork(seed % 2 === 0 ? 5 : 20, { seed });
     const since = network.now;
@@ -194,7 +194,7 @@ Deno.test("a node that stands still for three seconds is not missed, and misses 
   }
 });
 
-Deno.test("on a machine so busy that all stand still again and again, nobody is missed", () => {
+Deno.test("repeated pauses of all nodes on a busy machine get no node reported down", () => {
   for (const seed of seeds(1)) {
     const network = startedNetwork(30, { seed, loss: 0.01 });
     const random = new Random([seed, 5]);
@@ -210,14 +210,14 @@ Deno.test("on a machine so busy that all stand still again and again, nobody is 
   }
 });
 
-Deno.test("one that stood still for a minute misses nobody, and comes back by itself", () => {
+Deno.test("a node paused for a minute reports no other node down, and rejoins by itself", () => {
   for (const seed of seeds(5)) {
     const network = startedNetwork(12, { seed });
     const since = network.now;
     network.pause("n3", 60_000);
     network.run(59_000);
     assert.ok(network.isMissed("n3"));
-    network.kill("n5"); // It has to hear of this later.
+    network.kill("n5"); // It has to learn of this later.
     network.run(1001);
     network.runUntil(() => network.isComplete, 5000);
     const downs = network.events.filter(({ at, isUp }) => at > since && !isUp);
@@ -226,7 +226,7 @@ Deno.test("one that stood still for a minute misses nobody, and comes back by it
   }
 });
 
-Deno.test("two that can't reach each other, though all others can, miss nobody", () => {
+Deno.test("a cut link between two nodes gets neither reported down", () => {
   for (const seed of seeds(2)) {
     const network = startedNetwork(10, { seed });
     const since = network.now;
@@ -236,7 +236,7 @@ Deno.test("two that can't reach each other, though all others can, miss nobody",
   }
 });
 
-Deno.test("a quiet network says little: about two messages for each node and interval", () => {
+Deno.test("an idle network sends about two messages per node and interval", () => {
   for (const size of [5, 50]) {
     const network = startedNetwork(size, { seed: 1 });
     network.run(60_000);
@@ -303,7 +303,7 @@ Deno.test("a slow node whose TCP port is closed to all is reported down once at 
   assert.ok(network.isComplete);
 });
 
-Deno.test("what a rejected node has concluded gets nobody else reported down after healing", () => {
+Deno.test("a rejected node's findings get no other node reported down after healing", () => {
   for (const seed of seeds(8)) {
     const network = startedNetwork(4, { seed });
     const since = network.now;
@@ -324,7 +324,7 @@ Deno.test("the only survivor of three notices both kills before a suspicion ends
   }
 });
 
-// --- coming back
+// --- rejoining
 
 Deno.test("a seed that has moved is found at its new address after a goodbye", () => {
   const network = newNetwork({ seed: 1 });
@@ -341,14 +341,14 @@ Deno.test("a seed that has moved is found at its new address after a goodbye", (
   network.runUntil(() => isKnownElsewhere(network), 10_000);
 });
 
-Deno.test("a partition of 8 and 12 heals by itself, and nobody is missed meanwhile", () => {
+Deno.test("a partition of 8 and 12 heals by itself, without false reports", () => {
   for (const seed of seeds(4)) {
     const network = startedNetwork(20, { seed, loss: 0.05, answersChecks: seed % 2 === 0 });
     network.isCut = isBetweenSides;
     network.run(seed % 4 === 0 ? 300_000 : 20_000);
     assert.equal(network.up("n0").length, 7);
     assert.equal(network.up("n19").length, 11);
-    // Who comes and goes in between is known to the others afterwards.
+    // Joins and departures during the partition are known to all afterwards.
     network.boot("new", "n19");
     network.kill("n2");
     const isNewFirst = (name: string) => name !== "new" && isFirst(name);
@@ -375,7 +375,7 @@ Deno.test("a short partition isn't noticed", () => {
   }
 });
 
-Deno.test("a node that is started again and told of nobody is found, and finds all", () => {
+Deno.test("a node restarted without contacts is found, and learns of all members", () => {
   for (const seed of seeds(8)) {
     const network = startedNetwork(8, { seed });
     network.kill("n3");
@@ -386,7 +386,7 @@ Deno.test("a node that is started again and told of nobody is found, and finds a
   }
 });
 
-Deno.test("one that is started again before it is missed is known as before", () => {
+Deno.test("a node restarted before its failure is detected stays up", () => {
   for (const seed of seeds(8)) {
     const network = startedNetwork(8, { seed });
     network.kill("n3");
@@ -397,7 +397,7 @@ Deno.test("one that is started again before it is missed is known as before", ()
   }
 });
 
-Deno.test("one whose clock was set back comes back all the same", () => {
+Deno.test("a node whose clock was set back still rejoins", () => {
   for (const seed of seeds(5)) {
     const network = startedNetwork(8, { seed });
     if (seed % 2 === 0) network.kill("n3");
@@ -414,7 +414,7 @@ Deno.test("one whose clock was set back comes back all the same", () => {
   }
 });
 
-Deno.test("one that is started again on another machine takes the place of the one before", () => {
+Deno.test("a node restarted on another machine replaces its earlier process", () => {
   for (const seed of seeds(5)) {
     const network = startedNetwork(8, { seed });
     network.kill("n3");
@@ -441,7 +441,7 @@ Deno.test("of two with one name the later one stays, and the other is told once"
   }
 });
 
-Deno.test("one whose clock is behind isn't sent away by the dead one before it, elsewhere", () => {
+Deno.test("a node whose clock is behind isn't displaced by its dead predecessor at another address", () => {
   for (const seed of seeds(8)) {
     const network = startedNetwork(8, { seed, answersChecks: seed % 2 === 0 });
     network.kill("n3");
@@ -453,7 +453,7 @@ Deno.test("one whose clock is behind isn't sent away by the dead one before it, 
   }
 });
 
-Deno.test("who comes with the name of one that was started later goes", () => {
+Deno.test("a joining node exits if a process with its name was started later", () => {
   for (const seed of seeds(8)) {
     const network = startedNetwork(8, { seed });
     const since = network.now;
@@ -467,7 +467,7 @@ Deno.test("who comes with the name of one that was started later goes", () => {
 
 // --- one node by itself
 
-/** A node, and what it has said. */
+/** A single node, and the messages it has sent. */
 class Lone {
   readonly sent: (MembershipMessage & { readonly to: string })[] = [];
   readonly displaced: string[] = [];
@@ -480,7 +480,7 @@ class Lone {
       {
         send: (to, body) => this.sent.push({ ...body, to }),
         check() {}, // No machine answers.
-        peer() {}, // The table says it, too.
+        peer() {}, // The table records it too.
         displaced: (address) => this.displaced.push(address),
         left() {}, // It doesn't leave here.
       },
@@ -489,31 +489,31 @@ class Lone {
     );
   }
 
-  /** A message comes that says this, from `ben` who is there. */
+  /** Receives this update in a message from the live node `ben`. */
   hear(name: string, state: MemberState, incarnation = 1, address = `${name}:1`): void {
     const news = [record(name, state, incarnation, address)];
     this.membership.heard({ from: record("ben"), news }, this.now);
   }
 
-  /** A message comes from another one, without news. */
+  /** Receives a message without updates from another node. */
   hearOnly(name: string): void {
     this.membership.heard({ from: record(name), news: [] }, this.now);
   }
 
-  /** A message comes from another process with this node's name. */
+  /** Receives a message from another process with this node's name. */
   hearRival(incarnation: number, address: string): void {
     const from = record("ada", "alive", incarnation, address);
     this.membership.heard({ from, news: [] }, this.now);
   }
 
-  /** A message comes from ben. */
+  /** Receives a message from ben. */
   receive(message: MembershipMessage): void {
     const whole = { ...message, from: record("ben"), news: [] };
     this.membership.heard(whole, this.now);
     this.membership.receive(whole, this.now);
   }
 
-  /** Time goes by, and it is called as it asks for. */
+  /** Advances time, and ticks at each deadline. */
   run(ms: number): void {
     const end = this.now + ms;
     while (this.membership.deadline <= end) {
@@ -523,13 +523,13 @@ class Lone {
     this.now = end;
   }
 
-  /** What it has said since the last time. */
+  /** Returns the types of the messages sent since the last call. */
   types(): string {
     return this.sent.splice(0).map(({ type, to }) => `${type} ${to}`).join(", ");
   }
 }
 
-Deno.test("a ping is answered by who is meant, and by nobody else", () => {
+Deno.test("only the target answers a ping", () => {
   const lone = new Lone();
   lone.receive({ type: "ping", target: "cyd", probe: 5 });
   assert.equal(lone.types(), "");
@@ -540,7 +540,7 @@ Deno.test("a ping is answered by who is meant, and by nobody else", () => {
   assert.deepEqual(lone.sent, [{ type: "ack", target: "ada", probe: 6, to: "ben:1" }]);
 });
 
-Deno.test("who asks to join gets all that is known, and is known from then on", () => {
+Deno.test("a joiner gets the full list, and is added to it", () => {
   const lone = new Lone();
   lone.hear("cyd", "dead");
   lone.receive({ type: "join" });
@@ -562,7 +562,7 @@ Deno.test("the dead whom a welcome names are suspects here, if they were up", ()
   assert.equal(lone.membership.find("dan")?.state, "dead");
 });
 
-Deno.test("who says of himself what is out of date is told what is known, not too often", () => {
+Deno.test("a sender with an outdated record is sent the current one, at a limited rate", () => {
   const lone = new Lone();
   lone.hear("ben", "suspect");
   lone.membership.takeNews();
@@ -576,13 +576,13 @@ Deno.test("who says of himself what is out of date is told what is known, not to
   assert.equal(lone.types(), "ping ben:1");
 });
 
-Deno.test("however much there is to tell, an envelope has room for so many", () => {
+Deno.test("a message carries a limited number of updates", () => {
   const lone = new Lone();
   for (let i = 0; i < 100; i++) lone.hear(`n${i}`, "alive");
   for (let i = 0; i < 100; i++) assert.equal(lone.membership.takeNews().length, MAX_NEWS);
 });
 
-Deno.test("a displaced node says nothing more", () => {
+Deno.test("a displaced node sends nothing more", () => {
   const lone = new Lone();
   lone.hearRival(99, "other:1");
   assert.deepEqual(lone.displaced, ["other:1"]);
@@ -596,7 +596,7 @@ Deno.test("a displaced node says nothing more", () => {
   assert.equal(lone.membership.deadline, Infinity);
 });
 
-Deno.test("who is said to have our name is asked, and if nobody answers, ours is the name", () => {
+Deno.test("a reported claimant to our name is probed, and we keep the name if it is silent", () => {
   const lone = new Lone();
   lone.hear("ada", "alive", 99, "other:1");
   lone.types();
@@ -612,7 +612,7 @@ Deno.test("who is said to have our name is asked, and if nobody answers, ours is
   assert.doesNotMatch(lone.types(), /other:1/);
 });
 
-Deno.test("who is said to have our name is believed when it says so itself", () => {
+Deno.test("a claimant to our name wins when it answers itself", () => {
   const lone = new Lone();
   lone.hear("ada", "alive", 99, "other:1");
   lone.run(1000);
@@ -633,7 +633,7 @@ Deno.test("a claimant whose port refuses has only one probe timeout to answer", 
   assert.equal(lone.membership.self.incarnation, 100);
 });
 
-Deno.test("nobody joins himself", () => {
+Deno.test("a node doesn't join itself", () => {
   const lone = new Lone();
   lone.membership.join({ name: "ada", address: "x:1" }, 0);
   lone.membership.join({ name: "x", address: "ada:1" }, 0);
@@ -645,7 +645,7 @@ Deno.test("nobody joins himself", () => {
   assert.equal(lone.types(), "join x:1");
 });
 
-Deno.test("who is alone asks the first one that it hears; who isn't, nobody", () => {
+Deno.test("only a lone node syncs with the first node that it hears from", () => {
   const lone = new Lone();
   lone.receive({ type: "ping", target: "ada", probe: 1 });
   lone.types();
@@ -658,7 +658,7 @@ Deno.test("who is alone asks the first one that it hears; who isn't, nobody", ()
   assert.equal(other.types(), "join cyd:1");
 });
 
-Deno.test("who was dead for others has missed something, and asks who has told him", () => {
+Deno.test("a node that was considered dead syncs with the node that reported it", () => {
   const lone = new Lone();
   lone.receive({ type: "welcome", members: [] });
   lone.run(0);
@@ -669,7 +669,7 @@ Deno.test("who was dead for others has missed something, and asks who has told h
   assert.equal(lone.types(), "join ben:1");
 });
 
-Deno.test("one of the dead that others take for alive is tried soon, and told what we think", () => {
+Deno.test("a dead member that others consider alive is retried soon, and sent our record", () => {
   const lone = new Lone();
   lone.hear("cyd", "dead", 7);
   lone.receive({ type: "welcome", members: [record("cyd", "alive", 7)] });
@@ -677,7 +677,7 @@ Deno.test("one of the dead that others take for alive is tried soon, and told wh
   assert.ok(lone.sent.some(({ type, to }) => type === "join" && to === "cyd:1"));
 });
 
-Deno.test("an earlier process with our name is told that there is a later one", () => {
+Deno.test("an earlier process with our name is notified of the later one", () => {
   const lone = new Lone();
   lone.hear("ada", "alive", 5, "other:1");
   assert.equal(lone.types(), "ping other:1");
@@ -685,7 +685,7 @@ Deno.test("an earlier process with our name is told that there is a later one", 
   assert.equal(lone.types(), "", "not too often");
 });
 
-Deno.test("a welcome that comes after the goodbye of who has sent it is none: he is asked again", () => {
+Deno.test("a welcome that arrives after its sender has left doesn't end the join requests", () => {
   const lone = new Lone();
   lone.membership.join({ name: "ben", address: "ben:1" }, 0);
   lone.membership.heard({ from: record("ben", "left"), news: [] }, lone.now);

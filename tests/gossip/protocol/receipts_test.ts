@@ -6,7 +6,7 @@ function arrival(seq: number, hops: number, isByRumor = true, ageMs = 0): Arriva
   return { seq, hops, isByRumor, ageMs };
 }
 
-Deno.test("the last receipt says how long a rumor took, and what it has missed", () => {
+Deno.test("the last receipt gives a rumor's delay and the nodes that it missed", () => {
   const tracker = new RumorTracker();
   tracker.said(1, ["bob", "cem", "dan"], 100);
   assert.deepEqual(tracker.measures, [
@@ -14,7 +14,7 @@ Deno.test("the last receipt says how long a rumor took, and what it has missed",
   ]);
   tracker.received("cem", arrival(1, 2), 110);
   tracker.received("bob", arrival(1, 1), 125);
-  tracker.received("bob", arrival(1, 7), 900); // A second one from him says nothing new.
+  tracker.received("bob", arrival(1, 7), 900); // A duplicate receipt changes nothing.
   assert.deepEqual(tracker.measures, [
     { others: 3, reached: 2, missed: 1, lastMs: 25, lastHops: 2 },
   ]);
@@ -22,14 +22,14 @@ Deno.test("the last receipt says how long a rumor took, and what it has missed",
   assert.deepEqual(tracker.measures, [
     { others: 3, reached: 3, missed: 1, lastMs: 5000, lastHops: 3 },
   ]);
-  // Telling was slower there than anti-entropy, and missed nobody.
+  // Rumor mongering was slower than anti-entropy there, but missed no node.
   tracker.received("dan", arrival(1, 3), 6000);
   assert.deepEqual(tracker.measures, [
     { others: 3, reached: 3, missed: 0, lastMs: 5000, lastHops: 3 },
   ]);
 });
 
-Deno.test("who came after a rumor was said doesn't count, and what isn't followed neither", () => {
+Deno.test("receipts from later joiners and for untracked rumors don't count", () => {
   const tracker = new RumorTracker();
   tracker.said(1, ["bob"], 0);
   tracker.received("eve", arrival(1, 1), 5);
@@ -39,14 +39,14 @@ Deno.test("who came after a rumor was said doesn't count, and what isn't followe
   ]);
 });
 
-Deno.test("the latest hundred are followed", () => {
+Deno.test("the latest hundred rumors are tracked", () => {
   const tracker = new RumorTracker();
   for (let seq = 1; seq <= 150; seq++) tracker.said(seq, seq === 51 ? ["bob"] : [], seq);
   assert.equal(tracker.measures.length, 100);
   assert.equal(tracker.measures[0]!.others, 1);
 });
 
-Deno.test("who hasn't sent a receipt is asked, more and more seldom, and what he says counts", () => {
+Deno.test("a missing receipt is requested with backoff, and the answer counts", () => {
   const tracker = new RumorTracker();
   assert.equal(tracker.deadline, Infinity);
   tracker.said(1, ["bob", "cem"], 0);
@@ -56,7 +56,7 @@ Deno.test("who hasn't sent a receipt is asked, more and more seldom, and what he
   assert.deepEqual([...tracker.questions(1000)], [["cem", [1]]]);
   assert.equal(tracker.deadline, 1500);
   assert.deepEqual([...tracker.questions(1500)], [["bob", [2]], ["cem", [2]], ["dan", [2]]]);
-  // He had it long ago: his receipt was lost.
+  // The node got the rumor long ago, but its receipt was lost.
   tracker.received("cem", arrival(1, 3, true, 1480), 1510);
   assert.deepEqual(tracker.measures[0], {
     others: 2,

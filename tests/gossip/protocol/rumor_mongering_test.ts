@@ -5,9 +5,9 @@ import { RumorMongering } from "../../../src/gossip/protocol/rumor_mongering.ts"
 import { Random } from "../../../src/core/protocol/random.ts";
 
 const KNOWN = true;
-const NEWS = false;
+const FRESH = false;
 
-function mongeringOf(
+function makeMongering(
   options: Partial<MongeringOptions>,
   ...rumors: string[]
 ): RumorMongering<string> {
@@ -17,9 +17,9 @@ function mongeringOf(
   return mongering;
 }
 
-/** After how many times a rumor stops, on the average of many. */
-function meanTimes(options: Partial<MongeringOptions>, happen: "told" | "answered"): number {
-  const mongering = mongeringOf(options);
+/** Returns the mean number of contacts after which a rumor cools. */
+function meanContacts(options: Partial<MongeringOptions>, happen: "told" | "answered"): number {
+  const mongering = makeMongering(options);
   const rumors = 4000;
   let times = 0;
   for (let i = 0; i < rumors; i++) {
@@ -30,21 +30,21 @@ function meanTimes(options: Partial<MongeringOptions>, happen: "told" | "answere
 }
 
 Deno.test("nothing is hot at first", () => {
-  const mongering = mongeringOf({});
+  const mongering = makeMongering({});
   assert.ok(mongering.isIdle);
   assert.deepEqual([...mongering.hot], []);
   assert.ok(!mongering.isHot("a"));
 });
 
-Deno.test("what is learnt is hot, in the order in which it was learnt", () => {
-  const mongering = mongeringOf({}, "b", "a", "c", "a");
+Deno.test("learned rumors are hot, in the order in which they were learned", () => {
+  const mongering = makeMongering({}, "b", "a", "c", "a");
   assert.ok(!mongering.isIdle);
   assert.ok(mongering.isHot("a") && !mongering.isHot("d"));
   assert.deepEqual([...mongering.hot], ["b", "a", "c"]);
 });
 
-Deno.test("feedback, counter: k who know it, one after the other, end a rumor", () => {
-  const mongering = mongeringOf({ k: 3 }, "a", "b");
+Deno.test("feedback, counter: k consecutive partners that know a rumor cool it", () => {
+  const mongering = makeMongering({ k: 3 }, "a", "b");
   for (let i = 0; i < 2; i++) mongering.answered("a", KNOWN);
   assert.ok(mongering.isHot("a"));
   mongering.answered("a", KNOWN);
@@ -52,11 +52,11 @@ Deno.test("feedback, counter: k who know it, one after the other, end a rumor", 
   assert.deepEqual([...mongering.hot], ["b"], "each rumor counts for itself");
 });
 
-Deno.test("feedback, counter: one who didn't know it lets the counting begin anew", () => {
-  const mongering = mongeringOf({ k: 2 }, "a");
+Deno.test("feedback, counter: a partner that didn't know the rumor restarts the count", () => {
+  const mongering = makeMongering({ k: 2 }, "a");
   for (let i = 0; i < 5; i++) {
     mongering.answered("a", KNOWN);
-    mongering.answered("a", NEWS);
+    mongering.answered("a", FRESH);
   }
   mongering.answered("a", KNOWN);
   assert.ok(mongering.isHot("a"));
@@ -64,63 +64,63 @@ Deno.test("feedback, counter: one who didn't know it lets the counting begin ane
   assert.ok(mongering.isIdle);
 });
 
-Deno.test("feedback: to tell a rumor doesn't end it", () => {
+Deno.test("feedback: sending a rumor doesn't cool it", () => {
   for (const stop of ["counter", "coin"] as const) {
-    const mongering = mongeringOf({ stop, k: 1 }, "a");
+    const mongering = makeMongering({ stop, k: 1 }, "a");
     for (let i = 0; i < 100; i++) mongering.told("a");
     assert.ok(mongering.isHot("a"));
   }
 });
 
-Deno.test("feedback, coin: who doesn't know a rumor never ends it, who does ends it at once if k is 1", () => {
-  const mongering = mongeringOf({ stop: "coin", k: 1 }, "a");
-  for (let i = 0; i < 100; i++) mongering.answered("a", NEWS);
+Deno.test("feedback, coin: only a partner that knows a rumor cools it, immediately if k is 1", () => {
+  const mongering = makeMongering({ stop: "coin", k: 1 }, "a");
+  for (let i = 0; i < 100; i++) mongering.answered("a", FRESH);
   assert.ok(mongering.isHot("a"));
   mongering.answered("a", KNOWN);
   assert.ok(mongering.isIdle);
 });
 
-Deno.test("blind, counter: a rumor is told k times, whatever the answers are", () => {
-  const mongering = mongeringOf({ reaction: "blind", k: 3 }, "a");
+Deno.test("blind, counter: a rumor is sent k times, whatever the answers are", () => {
+  const mongering = makeMongering({ reaction: "blind", k: 3 }, "a");
   for (let i = 0; i < 2; i++) {
     mongering.told("a");
     mongering.answered("a", KNOWN);
-    mongering.answered("a", NEWS);
+    mongering.answered("a", FRESH);
   }
   assert.ok(mongering.isHot("a"));
   mongering.told("a");
   assert.ok(mongering.isIdle);
 });
 
-Deno.test("coin: a rumor ends after k times on the average, and not always after as many", () => {
+Deno.test("coin: a rumor cools after k contacts on average, but the number varies", () => {
   for (const k of [1, 2, 5]) {
-    const blind = meanTimes({ reaction: "blind", stop: "coin", k }, "told");
-    const feedback = meanTimes({ stop: "coin", k }, "answered");
+    const blind = meanContacts({ reaction: "blind", stop: "coin", k }, "told");
+    const feedback = meanContacts({ stop: "coin", k }, "answered");
     // The mean of 4000 such numbers has a standard deviation of less than k/63.
     for (const mean of [blind, feedback]) assert.ok(Math.abs(mean - k) <= k / 15, `${k}: ${mean}`);
     if (k > 1) assert.notEqual(blind, k);
   }
 });
 
-Deno.test("what comes about a rumor that isn't hot any more changes nothing", () => {
+Deno.test("feedback for a rumor that has cooled changes nothing", () => {
   for (const reaction of ["feedback", "blind"] as const) {
-    const mongering = mongeringOf({ reaction, k: 1 }, "a", "b");
+    const mongering = makeMongering({ reaction, k: 1 }, "a", "b");
     mongering.forget("a");
     mongering.told("a");
-    mongering.answered("a", NEWS);
+    mongering.answered("a", FRESH);
     mongering.answered("a", KNOWN);
     assert.deepEqual([...mongering.hot], ["b"]);
     mongering.forget("a");
     mongering.forget("b");
     mongering.forget("b");
     assert.ok(mongering.isIdle);
-    mongering.answered("b", NEWS);
+    mongering.answered("b", FRESH);
     assert.ok(mongering.isIdle);
   }
 });
 
-Deno.test("a rumor that is learnt again begins from nothing", () => {
-  const mongering = mongeringOf({ k: 2 }, "a");
+Deno.test("a rumor that is learned again starts with a count of 0", () => {
+  const mongering = makeMongering({ k: 2 }, "a");
   mongering.answered("a", KNOWN);
   mongering.learn("a");
   mongering.answered("a", KNOWN);
@@ -130,8 +130,8 @@ Deno.test("a rumor that is learnt again begins from nothing", () => {
   assert.ok(mongering.isHot("a"));
 });
 
-Deno.test("rumors may end while they are gone through, and none is left out for that", () => {
-  const mongering = mongeringOf({ reaction: "blind", k: 1 }, "a", "b", "c");
+Deno.test("rumors may cool during an iteration without others being skipped", () => {
+  const mongering = makeMongering({ reaction: "blind", k: 1 }, "a", "b", "c");
   const told: string[] = [];
   for (const rumor of mongering.hot) {
     told.push(rumor);
@@ -141,7 +141,7 @@ Deno.test("rumors may end while they are gone through, and none is left out for 
   assert.ok(mongering.isIdle);
 });
 
-Deno.test("who never loses interest goes on, by a rule that is exchanged", () => {
+Deno.test("without the rule to lose interest, a rumor stays hot", () => {
   const options = { mode: "push", reaction: "blind", stop: "counter", k: 1 } as const;
   const rules = { losesInterest: false };
   const mongering = new RumorMongering<string>(options, new Random(1), rules);
@@ -152,19 +152,21 @@ Deno.test("who never loses interest goes on, by a rule that is exchanged", () =>
   assert.ok(mongering.isIdle);
 });
 
-Deno.test("a k that is no whole number from 1 is refused", () => {
-  for (const k of [0, -1, 1.5, NaN, Infinity]) assert.throws(() => mongeringOf({ k }), RangeError);
+Deno.test("a k that is not a positive integer is refused", () => {
+  for (const k of [0, -1, 1.5, NaN, Infinity]) {
+    assert.throws(() => makeMongering({ k }), RangeError);
+  }
 });
 
-Deno.test("whatever happens, a rumor is hot as long as the rule for its stopping says", () => {
+Deno.test("for any inputs, a rumor is hot exactly as long as its stopping rule says", () => {
   const rumor = fc.constantFrom("a", "b", "c");
   const what = fc.constantFrom("learn", "told", "known", "news", "forget");
   const step = fc.record({ what, rumor });
   const k = fc.integer({ min: 1, max: 4 });
   const reaction = fc.constantFrom("feedback" as const, "blind" as const);
   fc.assert(fc.property(fc.array(step, { maxLength: 60 }), k, reaction, (steps, k, reaction) => {
-    const mongering = mongeringOf({ k, reaction });
-    // The slow way: all that has happened to each hot rumor.
+    const mongering = makeMongering({ k, reaction });
+    // The reference model: the whole history of each hot rumor.
     const hot = new Map<string, string[]>();
     for (const { what, rumor } of steps) {
       if (what === "learn") mongering.learn(rumor);

@@ -15,7 +15,7 @@ function packed(lengths: readonly number[]): string[] {
   );
 }
 
-Deno.test("nothing makes no message", () => {
+Deno.test("no rumors make no message", () => {
   assert.deepEqual(packed([]), []);
 });
 
@@ -25,11 +25,11 @@ Deno.test("small rumors go together as long as a datagram has room for them", ()
   assert.deepEqual(packed([600, 300, 300, 100]), ["push 1", "push 2 3", "push 4"]);
 });
 
-Deno.test("what doesn't fit into a datagram goes alone", () => {
+Deno.test("a rumor that doesn't fit into a datagram goes alone", () => {
   assert.deepEqual(packed([10, 3000, 10]), ["push 1", "push 2", "push 3"]);
 });
 
-Deno.test("what is large is offered, without its text, and many together", () => {
+Deno.test("large rumors are offered together, without their texts", () => {
   assert.deepEqual(packed([10, 5000, 10, 1_000_000]), ["offer 2 4", "push 1 3"]);
   const [offer] = new RumorPacker().pack([rumor(1, 5000)]);
   assert.deepEqual(offer, { type: "offer", rumors: [{ origin: "ada", run: 1, seq: 1 }] });
@@ -41,7 +41,7 @@ Deno.test("a hundred offers need several messages", () => {
   assert.equal(messages.flatMap(({ rumors }) => rumors).length, 100);
 });
 
-Deno.test("what was asked for is not asked for again while it may come", () => {
+Deno.test("a requested rumor isn't requested again before its timeout", () => {
   const wanted = new WantedRumors();
   assert.equal(wanted.want("a", 0), true);
   assert.equal(wanted.want("a", 2999), false);
@@ -52,7 +52,7 @@ Deno.test("what was asked for is not asked for again while it may come", () => {
   assert.equal(wanted.want("a", 5999), true);
 });
 
-Deno.test("of too many the oldest is forgotten", () => {
+Deno.test("beyond the limit, the oldest request is forgotten", () => {
   const wanted = new WantedRumors();
   for (let i = 0; i <= 1000; i++) wanted.want(String(i), i);
   assert.equal(wanted.want("1", 1001), false);

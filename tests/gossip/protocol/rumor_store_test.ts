@@ -6,7 +6,7 @@ function rumor(seq: number, text = "word"): Rumor {
   return { origin: "ada", run: 1, seq, text, wantsReceipt: false, hops: 1 };
 }
 
-Deno.test("rumors are kept in the order in which they came", () => {
+Deno.test("rumors are stored in order of arrival", () => {
   const store = new RumorStore(10, 1_000_000);
   for (const seq of [3, 1, 2]) assert.deepEqual(store.add(rumor(seq)), []);
   assert.deepEqual([...store.all].map(({ seq }) => seq), [3, 1, 2]);
@@ -14,7 +14,7 @@ Deno.test("rumors are kept in the order in which they came", () => {
   assert.equal(store.get(keyOf(rumor(9))), undefined);
 });
 
-Deno.test("beyond so many the oldest go", () => {
+Deno.test("beyond the count limit, the oldest rumors are evicted", () => {
   const store = new RumorStore(3, 1_000_000);
   for (const seq of [1, 2, 3]) store.add(rumor(seq));
   assert.deepEqual(store.add(rumor(4)), [keyOf(rumor(1))]);
@@ -22,7 +22,7 @@ Deno.test("beyond so many the oldest go", () => {
   assert.equal(store.size, 3);
 });
 
-Deno.test("beyond so many bytes the oldest go, and the memory of what went is free", () => {
+Deno.test("beyond the byte limit, the oldest rumors are evicted and their bytes are freed", () => {
   const store = new RumorStore(1000, 3000);
   for (const seq of [1, 2, 3, 4]) store.add(rumor(seq));
   const large = rumor(5, "x".repeat(1000));
@@ -32,13 +32,13 @@ Deno.test("beyond so many bytes the oldest go, and the memory of what went is fr
   assert.ok(store.size >= 10);
 });
 
-Deno.test("one that is larger than all that may be kept isn't", () => {
+Deno.test("a rumor larger than the whole store isn't stored", () => {
   const store = new RumorStore(10, 1000);
   assert.deepEqual(store.add(rumor(1, "x".repeat(1000))), [keyOf(rumor(1))]);
   assert.equal(store.size, 0);
 });
 
-Deno.test("of too many processes all goes that the one has said that was silent for longest", () => {
+Deno.test("beyond the process limit, the least recently heard process loses all its rumors", () => {
   const store = new RumorStore(100, 1_000_000, 3);
   const of = (run: number, seq: number) => ({ ...rumor(seq), run });
   for (const [run, seq] of [[1, 1], [2, 1], [2, 2], [3, 1], [1, 2]]) store.add(of(run!, seq!));
@@ -49,7 +49,7 @@ Deno.test("of too many processes all goes that the one has said that was silent 
     "1:2",
     "4:1",
   ]);
-  // One whose rumors have all gone counts no more.
+  // A process without stored rumors no longer counts.
   const small = new RumorStore(2, 1_000_000, 2);
   for (const run of [1, 2, 3]) small.add(of(run, 1));
   assert.deepEqual([...small.all].map(({ run }) => run), [2, 3]);

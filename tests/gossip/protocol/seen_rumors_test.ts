@@ -17,13 +17,13 @@ Deno.test("a rumor is new once", () => {
   assert.equal(seen.has(id("eve", 1, 1)), false);
 });
 
-Deno.test("what came without gaps is one piece, whatever the sequence", () => {
+Deno.test("consecutive rumors form one range, in any order of arrival", () => {
   const seen = new SeenRumors();
   for (const seq of [5, 1, 3, 2, 4, 9, 8, 20]) seen.add(id("ada", 7, seq));
   assert.deepEqual(seen.digest(), [{ origin: "ada", run: 7, pieces: [[1, 5], [8, 9], [20, 20]] }]);
 });
 
-Deno.test("it knows the same as a set, in any sequence", () => {
+Deno.test("it agrees with a plain set, for any order of arrival", () => {
   const random = new Random(3);
   for (let round = 0; round < 50; round++) {
     const seen = new SeenRumors();
@@ -48,7 +48,7 @@ Deno.test("it knows the same as a set, in any sequence", () => {
   }
 });
 
-Deno.test("who lacks something sees it in the other's digest", () => {
+Deno.test("a node finds its missing rumors in another node's digest", () => {
   const ada = new SeenRumors();
   const bob = new SeenRumors();
   assert.equal(ada.lacksAnyOf(bob.digest()), false);
@@ -63,7 +63,7 @@ Deno.test("who lacks something sees it in the other's digest", () => {
   assert.equal(ada.lacksAnyOf(bob.digest()), true);
 });
 
-Deno.test("of too many processes the one that was silent for longest is forgotten", () => {
+Deno.test("beyond the process limit, the least recently heard process is forgotten", () => {
   const seen = new SeenRumors(2);
   seen.add(id("a", 1, 1));
   seen.add(id("b", 1, 1));
@@ -72,7 +72,7 @@ Deno.test("of too many processes the one that was silent for longest is forgotte
   assert.deepEqual(seen.digest().map(({ origin }) => origin), ["a", "c"]);
 });
 
-Deno.test("of too many gaps the oldest counts as had", () => {
+Deno.test("beyond the range limit, the oldest gap counts as seen", () => {
   const seen = new SeenRumors();
   for (let i = 0; i < 2 * MAX_PIECES; i++) assert.equal(seen.add(id("ada", 1, 1 + 2 * i)), true);
   assert.equal(seen.digest()[0]!.pieces.length, MAX_PIECES);

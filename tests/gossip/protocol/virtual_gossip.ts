@@ -1,6 +1,6 @@
 /**
- * A gossip network in virtual time: the real nodes, a network that does what the test says, and machines
- * that say whether anybody listens.
+ * A gossip network in virtual time: real nodes, a network that the test controls, and machines that
+ * answer port checks.
  *
  * ```ts
  * import { VirtualGossip } from "./virtual_gossip.ts";
@@ -11,8 +11,6 @@
  * network.say("n0", "hello");
  * network.runUntil(() => network.running.every((node) => network.texts(node).includes("hello")));
  * ```
- *
- * @module
  */
 
 import assert from "node:assert/strict";
@@ -32,7 +30,7 @@ import type {
 } from "../../../src/gossip/protocol/messages.ts";
 import { deepCopy, VirtualProcess, VirtualWorld } from "../../core/protocol/virtual_world.ts";
 
-/** Knobs that are as the command has them. */
+/** The command's default settings. */
 const KNOBS: Omit<GossipOptions, "name" | "address" | "run" | "incarnation"> = {
   ...DEFAULT_MEMBERSHIP,
   mode: "push",
@@ -47,20 +45,19 @@ const KNOBS: Omit<GossipOptions, "name" | "address" | "run" | "incarnation"> = {
   keepRumors: 10_000,
 };
 
-/** How a network is set up. */
 export interface VirtualGossipOptions {
   readonly seed: number;
-  /** Of all nodes. */
+  /** Settings for all nodes. */
   readonly knobs?: Partial<GossipOptions>;
-  /** How likely a message is lost. */
+  /** The probability that a message is lost. */
   readonly loss?: number;
-  /** Delays of messages are between these. */
+  /** The range of message delays. */
   readonly delayMs?: readonly [min: Millis, max: Millis];
-  /** Whether machines say that nobody listens, where that is so. */
+  /** Whether machines refuse connections to ports without a listener. */
   readonly answersChecks?: boolean;
 }
 
-/** What a node told its host. */
+/** An up or down event that a node reported. */
 interface PeerEvent {
   readonly at: Millis;
   readonly node: NodeName;
@@ -68,15 +65,17 @@ interface PeerEvent {
   readonly isUp: boolean;
 }
 
-/** A process of a node, and what it has told. */
+/** A process of a node, and its outputs. */
 interface VirtualNode {
   readonly process: VirtualProcess<GossipNode>;
   readonly heard: Rumor[];
   readonly up: Set<NodeName>;
 }
 
-/** All nodes, and what is between them. A node is found by the name of its machine, which is its own
- * unless another is said. */
+/**
+ * All nodes and the network between them. Nodes are addressed by machine name, which defaults to
+ * the node's name.
+ */
 export class VirtualGossip extends VirtualWorld {
   readonly #seed: number;
   readonly #knobs: Partial<GossipOptions>;
@@ -84,10 +83,10 @@ export class VirtualGossip extends VirtualWorld {
   readonly #longestMs: Millis;
   readonly #random: Random;
   readonly #nodes = new Map<string, VirtualNode>();
-  /** Names that another machine than their own has had. */
+  /** Node names that have been used on another machine. */
   readonly #shared = new Set<NodeName>();
   #boots = 0;
-  /** How likely a message is lost from now on. */
+  /** The probability that a message is lost from now on. */
   loss: number;
   /** How long a message takes. */
   delayOf: (message: GossipMessage) => Millis;
@@ -96,7 +95,7 @@ export class VirtualGossip extends VirtualWorld {
   /** Whether a firewall answers connections from one machine to another with a reset. */
   isRejected: (from: string, to: string) => boolean = () => false;
   readonly events: PeerEvent[] = [];
-  /** The names of those that were displaced, and the nodes that have left, as they said. */
+  /** The nodes that have reported being displaced, and those that have reported leaving. */
   readonly displaced: NodeName[] = [];
   readonly left = new Map<NodeName, GossipNode>();
   /** All messages that were sent. */
@@ -114,16 +113,16 @@ export class VirtualGossip extends VirtualWorld {
     this.delayOf = () => this.#random.between(...delayMs);
   }
 
-  // --- what is done to nodes
+  // --- actions
 
-  /** A process begins to run; it knows one other, or none. */
+  /** Starts a process, with one contact or without. */
   boot(
     name: NodeName,
     contact?: NodeName,
     { at = name, incarnation = 1000 * ++this.#boots, knobs = {} }: {
       readonly at?: string;
       readonly incarnation?: number;
-      /** Of this node only. */
+      /** Settings for this node only. */
       readonly knobs?: Partial<GossipOptions>;
     } = {},
   ): void {
@@ -153,13 +152,13 @@ export class VirtualGossip extends VirtualWorld {
     this.#at(at).process.do((node, now) => node.join(to, now));
   }
 
-  /** It is gone, and what is on its way to it is lost. */
+  /** Kills a process. Messages in flight to it are lost. */
   kill(at: string): void {
     this.#at(at).process.end();
     this.#nodes.delete(at);
   }
 
-  /** It stands still for so long; what comes waits. */
+  /** Pauses a process. Incoming messages are queued. */
   pause(at: string, ms: Millis): void {
     const { process } = this.#at(at);
     process.pause();
@@ -174,39 +173,39 @@ export class VirtualGossip extends VirtualWorld {
     this.#at(at).process.do((node, now) => node.leave(now));
   }
 
-  // --- what can be seen
+  // --- observations
 
   /** A running node. */
   node(at: string): GossipNode {
     return this.#at(at).process.protocol;
   }
 
-  /** Where nodes run. */
+  /** The machines with a running node. */
   get running(): string[] {
     return [...this.#nodes.keys()];
   }
 
-  /** Whom a node takes to be up, in the order of their names. */
+  /** Returns the members that a node considers up, sorted by name. */
   up(at: string): NodeName[] {
     return [...this.#at(at).up].toSorted();
   }
 
-  /** What a node knows of another one. */
+  /** Returns a node's record of another node. */
   known(at: string, name: NodeName): MemberRecord | undefined {
     return this.node(at).members.find((member) => member.name === name);
   }
 
-  /** What a node has heard, in its sequence. */
+  /** Returns the rumors that a node has delivered, in order. */
   heard(at: string): readonly Rumor[] {
     return this.#at(at).heard;
   }
 
-  /** The texts of it. */
+  /** Returns the texts of those rumors. */
   texts(at: string): string[] {
     return this.heard(at).map(({ text }) => text);
   }
 
-  /** Whether each node that runs takes all others that run to be up, and nobody else. */
+  /** Whether each running node considers exactly the other running nodes to be up. */
   get isComplete(): boolean {
     const { size } = this.#nodes;
     for (const { up } of this.#nodes.values()) {
@@ -217,12 +216,12 @@ export class VirtualGossip extends VirtualWorld {
     return names.every((name) => this.up(name).join() === names.filter((n) => n !== name).join());
   }
 
-  /** Whether no node that runs takes this one to be up. */
+  /** Returns whether all running nodes consider this one down. */
   isMissed(name: NodeName): boolean {
     return this.#nodes.values().every(({ up }) => !up.has(name));
   }
 
-  /** What nodes said to have gone since then. */
+  /** Returns the down events since the given time. */
   downs(since: Millis): string[] {
     return this.events.flatMap(({ at, node, peer, isUp }) =>
       at >= since && !isUp ? [`${at}: ${peer} is down for ${node}`] : []
@@ -234,7 +233,7 @@ export class VirtualGossip extends VirtualWorld {
     return this.sent.filter((message) => message.type === type).length;
   }
 
-  // --- what nodes want
+  // --- the nodes' outputs
 
   #outbox(name: NodeName, at: string, told: Omit<VirtualNode, "process">): GossipOutbox {
     return {

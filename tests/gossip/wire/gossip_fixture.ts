@@ -1,8 +1,4 @@
-/**
- * A message of each kind that nodes of a gossip network say, and records of members, for tests.
- *
- * @module
- */
+/** Test fixtures: a gossip message of each kind, and member records. */
 
 import type {
   Envelope,
@@ -13,7 +9,7 @@ import type {
   NodeName,
 } from "../../../src/gossip/protocol/messages.ts";
 
-/** From b, with news of c, who is suspected, and d, who has left. */
+/** From b, with updates about the suspect c and about d, which has left. */
 export const ENVELOPE: Envelope = {
   from: { name: "b", address: "10.0.0.8:7001", incarnation: 1_700_000_000_000, state: "alive" },
   news: [
@@ -63,12 +59,12 @@ export const GOSSIP_BODIES = {
   ack: { type: "ack", target: "c", probe: 13 },
 } as const satisfies { readonly [Type in GossipBody["type"]]: GossipBody };
 
-/** The message of a body. */
+/** Wraps a body in the envelope. */
 export function gossip(body: GossipBody, envelope: Envelope = ENVELOPE): GossipMessage {
   return { ...body, ...envelope };
 }
 
-/** What is known of a node, which is at `NAME:1` unless told otherwise. */
+/** Returns a node's record, by default with the address `NAME:1`. */
 export function record(
   name: NodeName,
   state: MemberState = "alive",

@@ -34,14 +34,14 @@ for (const body of BODIES) {
   });
 }
 
-Deno.test("a message stays as it is when the next one is written", () => {
+Deno.test("an encoded message is unchanged by encoding the next one", () => {
   const first = encodeGossip(gossip(GOSSIP_BODIES.ack));
   const hex = first.toHex();
   encodeGossip(gossip(GOSSIP_BODIES.welcome));
   assert.equal(first.toHex(), hex);
 });
 
-Deno.test("the largest that a node may have to say is read as it was written, and fits", () => {
+Deno.test("the largest possible messages round-trip, and fit", () => {
   const name = "𝒜".repeat(MAX_NODE_NAME);
   const member = (i: number) => ({
     name: `${"𝒜".repeat(MAX_NODE_NAME - 4)}${1000 + i}`,
@@ -92,12 +92,15 @@ Deno.test("no other protocol takes a gossip network's messages, nor the other wa
   for (const bytes of VALID) assert.ok(!isViewDatagram(bytes));
 });
 
-/** A message with some elements replaced: format and kind are 0 and 1, the sender 2 to 5, news 6. */
+/**
+ * Returns a message with some elements replaced. Format and kind are 0 and 1, the sender 2 to 5,
+ * the updates 6.
+ */
 function forged(type: GossipBody["type"], changes: Record<number, unknown>): Uint8Array {
   return withElements(encodeGossip(gossip(GOSSIP_BODIES[type])), changes);
 }
 
-/** A rumor as it stands in an array of them, with one element replaced. */
+/** Returns a rumor's array elements, with one replaced. */
 function rumorWith(at: number, value: unknown): unknown[] {
   return ["a", 1, 1, 1, true, "text"].map((element, i) => i === at ? value : element);
 }
@@ -128,10 +131,10 @@ const FORGED: Record<string, Uint8Array> = {
   "an incarnation between two": forged("pull", { 4: 1.5 }),
   "a state that there isn't": forged("pull", { 5: 4 }),
   "a state that is text": forged("pull", { 5: "alive" }),
-  "news that are no array": forged("pull", { 6: 0 }),
-  "news of a node and a half": forged("pull", { 6: ["c", "h:1", 1, 0, "d"] }),
-  "news with a wrong name": forged("pull", { 6: ["", "h:1", 1, 0] }),
-  "news of too many": forged("pull", {
+  "updates that are no array": forged("pull", { 6: 0 }),
+  "one and a half updates": forged("pull", { 6: ["c", "h:1", 1, 0, "d"] }),
+  "an update with a wrong name": forged("pull", { 6: ["", "h:1", 1, 0] }),
+  "too many updates": forged("pull", {
     6: Array.from({ length: MAX_MEMBERS + 1 }, (_, i) => [`n${i}`, "h:1", 1, 0]).flat(),
   }),
   "a rumor and a half": forged("push", { 7: ["a", 1, 1, 1, true, "text", "b"] }),
@@ -140,7 +143,7 @@ const FORGED: Record<string, Uint8Array> = {
   "rumor 0": forged("push", { 7: rumorWith(2, 0) }),
   "hops below 0": forged("push", { 7: rumorWith(3, -1) }),
   "too many hops": forged("push", { 7: rumorWith(3, MAX_HOPS + 1) }),
-  "a wish for a receipt that is a number": forged("push", { 7: rumorWith(4, 1) }),
+  "a receipt flag that is a number": forged("push", { 7: rumorWith(4, 1) }),
   "a rumor that is no text": forged("push", { 7: rumorWith(5, 7) }),
   "a rumor that is too long": forged("push", { 7: rumorWith(5, "x".repeat(MAX_RUMOR_BYTES + 1)) }),
   "a rumor that is too long in bytes": forged("push", {
@@ -175,7 +178,7 @@ const FORGED: Record<string, Uint8Array> = {
   "a request to ping nowhere": forged("ping-request", { 8: "nowhere" }),
 };
 
-Deno.test("what is forged here is valid before", () => {
+Deno.test("the forged messages are valid before they are changed", () => {
   for (const type of Object.keys(GOSSIP_BODIES) as GossipBody["type"][]) {
     assert.notEqual(decodeGossip(forged(type, {})), null);
   }
@@ -184,7 +187,7 @@ Deno.test("what is forged here is valid before", () => {
   assert.notEqual(decodeGossip(forged("pull", { 6: ["c", "h:1", 1, 0] })), null);
 });
 
-Deno.test("of a text that is no UTF-8 no half of a character is left", () => {
+Deno.test("invalid UTF-8 leaves no lone surrogate in a text", () => {
   for (const around of ["", "x".repeat(1000)]) {
     const hex = forged("push", { 7: rumorWith(5, `xyz${around}`) }).toHex();
     // The three bytes that a lone surrogate would take.

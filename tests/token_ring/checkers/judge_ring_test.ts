@@ -1,6 +1,6 @@
 /**
- * The checkers of a token ring: a history in which all is well, one for each thing that may be wrong with
- * it, and a plain twin of each safety checker that must agree with it on random histories.
+ * Tests the token ring's checkers with a correct history, one history for each kind of violation,
+ * and naive reference checkers for the safety properties that must agree on random histories.
  */
 
 import assert from "node:assert/strict";
@@ -22,8 +22,8 @@ import {
 const NODES = 3;
 const NOTICE_MS = 10;
 
-/** Writes a history, in which all is well from time 0 on unless something else is said. */
-class Story {
+/** Builds a history that by default is settled from time 0. */
+class HistoryBuilder {
   readonly events: RingEvent[] = [];
   readonly #asked = new Map<number, number>();
 
@@ -78,73 +78,84 @@ class Story {
 }
 
 /** A token that goes round once. */
-function round(): Story {
-  return new Story().arrive(1, 0, 1).arrive(2, 1, 2).arrive(3, 2, 3);
+function round(): HistoryBuilder {
+  return new HistoryBuilder().arrive(1, 0, 1).arrive(2, 1, 2).arrive(3, 2, 3);
 }
 
-Deno.test("a story in which all is well", () => {
-  const story = new Story()
+Deno.test("a correct history has no violations", () => {
+  const builder = new HistoryBuilder()
     .arrive(1, 0, 1)
     .ask(2, 0, 1).grant(2, 1, 1).ask(3, 1, 2).ask(4, 2, 3).end(5, 1)
     .arrive(6, 1, 2).grant(6, 2, 2).end(7, 2)
     .arrive(7, 2, 3).withdraw(8, 3).ask(9, 2, 4).grant(9, 4, 3).end(9, 4);
-  assert.deepEqual(story.judge(), []);
+  assert.deepEqual(builder.judge(), []);
 });
 
-Deno.test("two use the lock at a time", () => {
-  const story = round().ask(4, 0, 1).ask(4, 1, 2).grant(5, 1, 7).grant(8, 2, 8).end(9, 1).end(9, 2);
-  assert.deepEqual(story.judge(), [
+Deno.test("two nodes use the lock at the same time", () => {
+  const builder = round().ask(4, 0, 1).ask(4, 1, 2).grant(5, 1, 7).grant(8, 2, 8).end(9, 1).end(
+    9,
+    2,
+  );
+  assert.deepEqual(builder.judge(), [
     "exclusion: node 1 got the lock at 0.008 s with fencing number 8, while node 0 used it until " +
     "0.009 s with 7",
   ]);
 });
 
 Deno.test("a long use overlaps with one that is not the next", () => {
-  const story = round().ask(4, 0, 1).ask(4, 1, 2).ask(4, 2, 3)
+  const builder = round().ask(4, 0, 1).ask(4, 1, 2).ask(4, 2, 3)
     .grant(5, 1, 7).grant(5, 2, 8).end(5, 2).grant(6, 3, 9);
-  const [first] = story.judge({ quietAt: Infinity, settledAt: Infinity });
+  const [first] = builder.judge({ quietAt: Infinity, settledAt: Infinity });
   assert.match(first!, /^exclusion: node 1 got the lock at 0.005 s/);
 });
 
-Deno.test("one ends at the moment at which the next begins, in whichever order it is told", () => {
-  const story = round().ask(4, 0, 1).ask(4, 1, 2).grant(5, 1, 7).grant(8, 2, 8).end(8, 1).end(9, 2);
-  assert.deepEqual(story.judge(), []);
+Deno.test("one use may end at the moment the next starts, in either order of events", () => {
+  const builder = round().ask(4, 0, 1).ask(4, 1, 2).grant(5, 1, 7).grant(8, 2, 8).end(8, 1).end(
+    9,
+    2,
+  );
+  assert.deepEqual(builder.judge(), []);
 });
 
 Deno.test("a use that never ends", () => {
-  const story = round().ask(4, 0, 1).ask(4, 1, 2).grant(5, 1, 7).grant(8, 2, 8);
-  assert.match(story.judge()[0]!, /^exclusion: .* while node 0 used it until the end with 7$/);
+  const builder = round().ask(4, 0, 1).ask(4, 1, 2).grant(5, 1, 7).grant(8, 2, 8);
+  assert.match(builder.judge()[0]!, /^exclusion: .* while node 0 used it until the end with 7$/);
 });
 
-Deno.test("a fencing number that is there again, or is lower", () => {
+Deno.test("a fencing number that repeats or decreases", () => {
   for (const fence of [7, 6]) {
-    const story = round().ask(4, 0, 1).ask(4, 1, 2)
+    const builder = round().ask(4, 0, 1).ask(4, 1, 2)
       .grant(5, 1, 7).end(6, 1).grant(8, 2, fence).end(9, 2);
-    assert.deepEqual(story.judge(), [
+    assert.deepEqual(builder.judge(), [
       `fencing: node 1 got the lock with fencing number ${fence} at 0.008 s, after node 0 got it ` +
       "with 7",
     ]);
   }
 });
 
-Deno.test("a token that comes twice, or too early, or goes back", () => {
-  for (const [sequence, came] of [[3, 2], [5, 2], [2, 0]] as const) {
-    const story = round().arrive(4, came, sequence);
-    assert.deepEqual(story.judge(), [
-      `one-token: in epoch 1 token ${sequence} arrived at node ${came} at 0.004 s, after token 3 had ` +
-      `arrived at node 2: this one first appeared at node ${came}, and the other was created at node 0 at ` +
+Deno.test("a token that arrives twice, too early, or with a lower number", () => {
+  for (const [sequence, arrivedAt] of [[3, 2], [5, 2], [2, 0]] as const) {
+    const builder = round().arrive(4, arrivedAt, sequence);
+    assert.deepEqual(builder.judge(), [
+      `one-token: in epoch 1 token ${sequence} arrived at node ${arrivedAt} at 0.004 s, after token 3 had ` +
+      `arrived at node 2: this one first appeared at node ${arrivedAt}, and the other was created at node 0 at ` +
       "0.001 s",
     ]);
   }
 });
 
-Deno.test("a dead token that goes on beside a new one is one in its epoch", () => {
-  const story = new Story().arrive(1, 0, 1).arrive(2, 1, 9, 2).arrive(3, 1, 2).arrive(4, 2, 10, 2);
+Deno.test("a superseded token beside a new one is still unique in its epoch", () => {
+  const builder = new HistoryBuilder().arrive(1, 0, 1).arrive(2, 1, 9, 2).arrive(3, 1, 2).arrive(
+    4,
+    2,
+    10,
+    2,
+  );
   const known = { epoch: 2, view: 1, members: [0, 1, 2], isCutOff: false };
-  assert.deepEqual(story.judge({ settledAt: 4, knowledge: [known, known, known] }), []);
+  assert.deepEqual(builder.judge({ settledAt: 4, knowledge: [known, known, known] }), []);
 });
 
-Deno.test("another token comes although all is well", () => {
+Deno.test("the token is replaced although there are no faults", () => {
   assert.deepEqual(round().arrive(5, 0, 9, 2).judge(), [
     "alive: although there were no more faults, a token of epoch 2 arrived at node 0 at 0.005 s, " +
     "after one of epoch 1 had arrived at node 0",
@@ -152,14 +163,14 @@ Deno.test("another token comes although all is well", () => {
   assert.deepEqual(round().arrive(5, 0, 9, 2).arrive(6, 1, 10, 2).judge({ settledAt: 6 }), []);
 });
 
-Deno.test("no token is alive although all is well", () => {
+Deno.test("no token exists although there are no faults", () => {
   assert.deepEqual(round().judge({ settledAt: 4 }), [
     "alive: there was no token, although there were no more faults",
   ]);
   assert.deepEqual(round().judge({ settledAt: 4, quietAt: Infinity }), []);
 });
 
-Deno.test("in the end somebody isn't up, not in the view, or knows something else", () => {
+Deno.test("at the end a node is down, outside the view, or in a different state", () => {
   const known = { epoch: 1, view: 3, members: [0, 1, 2], isCutOff: false };
   assert.deepEqual(round().judge({ knowledge: [known, null, known] }), [
     "alive: node 1 wasn't up at the end",
@@ -176,7 +187,7 @@ Deno.test("in the end somebody isn't up, not in the view, or knows something els
   }
 });
 
-Deno.test("somebody waits for ever, unless the run ended before all was well", () => {
+Deno.test("a request waits forever, unless the run ended before the ring settled", () => {
   assert.deepEqual(round().ask(5, 1, 1).judge(), [
     "served: node 1 asked for the lock at 0.005 s, and was still waiting at the end, at 1 s",
   ]);
@@ -184,16 +195,16 @@ Deno.test("somebody waits for ever, unless the run ended before all was well", (
 });
 
 Deno.test("the token passes by a waiter", () => {
-  const story = new Story().arrive(1, 0, 1).ask(2, 2, 1)
+  const builder = new HistoryBuilder().arrive(1, 0, 1).ask(2, 2, 1)
     .arrive(3, 1, 2).arrive(4, 0, 3).arrive(5, 1, 4).arrive(6, 2, 5).grant(6, 1, 1).end(7, 1);
-  assert.deepEqual(story.judge(), [
+  assert.deepEqual(builder.judge(), [
     "rotation: the token arrived at node 1 a second time at 0.005 s, while node 2 had been " +
     "waiting for it since 0.002 s",
   ]);
-  assert.deepEqual(story.judge({ settledAt: 3.5 }), []);
+  assert.deepEqual(builder.judge({ settledAt: 3.5 }), []);
 });
 
-Deno.test("who has the token serves itself again and again while another one waits", () => {
+Deno.test("the token's owner serves itself repeatedly while another node waits", () => {
   const wait = (laterMs: number) =>
     round().ask(10, 0, 1).ask(10 + laterMs, 2, 2).grant(30, 2, 1).end(30, 2)
       .arrive(31, 0, 4).grant(31, 1, 2).end(32, 1).judge();
@@ -205,10 +216,13 @@ Deno.test("who has the token serves itself again and again while another one wai
 });
 
 Deno.test("a free lock is not granted in time", () => {
-  // 500 ms until the token knows, 100 ms for a lease, and a hop.
+  // 500 ms for the `want` to arrive, 100 ms for a lease, and a hop.
   const bounds = { hopMs: 1, grantMs: 100, noticeMs: 500, repairMs: 1000 };
   const waiting = (ms: number) =>
-    new Story().arrive(1, 0, 1).ask(2, 1, 1).arrive(3, 1, 2).grant(2 + ms, 1, 1).end(900, 1)
+    new HistoryBuilder().arrive(1, 0, 1).ask(2, 1, 1).arrive(3, 1, 2).grant(2 + ms, 1, 1).end(
+      900,
+      1,
+    )
       .arrive(901, 2, 3).judge({ bounds });
   assert.deepEqual(waiting(601), []);
   assert.deepEqual(waiting(602), [
@@ -218,30 +232,33 @@ Deno.test("a free lock is not granted in time", () => {
 });
 
 Deno.test("time in which others use the lock is no delay", () => {
-  const story = new Story().arrive(1, 0, 1).ask(2, 0, 1).grant(3, 1, 1).ask(4, 1, 2).end(890, 1)
+  const builder = new HistoryBuilder().arrive(1, 0, 1).ask(2, 0, 1).grant(3, 1, 1).ask(4, 1, 2).end(
+    890,
+    1,
+  )
     .arrive(891, 1, 2).grant(892, 2, 2).end(893, 2).arrive(894, 2, 3);
-  assert.deepEqual(story.judge(), []);
+  assert.deepEqual(builder.judge(), []);
 });
 
-Deno.test("a lost token is replaced late, and that only counts while nothing else goes wrong", () => {
-  const story = new Story().arrive(1, 0, 1).arrive(1500, 1, 2, 2).arrive(1501, 2, 3, 2);
-  const judge = (calmUntil: number) =>
-    story.judge({
+Deno.test("a late replacement of a lost token only counts if there is no other fault", () => {
+  const builder = new HistoryBuilder().arrive(1, 0, 1).arrive(1500, 1, 2, 2).arrive(1501, 2, 3, 2);
+  const check = (calmUntil: number) =>
+    builder.judge({
       settledAt: 1501,
       quietAt: 1600,
       endAt: 1700,
       crashes: [{ node: 0, at: 10, calmUntil }],
     });
-  assert.deepEqual(judge(1009), []);
-  assert.deepEqual(judge(1010), [
+  assert.deepEqual(check(1009), []);
+  assert.deepEqual(check(1010), [
     "pace: node 0 crashed with the token at 0.01 s, and it wasn't replaced until 1.5 s, " +
     "although there was no other fault",
   ]);
 });
 
-Deno.test("candidates ask for one epoch after another without a pause", () => {
-  const judge = (epoch: number) =>
-    new Story().arrive(1, 0, 1).arrive(100, 1, 2, epoch).judge({
+Deno.test("candidates ask for one epoch after another without backoff", () => {
+  const check = (epoch: number) =>
+    new HistoryBuilder().arrive(1, 0, 1).arrive(100, 1, 2, epoch).judge({
       settledAt: 100,
       quietAt: Infinity,
       bounds: {
@@ -253,33 +270,33 @@ Deno.test("candidates ask for one epoch after another without a pause", () => {
       },
     }).filter((words) => words.startsWith("pace"));
   // Two for each token, and three for each of three nodes.
-  assert.deepEqual(judge(13), []);
-  assert.deepEqual(judge(14), [
+  assert.deepEqual(check(13), []);
+  assert.deepEqual(check(14), [
     "pace: a token of epoch 14 arrived at node 1 at 0.1 s, but candidates that back off can't have asked " +
     "for more than 13 epochs by then",
   ]);
 });
 
-Deno.test("a token is replaced though nothing was wrong", () => {
-  const story = new Story().arrive(1, 0, 1).arrive(50, 1, 2, 2).arrive(51, 2, 3, 2);
-  const judge = (since: number) =>
-    story.judge({ settledAt: 51, calm: [{ since, until: Infinity }] });
-  assert.deepEqual(judge(50), []);
-  assert.deepEqual(judge(20), [
+Deno.test("a token is replaced in a period without faults", () => {
+  const builder = new HistoryBuilder().arrive(1, 0, 1).arrive(50, 1, 2, 2).arrive(51, 2, 3, 2);
+  const check = (since: number) =>
+    builder.judge({ settledAt: 51, calm: [{ since, until: Infinity }] });
+  assert.deepEqual(check(50), []);
+  assert.deepEqual(check(20), [
     "alive: at 0.05 s a new token of epoch 2 arrived at node 1, although there had been no faults " +
     "since 0.02 s",
   ]);
 });
 
-Deno.test("a ring needs long to make a token once all is well", () => {
-  const story = new Story().arrive(1, 0, 1).arrive(50, 1, 2, 2).arrive(51, 2, 3, 2);
-  assert.deepEqual(story.judge({ settledAt: 50 }), [
+Deno.test("a ring takes too long to create a token after the faults have ended", () => {
+  const builder = new HistoryBuilder().arrive(1, 0, 1).arrive(50, 1, 2, 2).arrive(51, 2, 3, 2);
+  assert.deepEqual(builder.judge({ settledAt: 50 }), [
     "alive: the last token was seen at 0.001 s, and a new one was created only at 0.05 s, " +
     "long after the last fault",
   ]);
 });
 
-Deno.test("a node still thinks that it is cut off", () => {
+Deno.test("a node still reports no quorum at the end", () => {
   const known = { epoch: 1, view: 1, members: [0, 1, 2], isCutOff: false };
   assert.deepEqual(round().judge({ knowledge: [known, { ...known, isCutOff: true }, known] }), [
     "alive: at the end, node 1 reported no quorum",
@@ -288,19 +305,21 @@ Deno.test("a node still thinks that it is cut off", () => {
 
 /** Three requests of two nodes and hops of two epochs, in any order and with any numbers. */
 function randomHistory(random: Random): RingHistory {
-  const story = new Story();
+  const builder = new HistoryBuilder();
   const open: number[] = [];
   let at = 0;
   let request = 0;
   for (let i = 0; i < 8; i++) {
     at += random.below(2);
     const what = random.below(3);
-    if (what === 0) story.ask(at, random.below(2), ++request).grant(at, request, random.below(4));
+    if (what === 0) builder.ask(at, random.below(2), ++request).grant(at, request, random.below(4));
     if (what === 0) open.push(request);
-    if (what === 1 && open.length > 0) story.end(at, open.splice(random.below(open.length), 1)[0]!);
-    if (what === 2) story.arrive(at, random.below(2), random.below(4), 1 + random.below(2));
+    if (what === 1 && open.length > 0) {
+      builder.end(at, open.splice(random.below(open.length), 1)[0]!);
+    }
+    if (what === 2) builder.arrive(at, random.below(2), random.below(4), 1 + random.below(2));
   }
-  return story.history();
+  return builder.history();
 }
 
 /** Compares each pair of uses. */
@@ -320,8 +339,8 @@ function doFencesGrow({ events }: RingHistory): boolean {
   return grants.every((one, i) => grants.every((other, j) => j <= i || one.fence < other.fence));
 }
 
-/** Compares the numbers of an epoch with those that there have to be. */
-function isOne({ events }: RingHistory): boolean {
+/** Compares an epoch's sequence numbers with the expected ones. */
+function isOneToken({ events }: RingHistory): boolean {
   return [1, 2].every((epoch) => {
     const hops = events.filter((event): event is TokenArrived =>
       event.event === "arrived" && event.epoch === epoch
@@ -330,7 +349,7 @@ function isOne({ events }: RingHistory): boolean {
   });
 }
 
-Deno.test("the checkers agree with plain ones on random histories", () => {
+Deno.test("the checkers agree with naive ones on random histories", () => {
   const random = new Random(1);
   const counts = { exclusion: 0, fencing: 0, token: 0 };
   const runs = effort(3000);
@@ -339,7 +358,7 @@ Deno.test("the checkers agree with plain ones on random histories", () => {
     const sentence = JSON.stringify(history.events);
     assert.equal(checkExclusion(history) === null, areApart(history), sentence);
     assert.equal(checkFencing(history) === null, doFencesGrow(history), sentence);
-    assert.equal(checkOneToken(history) === null, isOne(history), sentence);
+    assert.equal(checkOneToken(history) === null, isOneToken(history), sentence);
     if (checkExclusion(history) !== null) counts.exclusion++;
     if (checkFencing(history) !== null) counts.fencing++;
     if (checkOneToken(history) !== null) counts.token++;
@@ -349,27 +368,34 @@ Deno.test("the checkers agree with plain ones on random histories", () => {
   }
 });
 
-Deno.test("under a lasting fault, the majority is served, keeps its token, and all know their quorum", () => {
-  const hasQuorum = [true, true, false];
-  const fault = { since: 100, until: 800, healthy: [0, 1], waitMs: 200, hasQuorum };
-  const witness = (story: Story, reportsQuorum = hasQuorum) =>
-    judgeRing(story.history({ lasting: { ...fault, reportsQuorum } }))
-      .find(({ property }) => property === "majority")?.witness ?? "none";
-  // Time before the period doesn't count, nor time in which the lock is used, nor the minority.
-  const served = new Story().ask(0, 0, 1).ask(0, 1, 2).ask(0, 2, 3)
-    .grant(250, 1, 1).end(600, 1).grant(640, 2, 2).end(650, 2);
-  assert.equal(witness(served), "none");
-  assert.match(witness(new Story().ask(500, 1, 1)), /^node 1 asked .* the lock was free/);
-  assert.match(
-    witness(new Story().arrive(0, 0, 1).arrive(300, 1, 2, 2)),
-    /^the token was replaced/,
-  );
-  assert.match(witness(served, [true, true, true]), /node 2 reported a quorum/);
-  assert.match(witness(served, [true, false, false]), /node 1 reported no quorum/);
-});
+Deno.test(
+  "under a persistent fault, the majority is served and keeps its token, and quorum reports are " +
+    "correct",
+  () => {
+    const hasQuorum = [true, true, false];
+    const fault = { since: 100, until: 800, healthy: [0, 1], waitMs: 200, hasQuorum };
+    const witness = (builder: HistoryBuilder, reportsQuorum = hasQuorum) =>
+      judgeRing(builder.history({ lasting: { ...fault, reportsQuorum } }))
+        .find(({ property }) => property === "majority")?.witness ?? "none";
+    // Time before the period doesn't count, nor time in which the lock is used, nor the minority.
+    const served = new HistoryBuilder().ask(0, 0, 1).ask(0, 1, 2).ask(0, 2, 3)
+      .grant(250, 1, 1).end(600, 1).grant(640, 2, 2).end(650, 2);
+    assert.equal(witness(served), "none");
+    assert.match(
+      witness(new HistoryBuilder().ask(500, 1, 1)),
+      /^node 1 asked .* the lock was free/,
+    );
+    assert.match(
+      witness(new HistoryBuilder().arrive(0, 0, 1).arrive(300, 1, 2, 2)),
+      /^the token was replaced/,
+    );
+    assert.match(witness(served, [true, true, true]), /node 2 reported a quorum/);
+    assert.match(witness(served, [true, false, false]), /node 1 reported no quorum/);
+  },
+);
 
 Deno.test("a violation has the node and the time as fields", () => {
-  const history = new Story().arrive(0, 0, 1).ask(500, 1, 1).history({});
+  const history = new HistoryBuilder().arrive(0, 0, 1).ask(500, 1, 1).history({});
   const violation = judgeRing(history).find(({ property }) => property === "served");
   assert.deepEqual(violation?.place, { message: null, processes: [1], at: 500 });
 });

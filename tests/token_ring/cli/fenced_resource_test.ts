@@ -1,8 +1,6 @@
 /**
- * The resource of the example that checks fencing numbers. What happens without it, to a real holder
- * that is stopped beyond its lease, is in the example's own output.
- *
- * @module
+ * Tests the example's resource that checks fencing numbers. The example's own output shows what
+ * happens without it to a holder that is paused beyond its lease.
  */
 
 import assert from "node:assert/strict";
@@ -37,7 +35,7 @@ async function read(path: string): Promise<string> {
   return stdout;
 }
 
-test("the fenced file takes text from the holder, again and again, and from later ones", async () => {
+test("the fenced file accepts repeated writes from the holder, and from later holders", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/text of all`;
   assert.equal(await read(path), "");
@@ -49,7 +47,7 @@ test("the fenced file takes text from the holder, again and again, and from late
   }
 });
 
-test("the fenced file refuses a holder before the last one, and stays as it is", async () => {
+test("the fenced file refuses an earlier holder, and is unchanged", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/text of all`;
   await write("1000000002", path, "new");
@@ -63,7 +61,7 @@ test("the fenced file refuses a holder before the last one, and stays as it is",
   assert.equal(await read(path), "newer\n");
 });
 
-test("of writers that come at once, in any order, the last holder's text stays", async () => {
+test("of concurrent writers in any order, the last holder's text stays", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/text of all`;
   const fences = [6, 2, 8, 4, 1, 7, 3, 5];
@@ -75,17 +73,17 @@ test("of writers that come at once, in any order, the last holder's text stays",
   for (const { code, stderr } of outcomes) assert.equal(code, stderr === "" ? 0 : 1);
 });
 
-test("a writer that looked before a later holder came can't touch what that one wrote", async () => {
+test("a writer that checked before a later holder wrote can't overwrite that text", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/text of all`;
   await write("8", path, "later");
-  // What it would do next; the number that it saw is old by now.
+  // Its next step, with a fencing number that is stale by now.
   await Deno.writeTextFile(`${path}/draft.1`, "earlier\n");
   await Deno.rename(`${path}/draft.1`, `${path}/7`);
   assert.equal(await read(path), "later\n");
 });
 
-test("drafts of writers that were killed, and other files, are nobody's text", async () => {
+test("drafts of killed writers and unrelated files are ignored", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/text of all`;
   await write("7", path, "text");
@@ -97,7 +95,7 @@ test("drafts of writers that were killed, and other files, are nobody's text", a
   assert.equal(await read(path), "next\n");
 });
 
-test("without a fencing number, or with none that is one, nothing is written", async () => {
+test("without a valid fencing number, nothing is written", async () => {
   using folder = new TemporaryFolder();
   const path = `${folder}/text of all`;
   for (const fence of ["", "0", "-1", "1.5", "x", "1e400", "007", "7\n8", "12345678901234567"]) {

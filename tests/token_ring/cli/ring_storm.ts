@@ -1,8 +1,6 @@
 /**
- * Many processes that want one lock at once, while nodes are killed, stopped and started again. The
- * oracle is another lock: flock(1), of which none may ever be in the way of another.
- *
- * @module
+ * A stress test: many processes compete for one lock while nodes are killed, paused and restarted.
+ * The oracle is a second lock, flock(1), which must never be contended.
  */
 
 import assert from "node:assert/strict";
@@ -14,25 +12,27 @@ import { Ring } from "./rings.ts";
 
 const NAMES = ["a", "b", "c", "d", "e"];
 
-/** Exit codes of a lock that was lost, and of one that was killed. */
+/** The exit codes for a lost lock and for a killed process. */
 const EXIT_LOST = 76;
 const KILLED = 137;
 
-/** What flock exits with if somebody else has its lock. */
+/** flock's exit code if its lock is taken. */
 const VIOLATED = 99;
 
-/** So long a command has the lock while nothing goes wrong, and at most, in seconds: longer than a
- * lease, which is prolonged meanwhile. */
+/**
+ * How long a command holds the lock, normally and at most, in seconds. The maximum is longer than a
+ * lease, which has to be extended.
+ */
 const SECTION_SECONDS = 0.01;
 const LONGEST_SECTION_SECONDS = 3;
 
 /**
- * Each node runs a command `times` times, all at once. Only the commands and their guards are
- * processes of their own, so that a thousand of them are soon done.
+ * Runs a command `times` times at each node, all concurrently. Only the commands and their guards
+ * are separate processes, so that a thousand of them finish quickly.
  *
- * @returns How many commands have ended well.
- * @throws {AssertionError} if one fails, if two run at a time, or if a fencing number isn't above the one
- * before.
+ * @returns How many commands succeeded.
+ * @throws {AssertionError} if one fails, if two run at a time, or if a fencing number doesn't
+ * increase.
  */
 export async function lockAtOnce(times: number, names = NAMES): Promise<number> {
   await using ring = Ring.of(...names);
@@ -49,19 +49,19 @@ export async function lockAtOnce(times: number, names = NAMES): Promise<number> 
   return fences.length;
 }
 
-/** Which nodes a fault may strike at the same time: a majority of all is always there. */
+/** The sets of nodes that a fault may affect together. A majority always remains. */
 const STRUCK = [["a", "b"], ["c", "d", "e"]];
 
-/** Two commands wait at each node, so that one is often the node of the other. */
+/** Two commands wait at each node, so that one often runs the temporary node for the other. */
 const WORKERS = [...NAMES, ...NAMES];
 
 /**
- * The same for some time, while nodes and those that use them are killed, or stopped for longer than
- * their leases, and nodes are started again. Most commands are short, some longer than a lease.
+ * Runs commands while nodes and clients are killed or paused for longer than their leases, and
+ * nodes are restarted. Most commands are short, and some longer than a lease.
  *
- * @throws {AssertionError} if two commands run at a time, if a fencing number isn't above the one before,
- * if a command ran twice, or never did though its lock says that it ended or was lost, if a node doesn't
- * come up again, or if somebody isn't served in the end.
+ * @throws {AssertionError} if two commands run at a time, if a fencing number doesn't increase, if
+ * a command ran twice or never ran although its exit code says so, if a node doesn't restart, or if
+ * a request is never served.
  */
 export async function storm(rounds: number, seed: number, onFault: (what: string) => void) {
   await using ring = Ring.withLease("1500ms", ...NAMES);
@@ -70,8 +70,8 @@ export async function storm(rounds: number, seed: number, onFault: (what: string
   const nodes = new Map(NAMES.map((name) => [name, ring.startProcess(name, "--start")]));
   const locks = new Map<string, RunningProcess>();
   let round = 0;
-  // Commands that ended well, those that lost the lock, and those whose lock was killed; faults of nodes,
-  // and of processes that waited for the lock or had it.
+  // Counts of commands that succeeded, lost the lock or were killed, and of faults of nodes and of
+  // clients.
   const counts = { sections: 0, lost: 0, kills: 0, stops: 0, lockKills: 0, lockStops: 0 };
   const workers = WORKERS.map(async (name) => {
     while (round < rounds) {
@@ -119,7 +119,7 @@ export async function storm(rounds: number, seed: number, onFault: (what: string
     }
   });
   await Promise.all([...workers, ...faults]);
-  // All are alive: everybody is served.
+  // With all nodes alive, every request must be served.
   const last = await Promise.all(NAMES.map((name) => startSection(ring, name).end()));
   for (const { code, stderr } of last) assert.equal(code, 0, stderr);
   assertIncreasing(fencesOf(ring));
@@ -143,10 +143,10 @@ function startSection(ring: Ring, name: string, seconds?: number, id?: string): 
   return ring.lock(name, [], section(ring, seconds, id));
 }
 
-/** A command that writes its fencing number down, and needs the other lock too. */
+/** A command that records its fencing number, and also takes the second lock. */
 function section({ folder }: Ring, seconds = SECTION_SECONDS, id = ""): string[] {
   const oracle = `flock -n -E ${VIOLATED} "${folder}/oracle" sleep ${seconds.toFixed(3)}`;
-  // Written down first: a command that is ended at once has run, too.
+  // Record it first, since a command that is terminated immediately has also run.
   return ["sh", "-c", `echo "$MPCOMM_FENCE ${id}" >>"${folder}/fences"; exec ${oracle}`];
 }
 

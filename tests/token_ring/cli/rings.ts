@@ -1,8 +1,4 @@
-/**
- * A token ring beside a test.
- *
- * @module
- */
+/** A token ring for tests. */
 
 import assert from "node:assert/strict";
 import { Nodes } from "../../core/cli/nodes.ts";
@@ -15,13 +11,13 @@ import {
 import { runHere } from "../../core/cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 
-/** The lease of these rings: longer than a busy machine may stand still. */
+/** The default lease in tests, longer than any stall of a busy machine. */
 const LEASE = "60s";
 
-/** The lease of rings in tests that wait for its end. */
+/** The lease for tests that wait for its expiry. */
 export const SHORT_LEASE = "5s";
 
-/** The same, where it does no harm that a busy machine loses a lease now and then. */
+/** A still shorter lease, for tests that tolerate a busy machine losing it occasionally. */
 export const SHORTEST_LEASE = "1s";
 
 /** The nodes of a machines file. */
@@ -29,7 +25,7 @@ export class Ring extends Nodes {
   protected readonly usual = ["--pace", "20ms", "--json"];
   readonly #lease: string;
 
-  /** A ring of these; nobody runs yet. */
+  /** Creates a ring of these nodes without starting them. */
   static of(...names: string[]): Ring {
     return new Ring(names, LEASE);
   }
@@ -44,7 +40,7 @@ export class Ring extends Nodes {
     this.#lease = lease;
   }
 
-  /** The words that make a program a node, which keeps its votes in the folder. */
+  /** Returns the arguments for a node that keeps its state file in the folder. */
   words(name: string, ...more: string[]): string[] {
     const own = ["--name", name, "--state", `${this.folder}/${name}.json`];
     return ["tokenring", "--machines", this.file, ...own, "--lease", this.#lease, ...more];
@@ -73,7 +69,7 @@ export class Ring extends Nodes {
     return await runToEnd(this.#lockWords(name, options, command));
   }
 
-  /** Runs `lock -- COMMAND` in the test's own process: what the command prints isn't heard. */
+  /** Runs `lock -- COMMAND` in the test's own process, without capturing the command's output. */
   async runLockedHere(
     name: string,
     options: readonly string[],
@@ -82,8 +78,9 @@ export class Ring extends Nodes {
     return await runHere(this.#lockWords(name, options, command));
   }
 
-  /** Resolves when somebody waits for the lock at a node. Nobody tells of it, so the node is asked
-   * again as soon as it has answered. */
+  /**
+   * Resolves when a request is waiting at a node. No event reports that, so this polls the status.
+   */
   async untilWaiting(name: string): Promise<void> {
     for (;;) {
       const { code, events, stderr } = await runHere(this.words(name, "status", "--json"));

@@ -30,11 +30,11 @@ test("kill -9 of the holder: the next waiter gets the lock, with a higher number
   a.kill("SIGKILL");
   const after = await b!.event("locked");
   assert.ok(Number(after.fence) > Number(fence));
-  // It comes back, and so does its vote.
+  // The node restarts with its stored vote.
   await inRing(ring.start("a"), ring.names);
 });
 
-test("a holder that is stopped for longer than its lease hears that it has lost the lock", async () => {
+test("a holder that is stopped for longer than its lease is notified that it has lost the lock", async () => {
   await using ring = Ring.withLease(SHORT_LEASE, "a", "b", "c");
   const [a, b] = await ring.startWithProcess();
   await ask(a, "lock");
@@ -48,7 +48,7 @@ test("a holder that is stopped for longer than its lease hears that it has lost 
   assert.equal((await ask(a, "unlock")).reason, "you don't have the lock");
 });
 
-test("a node that comes back waits for what it promised before it was killed", async () => {
+test("a restarted node waits out what it promised before it was killed", async () => {
   await using ring = Ring.withLease(SHORT_LEASE, "a", "b", "c");
   const [a, b] = await ring.startWithProcess();
   a.kill("SIGKILL");
@@ -58,7 +58,7 @@ test("a node that comes back waits for what it promised before it was killed", a
   await b!.event("locked");
 });
 
-test("kill -9 of mpcomm ends its command, and only then is the lock for others", async () => {
+test("kill -9 of mpcomm terminates its command before others get the lock", async () => {
   await using ring = Ring.withLease(SHORT_LEASE, "a", "b", "c");
   const [, , c] = await ring.startAll();
   const tag = new ProcessTag();
@@ -70,7 +70,7 @@ test("kill -9 of mpcomm ends its command, and only then is the lock for others",
   assert.deepEqual(await tag.processes(), []);
 });
 
-test("a holder that is stopped for longer than its lease has its command ended", async () => {
+test("a holder that is stopped for longer than its lease has its command terminated", async () => {
   await using ring = Ring.withLease(SHORT_LEASE, "a", "b", "c");
   const [a, b] = await ring.startAll();
   const holder = ring.lock("a", [], LONG);
@@ -86,7 +86,7 @@ test("a holder that is stopped for longer than its lease has its command ended",
   await a!.event("holder", ({ name }) => name === null);
 });
 
-test("kill -9 of the node through which a command has the lock ends the command in time", async () => {
+test("kill -9 of the node through which a command has the lock terminates the command in time", async () => {
   await using ring = Ring.withLease(SHORT_LEASE, "a", "b", "c");
   const [a, b] = await ring.startWithProcess();
   const holder = ring.lock("a", [], LONG);

@@ -5,7 +5,7 @@ import { inRing, Ring, SHORTEST_LEASE, test } from "./rings.ts";
 import { ask } from "../../core/cli/nodes.ts";
 import { runHere } from "../../core/cli/run_here.ts";
 
-test("lock runs a command through the node that runs, and gives back its exit code", async () => {
+test("lock runs a command through the running node, and returns its exit code", async () => {
   await using ring = Ring.of("a", "b", "c");
   const [a] = await ring.startAll();
   const echo = ["sh", "-c", 'echo "$MPCOMM_FENCE $@"; exit 7', "sh", "-l", "--name", "--", "x"];
@@ -19,12 +19,12 @@ test("lock runs a command through the node that runs, and gives back its exit co
   assert.ok(a!.events("holder").length > 0, "it was this ring's lock");
 });
 
-test("lock without a node joins the ring, makes the token if there is none, and leaves", async () => {
+test("lock without a node joins the ring, creates the token if necessary, and leaves", async () => {
   await using ring = Ring.of("a", "b", "c");
   const both = await Promise.all(
     ["a", "b"].map((name) => ring.runLockedHere(name, [], note(ring))),
   );
-  // One that begins much earlier than the other says that it is alone.
+  // A process that starts much earlier than the other warns that it is alone.
   const alone = "mpcomm tokenring: warning: no quorum: only 1 of 3 machines answers; ";
   for (const { code, stderr } of both) {
     assert.match(stderr, new RegExp(`^(${alone}.*\\n)?$`));
@@ -33,7 +33,7 @@ test("lock without a node joins the ring, makes the token if there is none, and 
   assertNoted(ring, both.length);
 });
 
-test("several locks of one name without a node: one is the node of all, and all are served", async () => {
+test("of several locks with one name and no node, one becomes the node, and all are served", async () => {
   await using ring = Ring.of("a");
   const all = await Promise.all([1, 2, 3].map(() => ring.runLockedHere("a", [], note(ring))));
   for (const { code, stderr } of all) assert.deepEqual([code, stderr], [0, ""]);
@@ -45,14 +45,14 @@ function note({ folder }: Ring): string[] {
   return ["sh", "-c", 'echo "$MPCOMM_FENCE" >>"$0"', `${folder}/fences`];
 }
 
-/** Asserts that so many commands had the lock, each with a number of its own. */
+/** Asserts that this many commands had the lock, each with a different number. */
 function assertNoted({ folder }: Ring, count: number): void {
   const fences = Deno.readTextFileSync(`${folder}/fences`).trim().split("\n");
   assert.equal(fences.length, count);
   assert.equal(new Set(fences).size, count);
 }
 
-test("--try and --timeout give up, with exit codes of their own", async () => {
+test("--try and --timeout fail with their own exit codes", async () => {
   await using ring = Ring.of("a", "b", "c");
   const [a] = await ring.startAll();
   await ask(a!, "lock");
@@ -70,7 +70,7 @@ test("--try and --timeout give up, with exit codes of their own", async () => {
   assertNoted(ring, 1);
 });
 
-test("a command that isn't there is found out before the lock is waited for", async () => {
+test("a missing command is reported before waiting for the lock", async () => {
   await using ring = Ring.of("a", "b", "c");
   const missing = await ring.runLockedHere("a", [], ["no-such-command"]);
   assert.equal(missing.stderr, "mpcomm tokenring: Command not found: no-such-command\n");
@@ -88,7 +88,7 @@ test("a command whose interpreter is missing fails as in a shell", async () => {
   assert.equal(code, 127);
 });
 
-test("a signal ends the waiting, and reaches the command that runs", async () => {
+test("a signal cancels the wait, and is forwarded to a running command", async () => {
   await using ring = Ring.of("a", "b", "c");
   const [, , c] = await ring.startAll();
   const script = 'trap "echo caught; exit 9" TERM; echo on; sleep 120 & wait';
@@ -107,7 +107,7 @@ test("a signal ends the waiting, and reaches the command that runs", async () =>
   await c!.event("locked");
 });
 
-test("who waits through a node that ends waits on by itself", async () => {
+test("a lock keeps waiting by itself when its node exits", async () => {
   await using ring = Ring.of("a", "b", "c");
   const [a, b] = await ring.startAll();
   await ask(b!, "lock");
@@ -122,7 +122,7 @@ test("who waits through a node that ends waits on by itself", async () => {
   assertNoted(ring, 1);
 });
 
-test("a lock that is suspended when its turn comes waits on: its command has never run", async () => {
+test("a lock that is suspended at its turn keeps waiting, because its command never ran", async () => {
   await using ring = Ring.withLease(SHORTEST_LEASE, "a", "b", "c");
   const [a, , c] = await ring.startAll();
   await ask(c!, "lock");
@@ -141,7 +141,7 @@ test("a lock that is suspended when its turn comes waits on: its command has nev
   assertNoted(ring, 1);
 });
 
-test("a node takes its place from a lock that found none, once its command has ended", async () => {
+test("a node takes over from a lock's temporary node once the command has exited", async () => {
   await using ring = Ring.of("a", "b", "c");
   const [first] = await ring.startAll();
   await ask(first!, "quit");
@@ -152,7 +152,7 @@ test("a node takes its place from a lock that found none, once its command has e
   const waiting = ring.runLockedHere("a", [], note(ring));
   await ring.untilWaiting("a");
   const a = ring.start("a");
-  await a.event("warning"); // It says that it waits.
+  await a.event("warning"); // The node warns that it is waiting.
   holder.kill("SIGTERM");
   assert.equal((await holder.end()).code, 9);
   assert.deepEqual(await waiting.then(({ code, stderr }) => [code, stderr]), [0, ""]);
@@ -161,7 +161,7 @@ test("a node takes its place from a lock that found none, once its command has e
   assert.equal(Number(next), fence + 1, "nobody had to make a new token");
 });
 
-test("status tells what the node knows", async () => {
+test("status prints the node's state", async () => {
   await using ring = Ring.of("a", "b", "c");
   const [a] = await ring.startAll();
   await ask(a!, "lock");

@@ -25,7 +25,7 @@ const STATUS = {
   malformed: 0,
 };
 
-/** A node that does nothing but note what it is told. */
+/** A fake node that records its calls. */
 class FakeNode {
   isStarted = false;
   expectsStart = false;
@@ -61,7 +61,7 @@ function makeSession() {
   return { streams, output, node, session: new TokenringSession(node, output) };
 }
 
-Deno.test("commands are read whatever their case, and others are told apart", () => {
+Deno.test("commands are case-insensitive, and unknown ones are refused", () => {
   const { session, node, streams } = makeSession();
   for (const line of ["start", "  LOCK \r", " \t"]) session.feed(line);
   assert.deepEqual(node.did, ["start", "lock"]);
@@ -111,7 +111,7 @@ Deno.test("each command in each state does what the table says, and is answered 
   }
 });
 
-Deno.test("unlocked is told before the lock is let go, and only by who had it", () => {
+Deno.test("unlocked is reported before the lock is released, and only by its holder", () => {
   const { session, node, streams } = makeSession();
   for (const line of ["start", "lock", "unlock", "lock"]) session.feed(line);
   node.listener!.granted(7, Infinity);
@@ -121,7 +121,7 @@ Deno.test("unlocked is told before the lock is let go, and only by who had it", 
   assert.deepEqual(node.did, ["start", "lock", "unlock", "lock", "unlock"]);
 });
 
-Deno.test("who has lost the lock may ask for it again", () => {
+Deno.test("a user who has lost the lock may request it again", () => {
   const { session, node, streams } = makeSession();
   for (const line of ["start", "lock"]) session.feed(line);
   node.listener!.granted(7, Infinity);
@@ -132,7 +132,7 @@ Deno.test("who has lost the lock may ask for it again", () => {
   assert.equal(session.state, "waiting");
 });
 
-Deno.test("at the end a lock is let go, and a wish forgotten", () => {
+Deno.test("at the end a held lock is released, and a waiting request is cancelled", () => {
   const { session, node } = makeSession();
   for (const line of ["start", "lock"]) session.feed(line);
   node.listener!.granted(7, Infinity);
@@ -140,7 +140,7 @@ Deno.test("at the end a lock is let go, and a wish forgotten", () => {
   assert.deepEqual(node.did, ["start", "lock", "unlock"]);
 });
 
-Deno.test("tokens that come fast are printed together, none is lost, and all before what comes after", () => {
+Deno.test("fast tokens are printed in batches, completely, and before later events", () => {
   const { session, output, streams } = makeSession();
   for (let value = 1; value <= 100; value++) session.follow({ type: "token", value, epoch: 1 });
   session.follow({ type: "holder", name: "b", fence: 7 });
@@ -153,7 +153,7 @@ Deno.test("tokens that come fast are printed together, none is lost, and all bef
   output[Symbol.dispose]();
 });
 
-Deno.test("a minority is told in a sentence", () => {
+Deno.test("a missing quorum is described in a sentence", () => {
   assert.equal(
     describeMinority(2, 5),
     "no quorum: only 2 of 5 machines answer; 3 are needed, so this node is not granted the lock",

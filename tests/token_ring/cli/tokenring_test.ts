@@ -7,7 +7,7 @@ import { runHere, startHere } from "../../core/cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 
 ioTest(
-  "the story: start at one node, the token passes all, lock keeps it, unlock lets it go",
+  "after start at one node the token visits all; lock holds it, and unlock releases it",
   async () => {
     await using ring = Ring.of("a", "b", "c");
     const a = ring.start("a");
@@ -47,11 +47,11 @@ function assertGrowing(node: Program): void {
   }
 }
 
-ioTest("in a ring that stands still, --json has each hop", async () => {
+ioTest("in an idle ring, --json has each hop", async () => {
   await using ring = Ring.of("a", "b", "c");
   const nodes = await ring.startAll();
-  // With all three in the ring, each has every third value; who is kept waiting by a busy machine may
-  // be passed over, and then it takes longer.
+  // With all three in the ring, each sees every third value. A node stalled by a busy machine may
+  // be skipped, and then this takes longer.
   const hasEachHop = (node: Program) => {
     const values = node.events("token").map(({ value }) => Number(value)).slice(-10);
     return values.length === 10 && values.every((value, i) => value === values[0]! + 3 * i);
@@ -59,7 +59,7 @@ ioTest("in a ring that stands still, --json has each hop", async () => {
   await Promise.all(nodes.map((node) => node.prints(() => hasEachHop(node))));
 });
 
-ioTest("two starts at once make one token", async () => {
+ioTest("two simultaneous starts create one token", async () => {
   await using ring = Ring.of("a", "b", "c");
   const nodes = ring.names.map((name) => ring.start(name, "--start"));
   await Promise.all(nodes.map((node) => inRing(node, ring.names)));
@@ -70,7 +70,7 @@ ioTest("two starts at once make one token", async () => {
   assert.equal(new Set(values).size, values.length, "no value is at two nodes");
 });
 
-ioTest("a minority says so, and gives the lock to nobody", async () => {
+ioTest("a minority reports no quorum, and doesn't grant the lock", async () => {
   await using ring = Ring.withLease(SHORT_LEASE, "a", "b", "c", "d", "e");
   const a = ring.start("a", "--start");
   const { reached, needed, machines } = await a.event("quorum", (event) => !event.quorum);
@@ -119,7 +119,7 @@ for (const count of [1, 2, 20]) {
 }
 
 ioTest(
-  "the ring goes on after all nodes were stopped and started again, with higher numbers",
+  "the ring continues with higher numbers after all nodes were restarted",
   async () => {
     await using ring = Ring.withLease(SHORTEST_LEASE, "a", "b", "c");
     let before = 0;
@@ -138,7 +138,7 @@ ioTest(
   },
 );
 
-ioTest("--next chooses the way of the token", async () => {
+ioTest("--next chooses the token's route", async () => {
   await using ring = Ring.of("a", "b", "c");
   const nodes = [
     ring.start("a", "--start", "--next", "c"),
@@ -151,7 +151,7 @@ ioTest("--next chooses the way of the token", async () => {
   assert.equal(members[(first + 1) % 3], "c");
 });
 
-ioTest("the end of a script is no quit, and a signal is one", async () => {
+ioTest("the end of a script's input doesn't stop the node, and a signal does", async () => {
   await using ring = Ring.of("a");
   const words = ["tokenring", "--machines", ring.file, "--name", "a", "--pace", "20ms", "--json"];
   const state = `${ring.folder}/state`;
@@ -165,7 +165,7 @@ ioTest("the end of a script is no quit, and a signal is one", async () => {
   assert.equal((await node.end()).code, 143);
 });
 
-ioTest("machines in another order and spelling are the same ring", async () => {
+ioTest("machines in another order and notation are the same ring", async () => {
   await using ring = Ring.of("b", "a");
   const file = `${ring.folder}/other.txt`;
   const [b, a] = ring.addresses;
@@ -180,7 +180,7 @@ ioTest("machines in another order and spelling are the same ring", async () => {
   assert.equal(status.code, 0, status.stderr);
 });
 
-ioTest("two rings don't mix: who has another file is told of once", async () => {
+ioTest("two rings don't mix, and a node with another file is reported once", async () => {
   await using ring = Ring.of("a", "b");
   await Deno.writeTextFile(
     `${ring.folder}/other.txt`,
@@ -212,7 +212,7 @@ ioTest("bad machines files are refused with the line", async () => {
   );
 });
 
-ioTest("what doesn't go together is refused in one line", async () => {
+ioTest("conflicting options are refused in one line", async () => {
   await using ring = Ring.of("a", "b");
   const cases: [words: string[], complaint: RegExp][] = [
     [["--machines", ring.file], /--name is missing \(in .*: a and b\)/],
@@ -264,7 +264,7 @@ ioTest("a damaged state is refused, and so is that of another node", async () =>
   assertRefused(await runHere(ring.words("b")), 2, /b\.json: it belongs to node a$/m);
 });
 
-ioTest("a node whose port is taken says so", async () => {
+ioTest("a node reports that its port is taken", async () => {
   await using ring = Ring.of("a");
   const port = Number(ring.addresses[0]!.split(":")[1]);
   const taken = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port });

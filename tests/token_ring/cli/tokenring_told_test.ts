@@ -5,49 +5,52 @@ import { freePort } from "../../free_ports.ts";
 import { Ring } from "./rings.ts";
 import { ioTest } from "../../permissions.ts";
 
-/** Runs the words for a node, and returns what a program sees of it. */
-async function tell(ring: Ring, name: string, ...words: string[]): Promise<[number, string]> {
-  const { code, events, stderr } = await runHere(ring.words(name, ...words, "--json"));
+/** Runs an action for a node, and returns its exit code and events. */
+async function runAction(ring: Ring, name: string, ...args: string[]): Promise<[number, string]> {
+  const { code, events, stderr } = await runHere(ring.words(name, ...args, "--json"));
   const { event, reason = "" } = events.at(-1) ?? { event: stderr };
   return [code!, `${event} ${reason}`.trim()];
 }
 
-ioTest("what is said elsewhere does what it does at the node's own prompt", async () => {
+ioTest("an action has the same effect as the command at the node's prompt", async () => {
   await using ring = Ring.of("a", "b");
   const nodes = ["a", "b"].map((name) => startHere(ring.words(name, "--json", "--pace", "20ms")));
   await using a = nodes[0]!;
   await using b = nodes[1]!;
   for (const node of nodes) await node.event("listening");
-  assert.deepEqual(await tell(ring, "a", "lock"), [1, "error there is no token yet: start first"]);
-  assert.deepEqual(await tell(ring, "a", "start"), [0, "ok"]);
+  assert.deepEqual(await runAction(ring, "a", "lock"), [
+    1,
+    "error there is no token yet: start first",
+  ]);
+  assert.deepEqual(await runAction(ring, "a", "start"), [0, "ok"]);
   await ring.meet(nodes);
-  assert.deepEqual(await tell(ring, "a", "lock"), [0, "locked"]);
+  assert.deepEqual(await runAction(ring, "a", "lock"), [0, "locked"]);
   await a.event("locked"); // The node keeps it.
-  assert.deepEqual(await tell(ring, "a", "lock"), [1, "error this node already has the lock"]);
+  assert.deepEqual(await runAction(ring, "a", "lock"), [1, "error this node already has the lock"]);
 
-  const [busy] = await Promise.all([tell(ring, "b", "lock", "--try"), b.event("busy")]);
+  const [busy] = await Promise.all([runAction(ring, "b", "lock", "--try"), b.event("busy")]);
   assert.match(busy.join(" "), /^75 error a has the lock \(fence \d+\)$/);
-  const late = await tell(ring, "b", "lock", "--timeout", "50ms");
+  const late = await runAction(ring, "b", "lock", "--timeout", "50ms");
   assert.match(late.join(" "), /^124 error timed out while waiting for the lock/);
 
-  const waiting = tell(ring, "b", "lock");
+  const waiting = runAction(ring, "b", "lock");
   await ring.untilWaiting("b");
-  assert.deepEqual(await tell(ring, "a", "unlock"), [0, "ok"]);
+  assert.deepEqual(await runAction(ring, "a", "unlock"), [0, "ok"]);
   assert.deepEqual(await waiting, [0, "locked"]);
-  assert.deepEqual(await tell(ring, "a", "unlock"), [1, "error you don't have the lock"]);
+  assert.deepEqual(await runAction(ring, "a", "unlock"), [1, "error you don't have the lock"]);
   await a.event("unlocked");
 });
 
-ioTest("who stops waiting for the lock doesn't get it later", async () => {
+ioTest("a client that stops waiting for the lock doesn't get it later", async () => {
   await using ring = Ring.of("a");
   await using a = startHere(ring.words("a", "--start", "--json"));
   await a.event("token");
-  assert.deepEqual(await tell(ring, "a", "lock", "--timeout", "1m"), [0, "locked"]);
-  assert.deepEqual(await tell(ring, "a", "unlock"), [0, "ok"]);
+  assert.deepEqual(await runAction(ring, "a", "lock", "--timeout", "1m"), [0, "locked"]);
+  assert.deepEqual(await runAction(ring, "a", "unlock"), [0, "ok"]);
   // A holder elsewhere, through the same node.
   const command = ring.lock("a", [], ["sleep", "60"]);
   await a.event("holder", ({ fence }) => Number(fence) % 10 === 2);
-  const [, refusal] = await tell(ring, "a", "unlock");
+  const [, refusal] = await runAction(ring, "a", "unlock");
   assert.equal(refusal, "error you don't have the lock: a lock -- COMMAND has it until it ends");
   const waiting = startHere(ring.words("a", "lock", "--json"));
   await ring.untilWaiting("a");
@@ -57,22 +60,22 @@ ioTest("who stops waiting for the lock doesn't get it later", async () => {
   await a.count("ok", 4); // lock, unlock, lock, unlock
   command.kill("SIGTERM");
   await command.end();
-  assert.deepEqual(await tell(ring, "a", "unlock"), [1, "error you don't have the lock"]);
+  assert.deepEqual(await runAction(ring, "a", "unlock"), [1, "error you don't have the lock"]);
 });
 
-ioTest("who waits at a node that ends is told so", async () => {
+ioTest("a waiting client is notified when its node exits", async () => {
   await using ring = Ring.of("a", "b");
   await using a = startHere(ring.words("a", "--start", "--json"));
   await a.event("ok", ({ command }) => command === "start");
-  const waiting = tell(ring, "a", "lock"); // Without b, nobody gets it.
+  const waiting = runAction(ring, "a", "lock"); // Without b, the lock can't be granted.
   await a.event("ok", ({ command }) => command === "lock");
   await a.type("quit\n");
   assert.deepEqual(await waiting, [1, "error the node is stopping"]);
 });
 
-ioTest("a node that isn't there, or doesn't know how, is told of with what to do", async () => {
+ioTest("a missing or outdated node is reported with a hint", async () => {
   await using ring = Ring.of("a");
-  const [code, complaint] = await tell(ring, "a", "lock");
+  const [code, complaint] = await runAction(ring, "a", "lock");
   assert.equal(code, 1);
   assert.match(complaint, /connection refused.*\): run a first, or use lock -- COMMAND$/);
   const port = Number(ring.addresses[0]!.split(":")[1]);
@@ -83,7 +86,7 @@ ioTest("a node that isn't there, or doesn't know how, is told of with what to do
     await connection.send({ type: "status", ...rest, ...counts, holder: null, fence: null });
   });
   assert.match(
-    (await tell(ring, "a", "unlock")).join(" "),
+    (await runAction(ring, "a", "unlock")).join(" "),
     /^1 .*a runs an earlier version of mpcomm: type unlock in its own terminal$/,
   );
   await server.close();
@@ -104,7 +107,7 @@ ioTest(
           : { type: "done", story: "", fence: 1, willRepeat: true },
       );
     });
-    assert.match((await tell(ring, "a", "lock")).join(" "), /^1 .*No answer from the node/);
+    assert.match((await runAction(ring, "a", "lock")).join(" "), /^1 .*No answer from the node/);
     await server.close();
   },
 );
@@ -114,9 +117,9 @@ ioTest("a node listens where --listen says, and --advertise must agree with the 
   const listen = ["--listen", `127.0.0.1:${freePort()}`];
   const a = ring.start("a", "--start", ...listen, "--advertise", ring.addresses[0]!);
   assert.equal((await a.event("listening")).address, listen[1]);
-  assert.deepEqual(await tell(ring, "a", "lock", ...listen), [0, "locked"]);
+  assert.deepEqual(await runAction(ring, "a", "lock", ...listen), [0, "locked"]);
   for (const wrong of [["--advertise", "127.0.0.2:0"], ["--listen", "127.0.0.1:0"]]) {
-    const [code, complaint] = await tell(ring, "a", ...wrong);
+    const [code, complaint] = await runAction(ring, "a", ...wrong);
     assert.equal(code, 2);
     assert.ok(complaint.includes(`${wrong[0]}: `), complaint);
   }

@@ -1,9 +1,6 @@
 /**
- * A program that runs a command under a guard, as a holder of a lock does: its one argument is a
- * {@linkcode Plan} in JSON. It says on stdout, a JSON object a line, what happens, and exits with the
- * command's code.
- *
- * @module
+ * A program that runs a command under a guard, as a lock holder does. Its only argument is a
+ * {@linkcode Plan} in JSON. It prints its events as JSON lines, and exits with the command's code.
  */
 
 import { CommandError } from "../../../src/core/host/find_command.ts";

@@ -1,9 +1,7 @@
 /**
- * Scripts of `sh` under a guard, and a witness of their lives: {@linkcode GuardedScript} is run by the
- * test's own process, {@linkcode GuardedProcess} by another one, which may be killed and stopped and may
- * have a terminal.
- *
- * @module
+ * Runs `sh` scripts under a guard, with a FIFO (the witness) that shows whether they are alive.
+ * {@linkcode GuardedScript} is run by the test's own process; {@linkcode GuardedProcess} by another
+ * one, which may be killed or stopped and may have a terminal.
  */
 
 import assert from "node:assert/strict";
@@ -16,12 +14,12 @@ import { writeExecutable } from "../../executable_file.ts";
 import { News } from "../../news.ts";
 import type { Plan } from "./guarded_command_fixture.ts";
 
-/** What is put in front of each script: descriptor 9 leads to the witness. */
+/** Prepended to each script: opens the witness as descriptor 9. */
 const PROLOGUE = 'exec 9>"$0"; ';
 
-/** Text that comes bit by bit, until it ends. */
-class Growing {
-  readonly #news = new News(() => `There is ${JSON.stringify(this.text)}`);
+/** The text of a stream, as it arrives. */
+class StreamText {
+  readonly #changed = new News(() => `There is ${JSON.stringify(this.text)}`);
   text = "";
 
   constructor(source: AsyncIterable<Uint8Array>) {
@@ -30,31 +28,31 @@ class Growing {
 
   /** Resolves with the match as soon as the text matches. */
   async matches(pattern: RegExp): Promise<RegExpExecArray> {
-    return await this.#news.until(`${pattern}`, () => pattern.exec(this.text));
+    return await this.#changed.until(`${pattern}`, () => pattern.exec(this.text));
   }
 
-  /** Resolves with all of it when it has ended. */
+  /** Resolves with the whole text when the stream has ended. */
   async end(): Promise<string> {
-    return await this.#news.until("end", () => this.#news.isOver ? this.text : null);
+    return await this.#changed.until("end", () => this.#changed.isOver ? this.text : null);
   }
 
   async #follow(source: AsyncIterable<Uint8Array>): Promise<void> {
     const decoder = new TextDecoder();
     for await (const bytes of source) {
       this.text += decoder.decode(bytes, { stream: true });
-      this.#news.tell();
+      this.#changed.tell();
     }
-    this.#news.end();
+    this.#changed.end();
   }
 }
 
 /** Where a script finds its witness. */
-interface WitnessPlace {
+interface WitnessFifo {
   readonly folder: string;
   readonly fifo: string;
 }
 
-async function makeWitnessPlace(): Promise<WitnessPlace> {
+async function makeWitnessFifo(): Promise<WitnessFifo> {
   const folder = await Deno.makeTempDir({ prefix: "mpcomm-test-" });
   const fifo = `${folder}/witness`;
   const { success } = await new Deno.Command("mkfifo", { args: [fifo] }).output();
@@ -62,34 +60,36 @@ async function makeWitnessPlace(): Promise<WitnessPlace> {
   return { folder, fifo };
 }
 
-/** Waits until nobody is left of whose life there is a witness. */
-async function untilNobodyLives(fifo: string, witness: Growing): Promise<void> {
-  // Had the command never come to it, the witness would wait for ever.
+/** Waits until all processes that hold the witness open have exited. */
+async function waitForAllToExit(fifo: string, witness: StreamText): Promise<void> {
+  // If the command never opened the witness, the reader would wait forever.
   (await Deno.open(fifo, { read: true, write: true })).close();
   await witness.end();
 }
 
-/** A script that the test's own process runs. It has nothing to read. */
+/** A script that the test's own process runs, without stdin. */
 export class GuardedScript implements AsyncDisposable {
-  readonly #place: WitnessPlace;
+  readonly #location: WitnessFifo;
   readonly command: GuardedCommand;
-  /** What the script and all who were started by it write to descriptor 9. It ends when none of them is
-   * alive any more. */
-  readonly witness: Growing;
+  /**
+   * What the script and its descendants write to descriptor 9. It ends when all of them have
+   * exited.
+   */
+  readonly witness: StreamText;
 
-  /** Runs it; the lease is long unless told otherwise. */
+  /** Runs the script, by default with a long lease. */
   static async run(script: string, leaseMs = 120_000): Promise<GuardedScript> {
-    const place = await makeWitnessPlace();
-    const args = ["-c", PROLOGUE + script, place.fifo];
+    const location = await makeWitnessFifo();
+    const args = ["-c", PROLOGUE + script, location.fifo];
     const command = await GuardedCommand.prepare({ command: "sh", args });
     command.start({ fence: 1, remainingMs: leaseMs });
-    return new GuardedScript(place, command);
+    return new GuardedScript(location, command);
   }
 
-  private constructor(place: WitnessPlace, command: GuardedCommand) {
-    this.#place = place;
+  private constructor(location: WitnessFifo, command: GuardedCommand) {
+    this.#location = location;
     this.command = command;
-    this.witness = new Growing(contentOf(place.fifo));
+    this.witness = new StreamText(readFifo(location.fifo));
   }
 
   /** Waits for its end. */
@@ -99,8 +99,8 @@ export class GuardedScript implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.command.abandon();
-    await untilNobodyLives(this.#place.fifo, this.witness);
-    await Deno.remove(this.#place.folder, { recursive: true });
+    await waitForAllToExit(this.#location.fifo, this.witness);
+    await Deno.remove(this.#location.folder, { recursive: true });
   }
 }
 
@@ -108,17 +108,17 @@ export class GuardedScript implements AsyncDisposable {
 export interface GuardedEnding {
   readonly code: number;
   readonly stdout: string;
-  /** What it said of the command's end. */
+  /** The process's report of the command's exit. */
   readonly ended: unknown;
 }
 
-/** What else there is to say about the plan. */
+/** Further options for the plan. */
 export interface GuardedOptions {
   readonly leaseMs?: number;
   readonly everyMs?: number;
-  /** Whether it runs on a terminal of its own, where what is typed into it is typed there. */
+  /** Whether it runs on its own pseudo-terminal, which receives the typed input. */
   readonly onTerminal?: boolean;
-  /** Commands in front of those that PATH has: scripts of `sh`. */
+  /** `sh` scripts that shadow commands in PATH. */
   readonly tools?: Readonly<Record<string, string>>;
 }
 
@@ -128,26 +128,28 @@ export class GuardedProcess implements AsyncDisposable {
   readonly #child: Deno.ChildProcess;
   readonly #stdin: WritableStreamDefaultWriter<Uint8Array>;
   /** What it and the command print. */
-  readonly stdout: Growing;
-  /** What the command and all who were started by it write to descriptor 9. It ends when none of
-   * them is alive any more. */
-  readonly witness: Growing;
+  readonly stdout: StreamText;
+  /**
+   * What the command and its descendants write to descriptor 9. It ends when all of them have
+   * exited.
+   */
+  readonly witness: StreamText;
 
-  /** Runs a script of `sh`; the lease is long and is extended unless told otherwise. */
+  /** Runs an `sh` script, by default with a long lease that is extended. */
   static async run(script: string, options: GuardedOptions = {}): Promise<GuardedProcess> {
-    const { folder, fifo } = await makeWitnessPlace();
+    const { folder, fifo } = await makeWitnessFifo();
     const plan: Plan = {
       command: "sh",
       args: ["-c", PROLOGUE + script, fifo],
       leaseMs: options.leaseMs ?? 10_000,
       everyMs: options.everyMs ?? 1000,
     };
-    const words = fixtureWords(plan);
+    const args = fixtureArgs(plan);
     const { tools = {} } = options;
     for (const [name, script] of Object.entries(tools)) {
       writeExecutable(`${folder}/${name}`, `#!/bin/sh\n${script}\n`);
     }
-    return new GuardedProcess(folder, fifo, options.onTerminal ? onTerminal(words) : words);
+    return new GuardedProcess(folder, fifo, options.onTerminal ? onTerminal(args) : args);
   }
 
   private constructor(folder: string, fifo: string, words: readonly string[]) {
@@ -161,8 +163,8 @@ export class GuardedProcess implements AsyncDisposable {
       stderr: "inherit",
     }).spawn();
     this.#stdin = this.#child.stdin.getWriter();
-    this.stdout = new Growing(this.#child.stdout);
-    this.witness = new Growing(contentOf(fifo));
+    this.stdout = new StreamText(this.#child.stdout);
+    this.witness = new StreamText(readFifo(fifo));
   }
 
   /** Types into stdin. */
@@ -192,20 +194,22 @@ export class GuardedProcess implements AsyncDisposable {
     }
     await this.#child.status;
     await this.#stdin.close().catch(() => {}); // Nobody reads it any more.
-    await untilNobodyLives(`${this.#folder}/witness`, this.witness);
+    await waitForAllToExit(`${this.#folder}/witness`, this.witness);
     await this.stdout.end();
     await Deno.remove(this.#folder, { recursive: true });
   }
 }
 
-/** Words that run a command line on a pseudo-terminal, by `script` of util-linux. */
-function onTerminal(words: readonly string[]): string[] {
-  const quoted = words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(" ");
+/**
+ * Returns the arguments that run a command line on a pseudo-terminal, using util-linux's `script`.
+ */
+function onTerminal(args: readonly string[]): string[] {
+  const quoted = args.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(" ");
   return ["script", "-qec", `exec ${quoted}`, "/dev/null"];
 }
 
 /** The command line of the fixture with a plan. */
-function fixtureWords(plan: Plan): string[] {
+function fixtureArgs(plan: Plan): string[] {
   const config = fileURLToPath(new URL("../../../deno.json", import.meta.url));
   const fixture = fileURLToPath(new URL("guarded_command_fixture.ts", import.meta.url));
   return [
@@ -221,8 +225,8 @@ function fixtureWords(plan: Plan): string[] {
   ];
 }
 
-/** What is written to a pipe, once somebody has opened it. */
-async function* contentOf(fifo: string): AsyncGenerator<Uint8Array> {
+/** Yields what is written to a FIFO, once a writer has opened it. */
+async function* readFifo(fifo: string): AsyncGenerator<Uint8Array> {
   using file = await Deno.open(fifo);
   yield* file.readable;
 }

@@ -1,16 +1,14 @@
 /**
- * How late this machine is: where a time limit itself is tested, it can't be kept better than others'
- * timers are.
- *
- * @module
+ * Measures this machine's timer lateness. A time limit under test can't be met more precisely than
+ * that.
  */
 
 const PAUSE_MS = 10;
 
-/** Processes differ in how late they are, those that start others most of all. */
+/** Other processes may be later than this one, especially those that spawn children. */
 const FACTOR = 10;
 
-/** Watches a timer of its own until it is disposed of. */
+/** Monitors its own timer until it is disposed of. */
 export class Lateness implements Disposable {
   readonly #timer: ReturnType<typeof setInterval>;
   #at = performance.now();
@@ -20,8 +18,7 @@ export class Lateness implements Disposable {
     this.#timer = setInterval(() => this.#look(), PAUSE_MS);
   }
 
-  /** So much later than it should something may have happened meanwhile, in milliseconds: on a machine
-   * that has time for us, a few. */
+  /** The delay to tolerate, in milliseconds; only a few on an idle machine. */
   get toleratedMs(): number {
     this.#look();
     return FACTOR * this.#worstMs;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { RingAcks } from "../../../src/token_ring/host/ring_acks.ts";
 import type { TokenAck } from "../../../src/token_ring/protocol/messages.ts";
 
-/** Acknowledgements, and those that were sent. */
+/** Delayed acks, and the ones that were sent. */
 class Acks implements Disposable {
   readonly sent: string[] = [];
   #wake: () => void = () => {};
@@ -11,13 +11,13 @@ class Acks implements Disposable {
     this.#wake();
   });
 
-  /** The token has come from `to` now. */
+  /** Receives a token from `to`. */
   add(to: number, sequence: number): void {
     const ack: TokenAck = { type: "ack", epoch: 1, sequence };
     this.acks.add(to, ack, performance.now());
   }
 
-  /** Resolves when it holds of what has been sent. */
+  /** Resolves when the sent acks satisfy the condition. */
   async until(test: () => boolean): Promise<void> {
     while (!test()) await new Promise<void>((resolve) => this.#wake = resolve);
   }
@@ -38,20 +38,20 @@ Deno.test("of tokens that follow one another only the last is acknowledged", asy
   assert.deepEqual(all.sent, ["10 to 2", "11 to 2"]);
 });
 
-Deno.test("who brings no more tokens gets his acknowledgement while those of others go on coming", async () => {
+Deno.test("a node that sends no more tokens gets its ack while another node's tokens keep arriving", async () => {
   using all = new Acks();
   all.add(1, 5);
   let sequence = 6;
-  // Another node takes the place of that one, and is never silent.
+  // Another node replaces it as the predecessor, and is never silent.
   const timer = setInterval(() => all.add(2, sequence++), 0);
-  // On a machine that stands still for a moment the other one gets some too.
+  // If the machine stalls briefly, the other node gets some acks too.
   await all.until(() => all.sent.includes("5 to 1"));
   clearInterval(timer);
   await all.until(() => all.sent.includes(`${sequence - 1} to 2`));
   assert.equal(all.sent.filter((ack) => ack.endsWith(" to 1")).length, 1);
 });
 
-Deno.test("who ends acknowledges everything at once", () => {
+Deno.test("flushing sends all pending acks immediately", () => {
   using all = new Acks();
   all.add(1, 5);
   all.add(2, 7);

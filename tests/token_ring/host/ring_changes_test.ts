@@ -12,7 +12,7 @@ class Machines implements AsyncDisposable {
   readonly #addresses = new Map<string, RingMachine["address"]>();
   readonly nodes = new Map<string, RingNode>();
   readonly #warnings: string[] = [];
-  readonly #news = new News(() => `The warnings were: ${this.#warnings.join("\n")}`);
+  readonly #changed = new News(() => `The warnings were: ${this.#warnings.join("\n")}`);
 
   /** Starts or restarts each of `names` with a file that lists `list`. */
   async run(names: string, list: string, more: Partial<TokenRingHostOptions> = {}): Promise<void> {
@@ -28,7 +28,7 @@ class Machines implements AsyncDisposable {
         stateFile: `${this.#folder}/${name}.json`,
         onEvent: (event) => {
           if (event.type === "warning") this.#warnings.push(`${name}: ${event.reason}`);
-          this.#news.tell();
+          this.#changed.tell();
         },
         ...more,
       });
@@ -68,7 +68,10 @@ class Machines implements AsyncDisposable {
   }
 
   async warns(pattern: RegExp): Promise<void> {
-    await this.#news.until(`${pattern}`, () => this.#warnings.some((each) => pattern.test(each)));
+    await this.#changed.until(
+      `${pattern}`,
+      () => this.#warnings.some((each) => pattern.test(each)),
+    );
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -94,21 +97,24 @@ ioTest("in a rolling change from three machines to five, one list grants at a ti
   assert.ok(await late > before);
 });
 
-ioTest("fencing numbers grow on when machines are removed, reordered and moved", async () => {
-  await using machines = new Machines();
-  let last = 0;
-  for (const list of ["abcd", "cba", "ab"]) {
-    await machines.stop("abcd");
-    for (const name of list) machines.move(name);
-    await machines.run(list, list);
-    const fences = await Promise.all([...list].map((name) => machines.fence(name)));
-    assert.ok(Math.min(...fences) > last, `${fences} after ${last}`);
-    last = Math.max(...fences);
-  }
-});
+ioTest(
+  "fencing numbers keep increasing when machines are removed, reordered and moved",
+  async () => {
+    await using machines = new Machines();
+    let last = 0;
+    for (const list of ["abcd", "cba", "ab"]) {
+      await machines.stop("abcd");
+      for (const name of list) machines.move(name);
+      await machines.run(list, list);
+      const fences = await Promise.all([...list].map((name) => machines.fence(name)));
+      assert.ok(Math.min(...fences) > last, `${fences} after ${last}`);
+      last = Math.max(...fences);
+    }
+  },
+);
 
 ioTest(
-  "without a majority of the previous list, a node goes on once the others are declared dead",
+  "without a majority of the previous list, a node continues once the others are declared dead",
   async () => {
     await using machines = new Machines();
     await machines.run("abc", "abc");

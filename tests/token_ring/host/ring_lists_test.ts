@@ -23,7 +23,7 @@ class Node {
   readonly warnings: string[] = [];
   readonly otherLists: [sender: string, size: number][] = [];
   readonly heard: { readonly from: string; readonly message: RingMessage }[] = [];
-  readonly #news = new News(() => `${this.name} heard ${this.heard.length}`);
+  readonly #changed = new News(() => `${this.name} heard ${this.heard.length}`);
   /** How many datagrams about lists it has sent. */
   told = 0;
 
@@ -57,7 +57,7 @@ class Node {
       sawOtherList: (sender, list) => node.otherLists.push([sender.name, list.length]),
       warn: (reason) => {
         node.warnings.push(reason);
-        node.#news.tell();
+        node.#changed.tell();
       },
     });
     const node = new Node(name, machines, lists);
@@ -70,7 +70,7 @@ class Node {
     assert.notEqual(reading, "malformed");
     if (reading === null || reading === "malformed") return;
     this.heard.push({ from: this.machines[reading.from]!.name, message: reading.message });
-    this.#news.tell();
+    this.#changed.tell();
   }
 
   say(message: RingMessage, to: Node): void {
@@ -80,17 +80,17 @@ class Node {
   }
 
   async hears(): Promise<void> {
-    await this.#news.until("a message", () => this.heard.length > 0);
+    await this.#changed.until("a message", () => this.heard.length > 0);
     this.heard.length = 0;
   }
 
   async warned(): Promise<string> {
-    await this.#news.until("a warning", () => this.warnings.length > 0);
+    await this.#changed.until("a warning", () => this.warnings.length > 0);
     return this.warnings[0]!;
   }
 }
 
-/** The names in a message, instead of the numbers that they have in a list. */
+/** Returns a message with names instead of node numbers. */
 function named(message: RingMessage, machines: readonly RingMachine[]): unknown {
   const nameOf = (node: number | null) => node === null ? null : machines[node]!.name;
   return JSON.parse(JSON.stringify(message), (key, value) => {
@@ -99,13 +99,13 @@ function named(message: RingMessage, machines: readonly RingMachine[]): unknown 
   });
 }
 
-Deno.test("nodes with the same machines in any sequence mean the same nodes", async () => {
+Deno.test("nodes with the same machines in any order agree on the nodes in a message", async () => {
   const all = new Map<string, Node>();
   const ada = await Node.open(all, "ada", MACHINES);
   const ben = await Node.open(all, "ben", MACHINES.toReversed());
   const cem = await Node.open(all, "cem", [...MACHINES.slice(3), ...MACHINES.slice(0, 3)]);
   for (const [one, other] of [[ada, ben], [cem, ada], [ben, cem], [ben, ada]] as const) {
-    // What is said in an unknown list is understood a little later.
+    // A message in an unknown list is decoded slightly later.
     one.say({ type: "leave", incarnation: 1 }, other);
     await other.hears();
     for (const message of Object.values(RING_MESSAGES)) {
@@ -120,7 +120,7 @@ Deno.test("nodes with the same machines in any sequence mean the same nodes", as
   assert.deepEqual([ada, ben, cem].flatMap(({ warnings }) => warnings), []);
 });
 
-Deno.test("nodes with the same file never talk about lists", async () => {
+Deno.test("nodes with the same file never exchange lists", async () => {
   const all = new Map<string, Node>();
   const [ada, ben] = [
     await Node.open(all, "ada", MACHINES.toReversed()),
@@ -131,7 +131,7 @@ Deno.test("nodes with the same file never talk about lists", async () => {
   assert.equal(ada.told + ben.told, 0);
 });
 
-Deno.test("a node of another ring is told apart, by both, with what differs", async () => {
+Deno.test("nodes of different rings both report the difference", async () => {
   const [a, b, c] = MACHINES as [RingMachine, RingMachine, RingMachine];
   const moved = { name: "cem", address: { host: "10.0.0.9", port: 7001 } };
   const cases: [RingMachine[], number, string, string][] = [
@@ -154,7 +154,7 @@ Deno.test("a node of another ring is told apart, by both, with what differs", as
   }
 });
 
-Deno.test("every node of another list hears of the ring: at once, late, or restarted", async () => {
+Deno.test("every node of another list learns of the ring: immediately, late, or after a restart", async () => {
   const all = new Map<string, Node>();
   const ada = await Node.open(all, "ada", MACHINES.slice(0, 3));
   const dan = await Node.open(all, "dan", MACHINES);
@@ -176,19 +176,19 @@ Deno.test("a list that has a machine twice is another ring's", () => {
   assert.equal(differencesOf(ours, ours), null);
 });
 
-Deno.test("a list whose number isn't its own isn't believed", async () => {
+Deno.test("a list that doesn't match its ID is rejected", async () => {
   const all = new Map<string, Node>();
   const ada = await Node.open(all, "ada", MACHINES);
   const liar = await Node.open(all, "ben", MACHINES.toReversed());
-  const told: Uint8Array[] = [];
+  const listDatagrams: Uint8Array[] = [];
   const receive = ada.receive.bind(ada);
   ada.receive = (bytes, from) => {
-    if (decodeListPart(bytes)?.machines.length) told.push(bytes);
+    if (decodeListPart(bytes)?.machines.length) listDatagrams.push(bytes);
     else receive(bytes, from);
   };
   liar.say(RING_MESSAGES.hello, ada);
-  assert.ok(told.length > 0);
-  const [part] = told;
+  assert.ok(listDatagrams.length > 0);
+  const [part] = listDatagrams;
   const changed = part!.slice();
   // Swaps two names of the same length.
   const text = new TextDecoder("latin1").decode(changed);

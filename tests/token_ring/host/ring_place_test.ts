@@ -14,7 +14,7 @@ import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
 
 /** A ring of one. */
-class Place extends TemporaryFolder {
+class SingleNodeRing extends TemporaryFolder {
   readonly port: number = freePort();
   readonly warned = Promise.withResolvers<string>();
   readonly options: TokenRingHostOptions = {
@@ -34,7 +34,7 @@ class Place extends TemporaryFolder {
   }
 }
 
-/** What `b6ae84b` answers to a question for its status. */
+/** The status reply of `b6ae84b`. */
 const OLD_STATUS = {
   type: "status",
   node: "a",
@@ -51,7 +51,7 @@ const OLD_STATUS = {
   malformed: 0,
 };
 
-/** A lock of an earlier version that is the node. */
+/** The temporary node of an older release's lock. */
 async function openOld(port: number): Promise<{ close(): Promise<void> }> {
   const socket = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port });
   const server = await TcpServer.listen({ host: "127.0.0.1", port }, async (connection) => {
@@ -68,13 +68,13 @@ async function openOld(port: number): Promise<{ close(): Promise<void> }> {
 }
 
 ioTest(
-  "a node waits for a lock of an earlier version, says so, and takes its place afterwards",
+  "a node waits for an older release's lock with a warning, and takes over afterwards",
   async () => {
-    using place = new Place();
-    const old = await openOld(place.port);
-    const opening = place.open();
+    using ring = new SingleNodeRing();
+    const old = await openOld(ring.port);
+    const opening = ring.open();
     assert.match(
-      await place.warned.promise,
+      await ring.warned.promise,
       /is using the address of a: this node takes part as soon/,
     );
     await old.close();
@@ -85,30 +85,30 @@ ioTest(
 );
 
 ioTest("it can be stopped while it waits", async () => {
-  using place = new Place();
-  const old = await openOld(place.port);
+  using ring = new SingleNodeRing();
+  const old = await openOld(ring.port);
   const stop = new AbortController();
-  const opening = place.open(stop.signal);
-  await place.warned.promise;
+  const opening = ring.open(stop.signal);
+  await ring.warned.promise;
   stop.abort();
   assert.equal(await opening, null);
   await old.close();
 });
 
-ioTest("a node that is there to stay doesn't give way", async () => {
-  using place = new Place();
-  const first = await place.open();
-  await assert.rejects(place.open(), (error) => isTaken(error));
+ioTest("a permanent node doesn't hand over its address", async () => {
+  using ring = new SingleNodeRing();
+  const first = await ring.open();
+  await assert.rejects(ring.open(), (error) => isTaken(error));
   await first!.leave();
 });
 
 ioTest(
-  "a node waits for its last process, which is stopping and lets a lock's user finish",
+  "a node waits for its previous process, which is stopping and lets a lock's user finish",
   async () => {
-    using place = new Place();
-    const first = await place.open();
+    using ring = new SingleNodeRing();
+    const first = await ring.open();
     first!.start();
-    const client = await RingClient.connect(await addressOf(place.options));
+    const client = await RingClient.connect(await addressOf(ring.options));
     const granted = Promise.withResolvers<number>();
     const lost = Promise.withResolvers<string>();
     const handle = client.lock({
@@ -122,7 +122,7 @@ ioTest(
     await granted.promise;
     const leaving = first!.leave();
     assert.equal(await lost.promise, "the node is stopping");
-    const second = await place.open();
+    const second = await ring.open();
     await leaving;
     await handle.unlock();
     client.close();
@@ -154,16 +154,16 @@ ioTest("a node that is leaving can be asked until its address is free", async ()
   first.start();
   await together.promise;
   await second.close();
-  const leaving = first.leave(); // Nobody confirms it.
+  const leaving = first.leave(); // No node acknowledges the departure.
   const client = await RingClient.connect(await addressOf({ machines, self: 0, leaseMs: 1000 }));
   assert.equal(await client.tryStatus(), null);
   client.close();
   await leaving;
 });
 
-ioTest("a lock that waits gives way and may ask again", async () => {
-  using place = new Place();
-  const temporary = await RingNode.open({ ...place.options, isTemporary: true });
+ioTest("a waiting lock hands over the address and may ask again", async () => {
+  using ring = new SingleNodeRing();
+  const temporary = await RingNode.open({ ...ring.options, isTemporary: true });
   const lost = Promise.withResolvers<string>();
   temporary.lock({
     granted() {},
@@ -173,14 +173,14 @@ ioTest("a lock that waits gives way and may ask again", async () => {
     lost: lost.resolve,
     refused: lost.resolve,
   });
-  const node = await place.open();
+  const node = await ring.open();
   assert.equal(await lost.promise, "the node is stopping");
   await node!.leave();
 });
 
-ioTest("a lock in use keeps the node's place until it is released", async () => {
-  using place = new Place();
-  const temporary = await RingNode.open({ ...place.options, isTemporary: true });
+ioTest("a lock in use keeps the node's address until it is released", async () => {
+  using ring = new SingleNodeRing();
+  const temporary = await RingNode.open({ ...ring.options, isTemporary: true });
   temporary.start();
   const granted = Promise.withResolvers<number>();
   const handle = temporary.lock({
@@ -192,8 +192,8 @@ ioTest("a lock in use keeps the node's place until it is released", async () => 
     refused: assert.fail,
   });
   await granted.promise;
-  const opening = place.open();
-  await place.warned.promise;
+  const opening = ring.open();
+  await ring.warned.promise;
   await handle.unlock();
   const node = await opening;
   assert.equal(node!.status.isTemporary, false);

@@ -8,7 +8,7 @@ import { ioTest } from "../../permissions.ts";
 
 const GROUP = 77;
 
-/** After a connection that failed or was given up, the next one is tried so much later. */
+/** The delay before reconnecting after a connection failed or was dropped. */
 const TRY_AGAIN_MS = 1000;
 
 const VIEW = {
@@ -24,7 +24,7 @@ function token(sequence: number): TokenMessage {
   };
 }
 
-/** The time that the link is told: it stands still until the test lets it pass. */
+/** A fake clock for the link, which only advances when the test says so. */
 class StoppedClock implements Disposable {
   readonly #real = performance.now;
   #now = performance.now();
@@ -42,12 +42,12 @@ class StoppedClock implements Disposable {
   }
 }
 
-/** Whatever has happened is told in a turn of the event loop. */
+/** Waits for a turn of the event loop, so that pending callbacks run. */
 async function turn(): Promise<void> {
   await new Promise<void>((resolve) => setImmediate(resolve));
 }
 
-/** What successors hear, and the link to them. */
+/** Fake successors that record what they receive, and the link to them. */
 class Successors implements AsyncDisposable {
   readonly heard: string[] = [];
   readonly clock = new StoppedClock();
@@ -96,8 +96,10 @@ class Successors implements AsyncDisposable {
     while (this.count(what) < times) await new Promise<void>((done) => this.#wake = done);
   }
 
-  /** Sends this token, for which a connection is opened, and others once that has said hello. Returns
-   * the number of the first that goes over it. */
+  /**
+   * Sends this token, which opens a connection, and further tokens once the connection's request
+   * has arrived. Returns the number of the first token sent over it.
+   */
   async connect(to: number, sequence: number): Promise<number> {
     const hellos = this.count(hello(to));
     assert.equal(this.link.send(to, token(sequence)), false, "there is no connection yet");
@@ -105,8 +107,10 @@ class Successors implements AsyncDisposable {
     return await this.sendFrom(to, sequence + 1);
   }
 
-  /** Sends tokens from this one on until one goes over the connection, and returns its number. What
-   * was heard is written, and the link is told so in one of the next turns. */
+  /**
+   * Sends tokens from this one on until one goes over the connection, and returns its number. The
+   * link learns that a write has completed a few turns after it was received.
+   */
   async sendFrom(to: number, sequence: number): Promise<number> {
     for (; !this.link.send(to, token(sequence)); sequence++) await turn();
     return sequence;
@@ -137,7 +141,7 @@ ioTest("tokens go over a connection as soon as there is one", async () => {
 });
 
 ioTest(
-  "a token that is sent again goes as a datagram, and what comes next over another connection",
+  "a retransmitted token goes as a datagram, and the next one over a new connection",
   async () => {
     await using all = await Successors.open();
     const first = await all.connect(1, 1);
@@ -156,7 +160,7 @@ ioTest(
 );
 
 ioTest(
-  "another successor gets a connection of its own, and the one before has none any more",
+  "a new successor gets its own connection, and the previous one is closed",
   async () => {
     await using all = await Successors.open();
     const first = await all.connect(1, 1);
@@ -172,18 +176,18 @@ ioTest("a successor that ends the connection gets datagrams, and is tried again"
     await connection.receive(); // A token, and no more.
   });
   const first = await all.connect(1, 1);
-  // Tokens go on until the end comes. Then time passes, and the next one opens a connection.
+  // Send tokens until the close is noticed. After the delay, the next token opens a connection.
   for (let sequence = first + 1; all.count(hello(1)) < 2; sequence++) {
     if (!all.link.send(1, token(sequence))) all.clock.pass(TRY_AGAIN_MS);
     await turn();
   }
 });
 
-ioTest("while nobody reads, tokens go as datagrams", async () => {
+ioTest("while the successor doesn't read, tokens go as datagrams", async () => {
   const end = Promise.withResolvers<void>();
   await using all = await Successors.open(() => end.promise);
   let sequence = await all.connect(1, 1);
-  // The system keeps some of them; what it is given is taken within a few turns, or not at all.
+  // The kernel buffers some tokens. A write completes within a few turns, or not at all.
   for (let misses = 0; misses < 50; sequence++) {
     misses = all.link.send(1, token(sequence)) ? 0 : misses + 1;
     await turn();

@@ -13,7 +13,7 @@ import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 import { denoDir } from "../../deno_dir.ts";
 
 /** Node a, whose file has these lines. */
-async function ownerOf(...lines: string[]): Promise<VoteFileOwner> {
+async function makeOwner(...lines: string[]): Promise<VoteFileOwner> {
   const machines = lines.map((line) => {
     const [name, port] = line.split(" ") as [string, string];
     return { name, address: { host: "10.0.0.1", port: Number(port) } };
@@ -24,15 +24,15 @@ async function ownerOf(...lines: string[]): Promise<VoteFileOwner> {
   return { ring, list, machines, bound, node: "a", self, leaseMs: 1500 };
 }
 
-const OWNER = await ownerOf("b 2", "a 1", "c 3");
-const FIVE = await ownerOf("a 1", "d 4", "b 2", "c 3", "e 5");
+const OWNER = await makeOwner("b 2", "a 1", "c 3");
+const FIVE = await makeOwner("a 1", "d 4", "b 2", "c 3", "e 5");
 const THREE_LINES = ["a 10.0.0.1:1", "b 10.0.0.1:2", "c 10.0.0.1:3"];
 
-/** Where a node's votes are: in a folder that isn't there yet. */
-class VotePlace extends TemporaryFolder {
+/** A folder for state files that doesn't exist yet. */
+class StateFolder extends TemporaryFolder {
   readonly path: string = `${this}/deep/vote.json`;
 
-  /** Where a node's file is if this is the usual place. */
+  /** Returns a node's default path below this folder. */
   usualPath({ list, node }: VoteFileOwner): string {
     return `${this}/deep/${list}-${node}.json`;
   }
@@ -42,57 +42,60 @@ class VotePlace extends TemporaryFolder {
   }
 }
 
-ioTest("the first process of a node has voted for nobody, and owes nobody anything", async () => {
-  using place = new VotePlace();
-  const file = await RingVoteFile.open(place.path, OWNER);
+ioTest("a node's first process has no vote and no quarantine", async () => {
+  using state = new StateFolder();
+  const file = await RingVoteFile.open(state.path, OWNER);
   assert.deepEqual(file.vote, { epoch: 0, candidate: 0 });
   assert.equal(file.quarantineMs, 0);
 });
 
 ioTest("a vote outlives the process that cast it, killed or not", async () => {
-  using place = new VotePlace();
-  const first = await RingVoteFile.open(place.path, OWNER);
+  using state = new StateFolder();
+  const first = await RingVoteFile.open(state.path, OWNER);
   first.store({ epoch: 3, candidate: 2 });
   assert.deepEqual(first.vote, { epoch: 3, candidate: 2 });
-  const second = await RingVoteFile.open(place.path, OWNER);
+  const second = await RingVoteFile.open(state.path, OWNER);
   assert.deepEqual(second.vote, { epoch: 3, candidate: 2 });
   second.end(0);
-  assert.deepEqual((await RingVoteFile.open(place.path, OWNER)).vote, { epoch: 3, candidate: 2 });
+  assert.deepEqual((await RingVoteFile.open(state.path, OWNER)).vote, { epoch: 3, candidate: 2 });
 });
 
-ioTest("after a process without a goodbye, support may still run for a whole lease", async () => {
-  using place = new VotePlace();
-  await RingVoteFile.open(place.path, OWNER);
-  assert.equal((await RingVoteFile.open(place.path, OWNER)).quarantineMs, 1500);
-});
-
-ioTest("after a goodbye, it is over when its end is past by the machine's clock", async () => {
-  using place = new VotePlace();
-  let uptime = 1000;
-  const open = (leaseMs = 1500) =>
-    RingVoteFile.open(place.path, { ...OWNER, leaseMs }, () => uptime);
-  (await open()).end(700); // Over at 1001.7 at the latest: the clock counts whole seconds.
-  uptime = 1001;
-  assert.equal((await open()).quarantineMs, 1500);
-
-  (await open()).end(700);
-  uptime = 1004;
-  assert.equal((await open()).quarantineMs, 0);
-
-  // Its own process says nothing of an end: that of one before doesn't count any more.
-  assert.equal((await open()).quarantineMs, 1500);
-
-  (await open()).end(-5000); // Over long ago.
-  uptime = 1005;
-  assert.equal((await open()).quarantineMs, 0);
+ioTest("after a crash, support may still last for a whole lease", async () => {
+  using state = new StateFolder();
+  await RingVoteFile.open(state.path, OWNER);
+  assert.equal((await RingVoteFile.open(state.path, OWNER)).quarantineMs, 1500);
 });
 
 ioTest(
-  "a machine that was started again counts from 0: nothing is over that may last",
+  "after a clean exit, the quarantine ends when the uptime passes the support's expiry",
   async () => {
-    using place = new VotePlace();
+    using state = new StateFolder();
     let uptime = 1000;
-    const open = () => RingVoteFile.open(place.path, OWNER, () => uptime);
+    const open = (leaseMs = 1500) =>
+      RingVoteFile.open(state.path, { ...OWNER, leaseMs }, () => uptime);
+    (await open()).end(700); // Over at 1001.7 at the latest: the clock counts whole seconds.
+    uptime = 1001;
+    assert.equal((await open()).quarantineMs, 1500);
+
+    (await open()).end(700);
+    uptime = 1004;
+    assert.equal((await open()).quarantineMs, 0);
+
+    // This process has recorded no exit, and the earlier one's no longer counts.
+    assert.equal((await open()).quarantineMs, 1500);
+
+    (await open()).end(-5000); // Over long ago.
+    uptime = 1005;
+    assert.equal((await open()).quarantineMs, 0);
+  },
+);
+
+ioTest(
+  "after a reboot resets the uptime, a quarantine never ends early",
+  async () => {
+    using state = new StateFolder();
+    let uptime = 1000;
+    const open = () => RingVoteFile.open(state.path, OWNER, () => uptime);
     (await open()).end(700);
     uptime = 5;
     assert.equal((await open()).quarantineMs, 1500);
@@ -100,10 +103,10 @@ ioTest(
 );
 
 ioTest(
-  "who promised for longer than the next process would is waited for, though that is killed too",
+  "a longer earlier lease is waited out, even if the next process is killed too",
   async () => {
-    using place = new VotePlace();
-    const open = (leaseMs: number) => RingVoteFile.open(place.path, { ...OWNER, leaseMs });
+    using state = new StateFolder();
+    const open = (leaseMs: number) => RingVoteFile.open(state.path, { ...OWNER, leaseMs });
     await open(9000);
     assert.equal((await open(1500)).quarantineMs, 9000);
     assert.equal((await open(1500)).quarantineMs, 9000);
@@ -112,45 +115,45 @@ ioTest(
 );
 
 ioTest("the file of another node is refused, and left as it is", async () => {
-  using place = new VotePlace();
-  (await RingVoteFile.open(place.path, OWNER)).store({ epoch: 7, candidate: 1 });
-  const before = await Deno.readTextFile(place.path);
+  using state = new StateFolder();
+  (await RingVoteFile.open(state.path, OWNER)).store({ epoch: 7, candidate: 1 });
+  const before = await Deno.readTextFile(state.path);
   await assert.rejects(
-    RingVoteFile.open(place.path, { ...OWNER, node: "b" }),
-    new VoteFileError(`${place.path}: it belongs to node a`),
+    RingVoteFile.open(state.path, { ...OWNER, node: "b" }),
+    new VoteFileError(`${state.path}: it belongs to node a`),
   );
-  assert.equal(await Deno.readTextFile(place.path), before);
+  assert.equal(await Deno.readTextFile(state.path), before);
 });
 
 ioTest("a damaged file is refused, whatever is missing in it", async () => {
-  using place = new VotePlace();
-  (await RingVoteFile.open(place.path, OWNER)).store({ epoch: 7, candidate: 1 });
-  const contents = JSON.parse(await Deno.readTextFile(place.path));
+  using state = new StateFolder();
+  (await RingVoteFile.open(state.path, OWNER)).store({ epoch: 7, candidate: 1 });
+  const contents = JSON.parse(await Deno.readTextFile(state.path));
   const damaged: string[] = ["", "\n", "null", "[]", "7", '{"', "\u0000", " ".repeat(5000)];
   for (const field of ["format", "ring", "node", "epoch", "candidate", "leaseMs"]) {
     damaged.push(JSON.stringify({ ...contents, [field]: undefined }));
     damaged.push(JSON.stringify({ ...contents, [field]: -1 }));
   }
   for (const text of damaged) {
-    await Deno.writeTextFile(place.path, text);
-    await assert.rejects(RingVoteFile.open(place.path, OWNER), VoteFileError, text);
-    assert.equal(await Deno.readTextFile(place.path), text);
+    await Deno.writeTextFile(state.path, text);
+    await assert.rejects(RingVoteFile.open(state.path, OWNER), VoteFileError, text);
+    assert.equal(await Deno.readTextFile(state.path), text);
   }
 });
 
-ioTest("what can't be read or written is told in one line", async () => {
-  using place = new VotePlace();
-  await Deno.mkdir(place.path, { recursive: true });
-  await assert.rejects(RingVoteFile.open(place.path, OWNER), VoteFileError);
-  await Deno.writeTextFile(`${place.path}/file`, "");
-  await assert.rejects(RingVoteFile.open(`${place.path}/file/vote.json`, OWNER), VoteFileError);
+ioTest("read and write errors are reported in one line", async () => {
+  using state = new StateFolder();
+  await Deno.mkdir(state.path, { recursive: true });
+  await assert.rejects(RingVoteFile.open(state.path, OWNER), VoteFileError);
+  await Deno.writeTextFile(`${state.path}/file`, "");
+  await assert.rejects(RingVoteFile.open(`${state.path}/file/vote.json`, OWNER), VoteFileError);
 });
 
-ioTest("a draft that a loss of power has left doesn't count", async () => {
-  using place = new VotePlace();
-  (await RingVoteFile.open(place.path, OWNER)).store({ epoch: 7, candidate: 1 });
-  await Deno.writeTextFile(place.path.replace("vote.json", ".vote.json.new"), "{");
-  assert.equal((await RingVoteFile.open(place.path, OWNER)).vote.epoch, 7);
+ioTest("a draft left by a power failure is ignored", async () => {
+  using state = new StateFolder();
+  (await RingVoteFile.open(state.path, OWNER)).store({ epoch: 7, candidate: 1 });
+  await Deno.writeTextFile(state.path.replace("vote.json", ".vote.json.new"), "{");
+  assert.equal((await RingVoteFile.open(state.path, OWNER)).vote.epoch, 7);
 });
 
 /** What `b6ae84b` writes: its field `ring` is the list. */
@@ -166,32 +169,32 @@ function releasedFile(ring: string, epoch: number, candidate: number): string {
   });
 }
 
-/** The same machines in another sequence. */
-const REORDERED = await ownerOf("a 1", "c 3", "b 2");
+/** The same machines in another order. */
+const REORDERED = await makeOwner("a 1", "c 3", "b 2");
 
-ioTest("a vote counts in another sequence of the machines, but for nobody there", async () => {
-  using place = new VotePlace();
-  (await RingVoteFile.open(place.path, OWNER)).store({ epoch: 7, candidate: 2 });
-  const reordered = await RingVoteFile.open(place.path, REORDERED);
+ioTest("a vote is kept when the machines are reordered, but for no candidate", async () => {
+  using state = new StateFolder();
+  (await RingVoteFile.open(state.path, OWNER)).store({ epoch: 7, candidate: 2 });
+  const reordered = await RingVoteFile.open(state.path, REORDERED);
   assert.deepEqual(reordered.vote, { epoch: 7, candidate: REORDERED.self });
   assert.equal(reordered.quarantineMs, 1500);
 });
 
 ioTest(
-  "a file of b6ae84b opens, whether the machines were put in another sequence or not",
+  "a file of b6ae84b opens, whether or not the machines were reordered",
   async () => {
-    using place = new VotePlace();
-    await Deno.mkdir(`${place}/deep`);
-    await Deno.writeTextFile(place.path, releasedFile(OWNER.list, 5, 2));
-    assert.deepEqual((await RingVoteFile.open(place.path, OWNER)).vote, { epoch: 5, candidate: 2 });
-    await Deno.writeTextFile(place.path, releasedFile(OWNER.list, 5, 2));
-    assert.equal((await RingVoteFile.open(place.path, REORDERED)).vote.epoch, 5);
+    using state = new StateFolder();
+    await Deno.mkdir(`${state}/deep`);
+    await Deno.writeTextFile(state.path, releasedFile(OWNER.list, 5, 2));
+    assert.deepEqual((await RingVoteFile.open(state.path, OWNER)).vote, { epoch: 5, candidate: 2 });
+    await Deno.writeTextFile(state.path, releasedFile(OWNER.list, 5, 2));
+    assert.equal((await RingVoteFile.open(state.path, REORDERED)).vote.epoch, 5);
   },
 );
 
-ioTest("in the usual place a vote is found by its ring, and there is one file for it", async () => {
-  using place = new VotePlace();
-  const folder = `${place}/deep`;
+ioTest("at the default path a vote is found by its ring, and kept in one file", async () => {
+  using state = new StateFolder();
+  const folder = `${state}/deep`;
   const open = (owner: VoteFileOwner) =>
     RingVoteFile.openUsual(owner, `${folder}/${owner.list}-${owner.node}.json`);
   const files = () => Array.from(Deno.readDirSync(folder), ({ name }) => name).sort();
@@ -202,12 +205,12 @@ ioTest("in the usual place a vote is found by its ring, and there is one file fo
   assert.deepEqual(files(), [`${REORDERED.list}-a.json`]);
 
   // The same node name in other rings, and other nodes.
-  const other = await ownerOf("a 11", "b 12", "c 13");
+  const other = await makeOwner("a 11", "b 12", "c 13");
   assert.equal((await open(other)).vote.epoch, 0);
   assert.equal((await open({ ...OWNER, node: "b-a" })).vote.epoch, 0);
   assert.equal(files().length, 3);
 
-  // It may be for this ring, in a sequence that nobody knows any more.
+  // It may be for this ring, in an order that is no longer known.
   await Deno.writeTextFile(
     `${folder}/0123456701234567-a.json`,
     releasedFile("0123456701234567", 9, 0),
@@ -219,16 +222,16 @@ ioTest("in the usual place a vote is found by its ring, and there is one file fo
 ioTest("with other machines, a node remembers its vote and its previous list", async () => {
   const changes = [
     FIVE,
-    await ownerOf("b 2", "a 1"),
-    await ownerOf("a 1"),
-    await ownerOf("a 11", "b 2", "c 3"),
-    { ...await ownerOf("a 11", "b 12", "c 13"), bound: OWNER.bound },
+    await makeOwner("b 2", "a 1"),
+    await makeOwner("a 1"),
+    await makeOwner("a 11", "b 2", "c 3"),
+    { ...await makeOwner("a 11", "b 12", "c 13"), bound: OWNER.bound },
   ];
   for (const owner of changes) {
     for (const isUsual of [true, false]) {
-      using place = new VotePlace();
+      using state = new StateFolder();
       const open = (owner: VoteFileOwner) =>
-        isUsual ? place.openUsual(owner) : RingVoteFile.open(place.path, owner);
+        isUsual ? state.openUsual(owner) : RingVoteFile.open(state.path, owner);
       const first = await open(OWNER);
       first.storeList(0, false);
       first.store({ epoch: 7, candidate: 2 });
@@ -247,45 +250,45 @@ ioTest("with other machines, a node remembers its vote and its previous list", a
 });
 
 ioTest("a list that the node has never used is forgotten", async () => {
-  using place = new VotePlace();
-  (await place.openUsual(OWNER)).storeList(0, false);
-  await place.openUsual(await ownerOf("a 1", "x 8", "y 9"));
-  assert.deepEqual((await place.openUsual(FIVE)).lists.previous, [THREE_LINES]);
-  assert.deepEqual((await place.openUsual(OWNER)).lists.previous, []);
+  using state = new StateFolder();
+  (await state.openUsual(OWNER)).storeList(0, false);
+  await state.openUsual(await makeOwner("a 1", "x 8", "y 9"));
+  assert.deepEqual((await state.openUsual(FIVE)).lists.previous, [THREE_LINES]);
+  assert.deepEqual((await state.openUsual(OWNER)).lists.previous, []);
 });
 
 ioTest("a ring at other addresses is a separate one, whose numbers begin higher", async () => {
-  using place = new VotePlace();
-  const first = await place.openUsual(OWNER);
+  using state = new StateFolder();
+  const first = await state.openUsual(OWNER);
   first.storeList(0, false);
   first.store({ epoch: 7, candidate: 2 });
-  const other = await place.openUsual(await ownerOf("a 11", "b 12", "c 13"));
+  const other = await state.openUsual(await makeOwner("a 11", "b 12", "c 13"));
   assert.deepEqual([other.lists.previous, other.lists.floor, other.quarantineMs], [[], 8, 0]);
   other.store({ epoch: 30, candidate: 0 });
-  const again = await place.openUsual(OWNER);
+  const again = await state.openUsual(OWNER);
   assert.deepEqual([again.vote, again.lists.floor], [{ epoch: 7, candidate: 2 }, 0]);
   assert.equal(again.otherFloor, 31);
 });
 
 ioTest("a renamed node continues above the numbers of the node that had its address", async () => {
-  using place = new VotePlace();
-  (await place.openUsual(OWNER)).store({ epoch: 7, candidate: 2 });
+  using state = new StateFolder();
+  (await state.openUsual(OWNER)).store({ epoch: 7, candidate: 2 });
   const machines = OWNER.machines.map(({ name, address }) => ({ name: `${name}2`, address }));
   const { ring, list } = await identifyRing(machines, 1500);
-  const renamed = await place.openUsual({ ...OWNER, ring, list, machines, node: "a2" });
+  const renamed = await state.openUsual({ ...OWNER, ring, list, machines, node: "a2" });
   assert.equal(renamed.lists.floor, 8);
 });
 
 ioTest("of the files that ac5d6a40 has left for two lists, the later one counts", async () => {
   for (const latest of [OWNER, FIVE]) {
-    using place = new VotePlace();
-    await Deno.mkdir(`${place}/deep`);
+    using state = new StateFolder();
+    await Deno.mkdir(`${state}/deep`);
     for (const owner of [OWNER, FIVE]) {
       const released = { ...JSON.parse(releasedFile(owner.list, 5, 2)), machines: owner.ring };
-      await Deno.writeTextFile(place.usualPath(owner), JSON.stringify(released));
-      if (owner !== latest) await Deno.utime(place.usualPath(owner), 1000, 1000);
+      await Deno.writeTextFile(state.usualPath(owner), JSON.stringify(released));
+      if (owner !== latest) await Deno.utime(state.usualPath(owner), 1000, 1000);
     }
-    const { previous, floor } = (await place.openUsual(FIVE)).lists;
+    const { previous, floor } = (await state.openUsual(FIVE)).lists;
     assert.deepEqual([previous, floor], latest === OWNER ? [[THREE_LINES], 6] : [[], 0]);
   }
 });
@@ -293,16 +296,16 @@ ioTest("of the files that ac5d6a40 has left for two lists, the later one counts"
 ioTest(
   "a removed machine is switched only if it isn't running, and then waits for the new list",
   async () => {
-    using place = new VotePlace();
+    using state = new StateFolder();
     const b = { ...OWNER, node: "b", self: 0, bound: "10.0.0.1:2" };
     for (const owner of [OWNER, b]) {
-      const file = await place.openUsual(owner);
+      const file = await state.openUsual(owner);
       file.storeList(0, false);
       file.store({ epoch: owner === b ? 9 : 7, candidate: 0 });
     }
-    const alone = await place.openUsual(await ownerOf("a 1"));
+    const alone = await state.openUsual(await makeOwner("a 1"));
     {
-      using _running = new VoteFileLock(place.usualPath(b), "b");
+      using _running = new VoteFileLock(state.usualPath(b), "b");
       assert.deepEqual(await alone.switchStopped(), []);
     }
     const [switched] = await alone.switchStopped();
@@ -312,31 +315,31 @@ ioTest(
       1500,
     ]);
     assert.deepEqual(await alone.switchStopped(), []);
-    const again = await place.openUsual(b);
+    const again = await state.openUsual(b);
     assert.deepEqual([again.lists.previous, again.vote.epoch], [[alone.lists.current], 9]);
   },
 );
 
 ioTest("the file of a node that still runs with its previous list isn't taken over", async () => {
-  using place = new VotePlace();
-  await place.openUsual(OWNER);
-  const moved = await ownerOf("a 11", "b 2", "c 3");
+  using state = new StateFolder();
+  await state.openUsual(OWNER);
+  const moved = await makeOwner("a 11", "b 2", "c 3");
   {
-    using _running = new VoteFileLock(place.usualPath(OWNER), "a");
-    await assert.rejects(place.openUsual(moved), /a is already running at another address/);
+    using _running = new VoteFileLock(state.usualPath(OWNER), "a");
+    await assert.rejects(state.openUsual(moved), /a is already running at another address/);
   }
-  await place.openUsual(moved);
+  await state.openUsual(moved);
 });
 
 ioTest(
   "a file of ac5d6a40 opens with other machines, and its list is found if they were added",
   async () => {
     const released = { ...JSON.parse(releasedFile(OWNER.list, 5, 2)), machines: OWNER.ring };
-    for (const owner of [FIVE, await ownerOf("a 1", "b 2")]) {
-      using place = new VotePlace();
-      await Deno.mkdir(`${place}/deep`);
-      await Deno.writeTextFile(place.usualPath(OWNER), JSON.stringify(released));
-      const { lists, warning } = await place.openUsual(owner);
+    for (const owner of [FIVE, await makeOwner("a 1", "b 2")]) {
+      using state = new StateFolder();
+      await Deno.mkdir(`${state}/deep`);
+      await Deno.writeTextFile(state.usualPath(OWNER), JSON.stringify(released));
+      const { lists, warning } = await state.openUsual(owner);
       assert.equal(lists.floor, 6);
       assert.deepEqual(lists.previous, owner === FIVE ? [THREE_LINES] : []);
       assert.equal(warning !== null, owner !== FIVE);
@@ -344,7 +347,7 @@ ioTest(
   },
 );
 
-ioTest("the usual place is below the folder for the state of programs", () => {
+ioTest("the default path is below the XDG state folder", () => {
   const path = defaultVotePath("0123", "a:b");
   assert.ok(path === null || /mpcomm.tokenring.0123-a%3Ab\.json$/.test(path), String(path));
 });

@@ -24,7 +24,7 @@ class Machine {
   }
 }
 
-Deno.test("a sleep is told once, with its length", () => {
+Deno.test("a sleep is reported once, with its length", () => {
   const machine = new Machine();
   machine.run(1234);
   assert.equal(machine.watch.sleptMs(), 0);
@@ -36,7 +36,7 @@ Deno.test("a sleep is told once, with its length", () => {
   }
 });
 
-Deno.test("a wall clock that was set ahead is no sleep, unless by so little that nobody can tell", () => {
+Deno.test("a wall clock that was set ahead is no sleep, unless the step is too small to distinguish", () => {
   const machine = new Machine();
   for (let i = 0; i < 20; i++) {
     machine.run(137);

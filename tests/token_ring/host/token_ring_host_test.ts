@@ -10,49 +10,49 @@ import { ioTest } from "../../permissions.ts";
 
 const LEASE_MS = 3000;
 
-/** A wish for the lock, and what was said about it. */
-class Wish implements LockListener {
-  readonly #told: string[] = [];
-  readonly #news = new News(() => `Told was: ${this.#told.join()}`);
+/** A lock request's listener, which records its events. */
+class RecordingListener implements LockListener {
+  readonly #received: string[] = [];
+  readonly #changed = new News(() => `Received: ${this.#received.join()}`);
   until = -Infinity;
   fence = 0;
 
   granted(fence: number, until: number): void {
     this.fence = fence;
     this.until = until;
-    this.#tell("granted");
+    this.#record("granted");
   }
 
   extended(until: number): void {
     assert.ok(until > this.until);
     this.until = until;
-    this.#tell("extended");
+    this.#record("extended");
   }
 
   lost(): void {
-    this.#tell("lost");
+    this.#record("lost");
   }
 
   refused(reason: string): void {
-    this.#tell(reason);
+    this.#record(reason);
   }
 
   busy(holder: string): void {
-    this.#tell(`busy ${holder}`);
+    this.#record(`busy ${holder}`);
   }
 
   quorum(hasQuorum: boolean): void {
-    this.#tell(`quorum ${hasQuorum}`);
+    this.#record(`quorum ${hasQuorum}`);
   }
 
-  /** Resolves when this was told. */
-  async hears(word: string): Promise<void> {
-    await this.#news.until(word, () => this.#told.includes(word));
+  /** Resolves when this event has arrived. */
+  async hears(event: string): Promise<void> {
+    await this.#changed.until(event, () => this.#received.includes(event));
   }
 
-  #tell(word: string): void {
-    this.#told.push(word);
-    this.#news.tell();
+  #record(event: string): void {
+    this.#received.push(event);
+    this.#changed.tell();
   }
 }
 
@@ -60,9 +60,9 @@ class Wish implements LockListener {
 class Nodes implements AsyncDisposable {
   readonly nodes: RingNode[] = [];
   readonly events: RingEvent[] = [];
-  /** How often a token came to one of them. */
+  /** How often a token arrived at one of them. */
   hops = 0;
-  readonly #news = new News(() => `There were ${this.hops} hops`);
+  readonly #changed = new News(() => `There were ${this.hops} hops`);
 
   private constructor(
     readonly folder: string,
@@ -92,16 +92,16 @@ class Nodes implements AsyncDisposable {
       onEvent: (event) => {
         this.events.push(event);
         if (event.type === "token") this.hops++;
-        this.#news.tell();
+        this.#changed.tell();
       },
     });
   }
 
   async until(test: () => boolean): Promise<void> {
-    await this.#news.until("such event", test);
+    await this.#changed.until("such event", test);
   }
 
-  /** Who asks a node from outside. */
+  /** Connects a client to a node. */
   async client(self: number, group?: number): Promise<RingClient> {
     const identity = await identifyRing(this.machines, LEASE_MS);
     const { name, address } = this.machines[self]!;
@@ -123,16 +123,18 @@ class Nodes implements AsyncDisposable {
 ioTest("three hosts make a ring, and its lock has one holder at a time", async () => {
   await using all = await Nodes.open(3);
   all.nodes[0]!.start();
-  const wishes = all.nodes.map(() => new Wish());
-  const handles = all.nodes.map((node, i) => node.lock(wishes[i]!));
+  const listeners = all.nodes.map(() => new RecordingListener());
+  const handles = all.nodes.map((node, i) => node.lock(listeners[i]!));
   const left = new Set([0, 1, 2]);
   let before = 0;
   while (left.size > 0) {
-    const i = await Promise.race([...left].map((i) => wishes[i]!.hears("granted").then(() => i)));
-    for (const other of left) if (other !== i) assert.equal(wishes[other]!.fence, 0);
-    assert.ok(wishes[i]!.fence > before);
-    assert.ok(wishes[i]!.until > performance.now());
-    before = wishes[i]!.fence;
+    const i = await Promise.race(
+      [...left].map((i) => listeners[i]!.hears("granted").then(() => i)),
+    );
+    for (const other of left) if (other !== i) assert.equal(listeners[other]!.fence, 0);
+    assert.ok(listeners[i]!.fence > before);
+    assert.ok(listeners[i]!.until > performance.now());
+    before = listeners[i]!.fence;
     left.delete(i);
     await handles[i]!.unlock();
   }
@@ -141,21 +143,21 @@ ioTest("three hosts make a ring, and its lock has one holder at a time", async (
 ioTest("a lease is extended as long as a majority answers, and lost afterwards", async () => {
   await using all = await Nodes.open(3);
   all.nodes[0]!.start();
-  const wish = new Wish();
-  all.nodes[0]!.lock(wish);
-  await wish.hears("extended");
+  const request = new RecordingListener();
+  all.nodes[0]!.lock(request);
+  await request.hears("extended");
   await Promise.all([all.nodes[1]!.leave(), all.nodes[2]!.leave()]);
-  await wish.hears("lost");
+  await request.hears("lost");
   // Late by what this busy machine needs, and never early.
-  assert.ok(performance.now() >= wish.until);
+  assert.ok(performance.now() >= request.until);
 });
 
 ioTest(
-  "from outside the lock is got in the client's own time, also where nobody has made the token",
+  "a client's grant is on its own clock, and its request starts the ring if necessary",
   async () => {
     await using all = await Nodes.open(3);
-    const first = new Wish();
-    const second = new Wish();
+    const first = new RecordingListener();
+    const second = new RecordingListener();
     const client = await all.client(1);
     const handle = client.lock(first);
     await first.hears("granted");
@@ -175,12 +177,12 @@ ioTest(
 );
 
 ioTest(
-  "a client whose connection breaks has the lock until the end that it was told of",
+  "a client whose connection breaks keeps the lock until the last expiry it was sent",
   async () => {
     await using all = await Nodes.open(1);
     all.nodes[0]!.start();
-    const first = new Wish();
-    const second = new Wish();
+    const first = new RecordingListener();
+    const second = new RecordingListener();
     const client = await all.client(0);
     client.lock(first);
     await first.hears("granted");
@@ -205,14 +207,14 @@ ioTest("a client that is silent for longer than a lease loses the lock", async (
     if (type === "lost") break;
   }
   assert.deepEqual([replies[0], replies.at(-1)], ["granted", "lost"]);
-  const wish = new Wish();
-  const handle = all.nodes[0]!.lock(wish);
-  await wish.hears("granted");
+  const request = new RecordingListener();
+  const handle = all.nodes[0]!.lock(request);
+  await request.hears("granted");
   await handle.unlock();
   connection.close();
 });
 
-ioTest("a token that flies goes over connections, and hardly a datagram is left", async () => {
+ioTest("a fast token goes over connections, with hardly any datagrams", async () => {
   await using all = await Nodes.open(3, 0);
   all.nodes[0]!.start();
   const sent = (): number => all.nodes.reduce((sum, { counts }) => sum + counts.datagrams, 0);
@@ -226,7 +228,7 @@ ioTest("a token that flies goes over connections, and hardly a datagram is left"
 });
 
 ioTest(
-  "a connection that brings nonsense, or belongs to another ring, brings no tokens",
+  "a connection that sends malformed data or belongs to another ring delivers no tokens",
   async () => {
     await using all = await Nodes.open(2);
     const from = all.machines[0]!.name;
@@ -248,7 +250,7 @@ ioTest(
   },
 );
 
-ioTest("of two connections from one node only the later brings tokens", async () => {
+ioTest("of two connections from one node only the later delivers tokens", async () => {
   await using all = await Nodes.open(2);
   const from = all.machines[0]!.name;
   const { name: node, address } = all.machines[1]!;
@@ -257,7 +259,7 @@ ioTest("of two connections from one node only the later brings tokens", async ()
   for (const connection of connections) {
     await connection.send({ type: "tokens", from, group, node });
   }
-  // Which of them is the later one is the node's to see.
+  // The node decides which one is later.
   assert.equal(
     await Promise.race(connections.map((connection) => connection.receive())),
     undefined,
@@ -265,12 +267,12 @@ ioTest("of two connections from one node only the later brings tokens", async ()
   for (const connection of connections) connection.close();
 });
 
-ioTest("who asks for another node or ring is refused", async () => {
+ioTest("a request for another node or ring is refused", async () => {
   await using all = await Nodes.open(1);
-  const wish = new Wish();
+  const request = new RecordingListener();
   const client = await all.client(0, 7);
-  client.lock(wish);
-  await wish.hears("n0 is in another ring: it has another machines file, or another --lease");
+  client.lock(request);
+  await request.hears("n0 is in another ring: it has another machines file, or another --lease");
   await assert.rejects((await all.client(0, 7)).status(), /another machines file/);
   client.close();
   const connection = await connectTcp("node", all.machines[0]!.address);
@@ -282,7 +284,7 @@ ioTest("who asks for another node or ring is refused", async () => {
   connection.close();
 });
 
-ioTest("nonsense on the control port ends the connection and nothing else", async () => {
+ioTest("malformed input on the control port only closes that connection", async () => {
   await using all = await Nodes.open(1);
   all.nodes[0]!.start();
   for (const nonsense of [{}, 7, "lock", { type: "lock" }, { type: "lock", group: -1, node: "" }]) {
@@ -293,35 +295,35 @@ ioTest("nonsense on the control port ends the connection and nothing else", asyn
     assert.equal(await connection.receive(), undefined);
     connection.close();
   }
-  const wish = new Wish();
-  const handle = all.nodes[0]!.lock(wish);
-  await wish.hears("granted");
+  const request = new RecordingListener();
+  const handle = all.nodes[0]!.lock(request);
+  await request.hears("granted");
   await handle.unlock();
 });
 
-ioTest("datagrams that make no sense are counted, and do nothing else", async () => {
+ioTest("malformed datagrams are counted, and have no other effect", async () => {
   await using all = await Nodes.open(2);
   all.nodes[0]!.start();
-  const stranger = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: 0 });
+  const outsider = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: 0 });
   const { host: hostname, port } = all.machines[0]!.address;
   for (const bytes of [[], [0x96], [0x91, 1], [0xc1, 0xff, 0]]) {
-    await stranger.send(Uint8Array.from(bytes), { transport: "udp", hostname, port });
+    await outsider.send(Uint8Array.from(bytes), { transport: "udp", hostname, port });
   }
-  stranger.close();
-  const wish = new Wish();
-  const handle = all.nodes[0]!.lock(wish);
-  await wish.hears("granted");
+  outsider.close();
+  const request = new RecordingListener();
+  const handle = all.nodes[0]!.lock(request);
+  await request.hears("granted");
   assert.equal(all.nodes[0]!.status.malformed, 4);
   await handle.unlock();
 });
 
-ioTest("an address that is taken is told apart from other failures", async () => {
+ioTest("an address in use is distinguished from other failures", async () => {
   await using all = await Nodes.open(1);
   await assert.rejects(all.openNode(0), (error) => isTaken(error));
   assert.ok(!isTaken(new Error("something else")));
 });
 
-Deno.test("a ring is named by its machines, and a list by its sequence, spelling and lease", async () => {
+Deno.test("a ring is identified by its machines, and a list by its order, notation and lease", async () => {
   const machine = (name: string, host: string) => ({ name, address: { host, port: 7001 } });
   const a = machine("a", "Alpha");
   const b = machine("b", "::1");

@@ -9,7 +9,7 @@ function acceptor(vote = NO_VOTE, isQuarantined = false): Acceptor {
   return new Acceptor(LEASE_MS, vote, isQuarantined, 0);
 }
 
-Deno.test("a node votes once in an epoch, and says the same again when it is asked again", () => {
+Deno.test("a node votes once in an epoch, and repeats that vote when asked again", () => {
   const node = acceptor();
   assert.deepEqual(node.cast(1, 3, 0), { epoch: 1, candidate: 3 });
   assert.equal(node.mayVote(1, 4, 0), false);
@@ -17,7 +17,7 @@ Deno.test("a node votes once in an epoch, and says the same again when it is ask
   assert.deepEqual(node.vote, { epoch: 1, candidate: 3 });
 });
 
-Deno.test("a node votes in no epoch below one that it has voted in, or heard of", () => {
+Deno.test("a node never votes in an epoch below one that it has voted in or seen", () => {
   const node = acceptor();
   node.cast(5, 1, 0);
   assert.equal(node.mayVote(4, 1, 0), false);
@@ -37,7 +37,7 @@ Deno.test("a vote that was kept over a restart counts", () => {
   assert.equal(node.mayVote(7, 2, 0), true);
 });
 
-Deno.test("a node that supports a token votes for nobody until the lease is over", () => {
+Deno.test("a node that supports a token doesn't vote until the lease has expired", () => {
   const node = acceptor();
   node.support(1, false, 100);
   assert.equal(node.mayVote(2, 0, 1099), false);
@@ -54,7 +54,7 @@ Deno.test("a late request for support doesn't shorten what was promised", () => 
   assert.equal(node.supportsUntil, 1100);
 });
 
-Deno.test("a node takes back what it has promised to itself, and not what it has to others", () => {
+Deno.test("a node can withdraw its support for itself, but not for others", () => {
   const node = acceptor();
   node.support(1, false, 100);
   node.support(1, true, 500);
@@ -63,7 +63,7 @@ Deno.test("a node takes back what it has promised to itself, and not what it has
   assert.equal(node.supportsUntil, 1100);
 });
 
-Deno.test("a process after one that was killed votes for nobody for the time of a lease", () => {
+Deno.test("the successor of a killed process doesn't vote for one lease", () => {
   const node = acceptor({ epoch: 3, candidate: 1 }, true);
   assert.equal(node.mayVote(4, 0, 999), false);
   assert.equal(node.mayVote(3, 1, 999), false, "not even as before");
@@ -78,13 +78,13 @@ Deno.test("releasing its own lease doesn't end a node's quarantine", () => {
   assert.equal(node.mayVote(1, 0, 999), false);
 });
 
-Deno.test("a vote that may not be cast is a mistake of the caller", () => {
+Deno.test("casting a forbidden vote is a bug in the caller", () => {
   const node = acceptor({ epoch: 3, candidate: 1 });
   assert.throws(() => node.cast(3, 2, 0), /only cast when it is allowed/);
   assert.throws(() => node.cast(2, 1, 0), /only cast when it is allowed/);
 });
 
-/** What may come to an acceptor. */
+/** Arbitrary inputs to an acceptor. */
 const steps = fc.array(
   fc.record({
     afterMs: fc.integer({ min: 0, max: 700 }),
@@ -95,7 +95,7 @@ const steps = fc.array(
   { maxLength: 60 },
 );
 
-Deno.test("whatever comes, votes only go up, one an epoch, and none within a lease", () => {
+Deno.test("for any inputs, votes only increase, with one per epoch and none during a lease", () => {
   fc.assert(fc.property(steps, (all) => {
     const node = acceptor();
     const votes = new Map<number, number>();

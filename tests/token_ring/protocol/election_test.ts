@@ -36,7 +36,7 @@ function refusal(epoch: number, promised: number, waitMs: number): Refuse {
   return { type: "refuse", epoch, promised, waitMs };
 }
 
-/** Has a node ask for pre-votes, and get them. Returns the epoch that it then proposes. */
+/** Makes a node ask for pre-votes and get them. Returns the epoch that it then proposes. */
 function proposed(one: Election, now: number): number | null | undefined {
   assert.equal(one.advance(NOTHING, 0, now)?.epoch, null);
   for (const node of [1, 2]) one.refused(node, refusal(1, 0, 0), now);
@@ -64,7 +64,7 @@ Deno.test("the answers to a pre-vote tell the candidate which epoch to ask for",
   assert.equal(one.advance(NOTHING, 0, now)?.epoch, 9);
 });
 
-Deno.test("a node that has just seen the token gives a pre-vote only to one that knows better", () => {
+Deno.test("a node that has just seen the token gives a pre-vote only to a better-informed candidate", () => {
   const { election: one } = election(4);
   one.sign(100);
   assert.equal(one.preVoteWaitMs(false, 100), times.freshMs);
@@ -72,20 +72,20 @@ Deno.test("a node that has just seen the token gives a pre-vote only to one that
   assert.equal(one.preVoteWaitMs(false, 100 + times.freshMs), 0);
 });
 
-Deno.test("who is started where no token is known campaigns at once, in the first epoch", () => {
+Deno.test("a node started without a known token campaigns immediately, in the first epoch", () => {
   const { election: one } = election();
   one.start(50);
   assert.equal(one.deadline, 50);
   assert.equal(one.advance(NOTHING, 0, 50)?.epoch, 1);
 });
 
-Deno.test("who knows of an earlier epoch, and has seen no sign of it, campaigns at once in the next", () => {
+Deno.test("a node with an earlier epoch and no heartbeat campaigns immediately, in the next epoch", () => {
   const { election: one } = election(4);
   one.start(50);
   assert.equal(proposed(one, 50), 5);
 });
 
-Deno.test("who has seen a sign of the token waits for the next one, started or not", () => {
+Deno.test("a node that has seen a heartbeat waits for the next one, started or not", () => {
   const { election: one } = election(4);
   one.sign(10);
   one.start(50);
@@ -93,7 +93,7 @@ Deno.test("who has seen a sign of the token waits for the next one, started or n
   assert.equal(one.advance(NOTHING, 0, 10 + times.lossMs - 1), null);
 });
 
-Deno.test("each sign of the token puts a campaign off, and nodes wait for different times", () => {
+Deno.test("each heartbeat postpones the campaign, and nodes have different timeouts", () => {
   const deadlines = [1, 2, 3, 4, 5].map((seed) => {
     const { election: one } = election(4, seed);
     one.sign(700);
@@ -105,7 +105,7 @@ Deno.test("each sign of the token puts a campaign off, and nodes wait for differ
   assert.equal(new Set(deadlines).size, deadlines.length);
 });
 
-Deno.test("while a sign is fresh, a candidate that knows less gets no vote", () => {
+Deno.test("shortly after a heartbeat, a candidate with an older token gets no vote", () => {
   const { election: one } = election();
   one.sign(100);
   assert.deepEqual(one.refusal(1, 1, true, 100), { promised: 0, waitMs: times.freshMs });
@@ -133,7 +133,7 @@ Deno.test("a vote for another epoch, or twice by one node, makes no majority", (
   assert.equal(one.result(1), null);
 });
 
-Deno.test("votes that came before a sign of the token don't count after it", () => {
+Deno.test("votes received before a heartbeat don't count after it", () => {
   const one = candidate();
   one.promised(1, promise(1), 1);
   one.sign(1);
@@ -170,18 +170,18 @@ Deno.test("the same epoch is asked for again, after pauses, and only of those wh
   assert.ok(new Set(pauses).size > 5, "two candidates don't go on disturbing each other");
 });
 
-Deno.test("before its time comes it asks nobody", () => {
+Deno.test("a node sends no requests before its deadline", () => {
   const one = candidate();
   assert.equal(one.advance(NOTHING, 0, one.deadline - 1), null);
 });
 
-Deno.test("who is told of a higher epoch asks for one above that", () => {
+Deno.test("a candidate that learns of a higher epoch asks for one above that", () => {
   const one = candidate();
   one.refused(1, refusal(1, 6, 0), 1);
   assert.equal(proposed(one, one.deadline), 7);
 });
 
-Deno.test("who is told how long a supporter waits asks then, and not later than it would have", () => {
+Deno.test("a candidate retries when a supporter's wait ends, and no later than it would have", () => {
   const one = candidate();
   const planned = one.deadline;
   one.refused(1, refusal(1, 0, 5), 2);
@@ -199,17 +199,17 @@ Deno.test("a refusal of another epoch changes nothing", () => {
   assert.equal(one.advance(NOTHING, 0, planned)?.epoch, 1);
 });
 
-Deno.test("who supports a token doesn't campaign until that has run out", () => {
+Deno.test("a node that supports a token doesn't campaign until its support has expired", () => {
   const { election: one, acceptor } = election(4);
   const now = one.deadline;
   acceptor.support(4, false, now - 10);
   assert.equal(one.advance(NOTHING, 0, now), null);
-  // Not just then, when all others might do so.
+  // Not exactly then, when all others might campaign too.
   assert.ok(one.deadline > now - 10 + LEASE_MS && one.deadline <= now - 10 + LEASE_MS * 1.1);
   assert.equal(proposed(one, one.deadline), 5);
 });
 
-Deno.test("a token that is known to be dead is made again at once, above the epoch that killed it", () => {
+Deno.test("a superseded token is replaced immediately, above the epoch that superseded it", () => {
   const { election: one } = election(4);
   one.sign(100);
   one.challenged(9, 150);
@@ -217,7 +217,7 @@ Deno.test("a token that is known to be dead is made again at once, above the epo
   assert.equal(proposed(one, 150), 10);
 });
 
-Deno.test("who has voted for somebody gives him time, less than the token would have", () => {
+Deno.test("a voter gives its candidate less time than the election timeout", () => {
   const { election: one, acceptor } = election(4);
   acceptor.cast(5, 3, 200);
   one.voted(200);
@@ -235,7 +235,7 @@ Deno.test("after the last epoch there are no more, and no deadline", () => {
   assert.equal(over.deadline, Infinity);
 });
 
-Deno.test("a node that votes twice counts once, as what it was at last", () => {
+Deno.test("a node that votes twice counts once, with its latest incarnation", () => {
   const campaign = new Campaign(4, { epoch: 3, sequence: 10 }, 2, 0);
   campaign.voted(1, promise(4, 11));
   campaign.voted(1, promise(4, 12));
@@ -243,7 +243,7 @@ Deno.test("a node that votes twice counts once, as what it was at last", () => {
   assert.deepEqual(campaign.voters, [{ node: 1, incarnation: 12, next: null }]);
 });
 
-Deno.test("the new token goes on from the highest sequence and view that anybody knows", () => {
+Deno.test("the new token continues from the highest sequence and view that any voter has seen", () => {
   const campaign = new Campaign(4, { epoch: 3, sequence: 10 }, 2, 0);
   assert.deepEqual([campaign.sequence, campaign.viewNumber], [10, 2]);
   campaign.voted(1, promise(4, 11, { epoch: 3, sequence: 15 }, 1));
@@ -252,7 +252,7 @@ Deno.test("the new token goes on from the highest sequence and view that anybody
   assert.deepEqual([campaign.sequence, campaign.viewNumber], [90, 7]);
 });
 
-Deno.test("voters keep what they wish for", () => {
+Deno.test("voters keep their preferred successors", () => {
   const campaign = new Campaign(1, NOTHING, 0, 0);
   campaign.voted(2, { ...promise(1, 5), next: 0 });
   assert.deepEqual(campaign.voters, [{ node: 2, incarnation: 5, next: 0 }]);

@@ -4,10 +4,10 @@ import { Lease } from "../../../src/token_ring/protocol/lease.ts";
 import { MAX_DRIFT } from "../../../src/token_ring/protocol/ring_options.ts";
 
 const LEASE_MS = 1000;
-/** What is left of it by the holder's clock. */
+/** The part of the lease that the holder relies on. */
 const SPAN_MS = LEASE_MS * (1 - MAX_DRIFT);
 
-Deno.test("a lease begins when a majority supports it, and counts from when the question left", () => {
+Deno.test("a lease starts when a majority supports it, and counts from when the request was sent", () => {
   const lease = new Lease(LEASE_MS, 5);
   assert.equal(lease.supported(1, 0, 100), false);
   assert.equal(lease.supported(1, 3, 100), false);
@@ -42,7 +42,7 @@ Deno.test("an answer that comes late, after a newer one, changes nothing", () =>
   assert.equal(lease.until(1), 200 + SPAN_MS);
 });
 
-Deno.test("an answer that makes the lease no longer says so", () => {
+Deno.test("an answer that doesn't extend the lease returns false", () => {
   const lease = new Lease(LEASE_MS, 3);
   lease.supported(1, 0, 200);
   assert.equal(lease.supported(1, 1, 200), true);
@@ -51,7 +51,7 @@ Deno.test("an answer that makes the lease no longer says so", () => {
   assert.equal(lease.supported(1, 0, 300), true);
 });
 
-Deno.test("support of one epoch is none of another", () => {
+Deno.test("support for one epoch doesn't count for another", () => {
   const lease = new Lease(LEASE_MS, 3);
   lease.supported(1, 0, 100);
   lease.supported(1, 1, 100);
@@ -70,7 +70,7 @@ Deno.test("a lease that was ended is over", () => {
   assert.equal(lease.until(1), -Infinity);
 });
 
-Deno.test("a sleep of the machine counts, and what was asked before it doesn't", () => {
+Deno.test("a sleep shortens the lease, and requests from before it don't count", () => {
   const lease = new Lease(LEASE_MS, 3);
   for (const node of [0, 1]) lease.supported(1, node, 100);
   lease.slept(300, 200);

@@ -67,14 +67,14 @@ Deno.test("a late node joins a ring that a majority runs, but doesn't trust fewe
   assert.deepEqual([change.wait, change.floor], [null, 6]);
 });
 
-Deno.test("a node neither reports nor goes on while an earlier process's support may last", () => {
+Deno.test("a node neither reports nor continues while an earlier process's support may last", () => {
   const { change, said, report } = node({ previous: [THREE] }, true);
   const query = { type: "query", incarnation: 5, isChanging: true } as const;
   report(1);
   change.queried(1, query, LEASE_MS - 1);
   assert.deepEqual([change.wait, said], [{ reason: "other-nodes", nodes: [] }, []]);
   change.queried(1, query, LEASE_MS);
-  // It stores that it has used the list before anybody relies on that.
+  // It stores that it has used the list before another node depends on that.
   assert.deepEqual(said.map((each) => "type" in each ? each.type : each), [
     [0, false],
     "report",

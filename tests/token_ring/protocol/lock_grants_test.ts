@@ -26,7 +26,7 @@ const TOKEN: Token = {
   view: { number: 1, members: [] },
 };
 
-/** The lock at a node, and what it tells its host. */
+/** The lock at a node, and its outputs. */
 function lockAtNode(): { grants: LockGrants; told: unknown[][] } {
   const told: unknown[][] = [];
   const tell = (what: string) => (...words: unknown[]) => void told.push([what, ...words]);
@@ -51,7 +51,7 @@ function support(grants: LockGrants, sentAt: number): void {
   for (const node of [0, 1]) grants.supported(TOKEN.epoch, node, sentAt);
 }
 
-Deno.test("a grant needs so much of a lease that its user hears of the end in time", () => {
+Deno.test("a grant needs enough lease for its user to be warned of the expiry", () => {
   const { grants, told } = lockAtNode();
   grants.queue.add(7);
   assert.deepEqual([grants.isWanted, grants.isDue], [true, false], "the token hasn't come");
@@ -86,7 +86,7 @@ Deno.test("more support extends the grant in use, and without it the grant is lo
   assert.deepEqual([grants.isInUse, grants.fence, grants.deadline], [false, null, Infinity]);
 });
 
-Deno.test("who lets the lock go had it, and who withdraws hadn't", () => {
+Deno.test("releasing returns whether the request held the lock", () => {
   const { grants, told } = lockAtNode();
   for (const request of [1, 2, 3]) grants.queue.add(request);
   grants.queue.serveAll();
@@ -119,14 +119,14 @@ function queueOf(...requests: number[]): LockQueue {
   return queue;
 }
 
-Deno.test("nobody is served before the token comes", () => {
+Deno.test("no request is served before the token arrives", () => {
   const queue = queueOf(1, 2);
   assert.equal(queue.next, null);
   assert.equal(queue.isEmpty, false);
   assert.equal(queue.size, 2);
 });
 
-Deno.test("all that wait when the token comes are served in their order, and no later ones", () => {
+Deno.test("the requests waiting when the token arrives are served in order, and later ones aren't", () => {
   const queue = queueOf(1, 2);
   queue.serveAll();
   queue.add(3);
@@ -151,7 +151,7 @@ Deno.test("a request that is withdrawn makes room for none that came later", () 
   assert.ok(queue.isEmpty);
 });
 
-Deno.test("to withdraw a later request takes nobody's turn away", () => {
+Deno.test("withdrawing a later request takes no other request's turn away", () => {
   const queue = queueOf(1, 2);
   queue.serveAll();
   queue.add(3);
@@ -160,7 +160,7 @@ Deno.test("to withdraw a later request takes nobody's turn away", () => {
   assert.deepEqual([queue.take(), queue.take(), queue.next], [1, 2, null]);
 });
 
-Deno.test("after it was cleared nobody waits, and no turn is left over", () => {
+Deno.test("after clearing, no request waits and no turn is left over", () => {
   const queue = queueOf(1, 2);
   queue.serveAll();
   queue.add(3);
@@ -170,7 +170,7 @@ Deno.test("after it was cleared nobody waits, and no turn is left over", () => {
   assert.deepEqual([queue.size, queue.next], [1, null]);
 });
 
-Deno.test("whatever is asked and withdrawn, each visit serves those who waited at its beginning", () => {
+Deno.test("for any requests and withdrawals, each visit serves those that were waiting at its start", () => {
   const steps = fc.array(fc.constantFrom("add", "remove", "take", "visit"), { maxLength: 60 });
   fc.assert(fc.property(steps, fc.infiniteStream(fc.nat()), (all, picks) => {
     const queue = new LockQueue();

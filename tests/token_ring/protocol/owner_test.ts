@@ -4,7 +4,7 @@ import { ringTimes } from "../../../src/token_ring/protocol/ring_options.ts";
 
 const TIMES = ringTimes(1500);
 
-Deno.test("the first sign comes soon after the token, and then one comes now and then", () => {
+Deno.test("the first heartbeat soon follows the token's arrival, and the next ones are periodic", () => {
   const signs = new OwnerSigns(TIMES);
   assert.equal(signs.at, Infinity, "there is no token");
   signs.heard(0);
@@ -14,7 +14,7 @@ Deno.test("the first sign comes soon after the token, and then one comes now and
   assert.equal(signs.at, 400 + TIMES.renewMs);
 });
 
-Deno.test("however fast the token goes round, somebody gives a sign in time", () => {
+Deno.test("however fast the token circulates, some node sends a heartbeat in time", () => {
   const signs = new OwnerSigns(TIMES);
   signs.given(false, 0);
   for (let now = 0; now < TIMES.renewMs; now += 10) {
@@ -25,7 +25,7 @@ Deno.test("however fast the token goes round, somebody gives a sign in time", ()
   assert.equal(signs.at, 2 * TIMES.renewMs, "that is overdue");
 });
 
-Deno.test("a lease is asked for at once, then often, and now and then once there is enough", () => {
+Deno.test("a lease is requested immediately, then frequently, and periodically once there is enough", () => {
   const signs = new OwnerSigns(TIMES);
   signs.came(1000);
   signs.leaseNeeded(0, 1000);

@@ -6,13 +6,13 @@ import { effort } from "../../effort.ts";
 import { assertServed, epochsOf, hold, LEASE_MS, REPAIR_MS, startedRing } from "./started_ring.ts";
 import { HOP_MS, VirtualRing } from "./virtual_ring.ts";
 
-/** Lets nothing pass from one part to the others, either way. */
+/** Cuts all links between one part and the others, in both directions. */
 function split(ring: VirtualRing, ...parts: readonly (readonly ProcessId[])[]): void {
   const partOf = (node: ProcessId) => parts.findIndex((part) => part.includes(node));
   ring.fate = (from, to) => partOf(from) === partOf(to) ? [HOP_MS] : [];
 }
 
-/** Lets nothing pass on single ways. */
+/** Cuts single links in one direction. */
 function cut(ring: VirtualRing, isCut: (from: ProcessId, to: ProcessId) => boolean): void {
   ring.fate = (from, to) => isCut(from, to) ? [] : [HOP_MS];
 }
@@ -21,7 +21,7 @@ function heal(ring: VirtualRing): void {
   ring.fate = () => [HOP_MS];
 }
 
-Deno.test("of two parts, the larger one serves, and the smaller says that it can't", () => {
+Deno.test("in a partition, the larger part grants the lock, and the smaller reports no quorum", () => {
   for (const small of [[0, 1], [1, 3], [2, 4], [4]]) {
     const ring = startedRing(5);
     const large = [0, 1, 2, 3, 4].filter((node) => !small.includes(node));
@@ -55,7 +55,7 @@ Deno.test("candidates without a majority use up hardly any epochs, however long 
   ring.runUntil(() => ring.owners.length === 1, REPAIR_MS);
 });
 
-Deno.test("where no part is a majority, nobody is served; afterwards all are", () => {
+Deno.test("without a majority in any part no request is served; after healing all are", () => {
   const ring = startedRing(5);
   split(ring, [0, 1], [2, 3], [4]);
   ring.run(LEASE_MS);
@@ -69,12 +69,12 @@ Deno.test("where no part is a majority, nobody is served; afterwards all are", (
   assert.equal(ring.owners.length, 1);
 });
 
-Deno.test("a node that can send and hears nothing doesn't disturb the others", () => {
+Deno.test("a node that can send but not receive doesn't disturb the others", () => {
   for (const deaf of [0, 2, 4]) {
     const ring = startedRing(5);
     cut(ring, (_from, to) => to === deaf);
     const others = ring.running.filter((node) => node !== deaf);
-    ring.run(REPAIR_MS); // The token is made again without it.
+    ring.run(REPAIR_MS); // The token is recreated without it.
     const before = epochsOf(ring).length;
     ring.run(20_000);
     assertServed(ring, others, 200);
@@ -112,7 +112,7 @@ Deno.test("a candidate of an earlier version that hears nothing delays the other
   assert.ok(ring.isGranted(1, request));
 });
 
-Deno.test("an owner of an earlier version that nobody answers doesn't keep the lock from others", () => {
+Deno.test("an unanswered owner of an earlier version doesn't keep the lock from others", () => {
   const ring = startedRing(3);
   const { view } = ring.ring(0).status;
   ring.kill(0);
@@ -163,7 +163,7 @@ Deno.test("a node has a quorum only while a majority answers it, wherever the to
   }
 });
 
-Deno.test("a newcomer that can send and hears nothing isn't taken into the view", () => {
+Deno.test("a joiner that can send but not receive isn't added to the view", () => {
   const ring = new VirtualRing({ size: 5, paceMs: 100, absent: [3] });
   cut(ring, (_from, to) => to === 3);
   ring.start(0);
@@ -175,7 +175,7 @@ Deno.test("a newcomer that can send and hears nothing isn't taken into the view"
   assert.equal(epochsOf(ring).length, 1, "the token is never lost to it");
 });
 
-Deno.test("a node that hears everything and can't send is bridged, and comes back", () => {
+Deno.test("a node that can receive but not send is bypassed, and comes back", () => {
   const ring = startedRing(5);
   cut(ring, (from) => from === 2);
   assertServed(ring, [0, 1, 3, 4], 2 * REPAIR_MS);
@@ -190,7 +190,7 @@ Deno.test("a node that hears everything and can't send is bridged, and comes bac
   assertServed(ring, ring.running, REPAIR_MS);
 });
 
-Deno.test("while one way alone is cut, everybody is served again and again", () => {
+Deno.test("while one direction of a link is cut, all nodes are served repeatedly", () => {
   for (const [sender, receiver] of [[1, 2], [2, 1], [4, 0], [0, 3]] as const) {
     const ring = startedRing(5);
     cut(ring, (from, to) => from === sender && to === receiver);
@@ -198,13 +198,13 @@ Deno.test("while one way alone is cut, everybody is served again and again", () 
   }
 });
 
-Deno.test("while two nodes don't hear each other, everybody is served again and again", () => {
+Deno.test("while two nodes can't reach each other, all nodes are served repeatedly", () => {
   const ring = startedRing(5);
   cut(ring, (from, to) => from + to === 3 && from * to === 2);
   for (let round = 0; round < 3; round++) assertServed(ring, ring.running, 3 * REPAIR_MS);
 });
 
-Deno.test("a holder that a majority hears, and that hears nobody, loses the lock in time", () => {
+Deno.test("a holder that reaches a majority but receives nothing loses the lock in time", () => {
   const ring = startedRing(5);
   hold(ring, 0);
   ring.run(1000);
@@ -212,7 +212,7 @@ Deno.test("a holder that a majority hears, and that hears nobody, loses the lock
   const since = ring.now;
   ring.lock(2, 1);
   ring.runUntil(() => ring.of("lost", 0).length === 1, LEASE_MS);
-  // Until then it said that it has the lock, and they promised not to vote.
+  // Until then it kept renewing, and the others promised not to vote.
   ring.runUntil(() => ring.of("granted", 2).length === 1, 2 * REPAIR_MS);
   assert.ok(ring.now - since <= 2 * REPAIR_MS);
 });
@@ -240,7 +240,7 @@ Deno.test("all nodes are killed and started again at once: there is one token so
   }
 });
 
-Deno.test("a node that is paused for long, and goes on, spoils nothing and is served", () => {
+Deno.test("a node that resumes after a long pause does no harm and is served", () => {
   for (const pauseMs of [300, 1000, 2000, 10_000]) {
     const ring = startedRing(5);
     ring.runUntil(() => ring.owners[0] === 2);
@@ -253,7 +253,7 @@ Deno.test("a node that is paused for long, and goes on, spoils nothing and is se
   }
 });
 
-Deno.test("all nodes stand still for longer than the lease, and go on", () => {
+Deno.test("all nodes are paused for longer than the lease, and resume", () => {
   const ring = startedRing(5);
   ring.lock(1, 10);
   ring.lock(3, 10);
@@ -273,7 +273,7 @@ Deno.test("clocks that differ by a hundredth, and are set differently, change no
   ring.run(10_000);
   assert.deepEqual(ring.of("lost"), []);
   ring.kill(1);
-  assertServed(ring, ring.running, REPAIR_MS); // The world looks at the holder's clock.
+  assertServed(ring, ring.running, REPAIR_MS); // The virtual ring checks by the holder's clock.
 });
 
 /** A fault, and how long it lasts. */
@@ -287,7 +287,7 @@ const faults = fc.array(
   { minLength: 1, maxLength: 12 },
 );
 
-Deno.test("whatever happens, nobody has the lock beside another, and in the end all are served", () => {
+Deno.test("under any faults the lock is exclusive, and in the end all nodes are served", () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 1e6 }), faults, (seed, all) => {
       const ring = startedRing(5, 50, { seed });
@@ -319,7 +319,7 @@ Deno.test("whatever happens, nobody has the lock beside another, and in the end 
         }
       }
       heal(ring);
-      ring.run(1000); // Who is leaving has left.
+      ring.run(1000); // Nodes that were leaving have left.
       for (const each of absent) if (!ring.running.includes(each)) ring.boot(each);
       assertServed(ring, ring.running, 12 * 2500 + 3 * REPAIR_MS);
       ring.run(3000);
@@ -329,7 +329,7 @@ Deno.test("whatever happens, nobody has the lock beside another, and in the end 
   );
 });
 
-Deno.test("a promise that is led to another candidate makes no second token", () => {
+Deno.test("a promise redirected to another candidate creates no second token", () => {
   for (let seed = 1; seed <= 20; seed++) {
     const ring = new VirtualRing({ size: 3, seed });
     const promises: { to: ProcessId; message: RingMessage }[] = [];

@@ -3,13 +3,13 @@ import { begunRing, epochsOf } from "./started_ring.ts";
 import { VirtualRing } from "./virtual_ring.ts";
 
 for (const size of [1, 2, 5, 20, 64]) {
-  Deno.test(`an idle ring of ${size} says little`, () => {
+  Deno.test(`an idle ring of ${size} sends little`, () => {
     const ring = begunRing({ size });
     ring.run(3000);
     const before = ring.datagrams;
     ring.run(20_000);
     const perSecond = (ring.datagrams - before) / 20;
-    // A hop and its acknowledgement, and two or three times a sign that all the others answer.
+    // A hop and its ack, and two or three heartbeats that all other nodes answer.
     const tokenTraffic = 2 + 3 * 2 * (size - 1);
     // In each lease, a node probes half of the ring, or fewer than five nodes on average.
     const bound = tokenTraffic + size * 2 * Math.min(size >> 1, 4) / 1.5;
@@ -18,7 +18,7 @@ for (const size of [1, 2, 5, 20, 64]) {
   });
 }
 
-Deno.test("before a start, nodes that wait for one another only say hello", () => {
+Deno.test("before a start, nodes only send hello", () => {
   const ring = new VirtualRing({ size: 5 });
   ring.run(60_000);
   assert.deepEqual([...ring.sent.keys()], ["hello"]);
@@ -44,7 +44,7 @@ Deno.test("a token that is at its node for a long time is known to be there", ()
   assert.deepEqual([0, 2].map((node) => ring.ring(node).status.owner), [1, 1]);
 });
 
-Deno.test("at full speed the token goes on with each arrival, and nothing is called in vain", () => {
+Deno.test("at full speed the token moves on with each arrival, without needless ticks", () => {
   const ring = begunRing({ size: 5, paceMs: 0 });
   ring.run(100);
   const before = ring.of("arrived").length;
@@ -53,7 +53,7 @@ Deno.test("at full speed the token goes on with each arrival, and nothing is cal
   assert.ok(hops >= 990, `${hops} hops in 1000 times the time of one`);
 });
 
-Deno.test("at full speed, with signs of life now and then, the epoch stays", () => {
+Deno.test("at full speed, with periodic heartbeats, the epoch stays the same", () => {
   for (const size of [2, 5, 20]) {
     const ring = begunRing({ size, paceMs: 0 });
     ring.run(10_000);
@@ -61,7 +61,7 @@ Deno.test("at full speed, with signs of life now and then, the epoch stays", () 
   }
 });
 
-Deno.test("at any pace, in a ring of any length, a token that isn't lost isn't made again", () => {
+Deno.test("at any pace and ring size, a token that isn't lost isn't replaced", () => {
   for (const paceMs of [1, 20, 100, 240, 260, 500, 2000]) {
     for (const size of [3, 30]) {
       const ring = begunRing({ size, paceMs });

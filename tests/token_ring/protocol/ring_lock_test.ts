@@ -5,12 +5,12 @@ import { heldMs } from "../../../src/token_ring/protocol/ring_options.ts";
 import { epochsOf, hold, LEASE_MS, startedRing } from "./started_ring.ts";
 import { HOP_MS, VirtualRing } from "./virtual_ring.ts";
 
-/** A user who wants the lock again whenever it has let it go. */
-function insist(ring: VirtualRing, node: ProcessId, holdMs: number): void {
+/** A user that requests the lock again as soon as it has released it. */
+function relockForever(ring: VirtualRing, node: ProcessId, holdMs: number): void {
   const request = ring.lock(node, holdMs);
   const look = () => {
     const isOver = ring.of("unlocked", node).some((event) => event.request === request);
-    if (isOver) insist(ring, node, holdMs);
+    if (isOver) relockForever(ring, node, holdMs);
     else ring.after(0.1, look);
   };
   look();
@@ -23,16 +23,16 @@ Deno.test("a waiter's request wakes an idle ring: it has the lock within a rotat
       ring.run(777);
       const since = ring.now;
       hold(ring, node);
-      // The request, a whole rotation, and the question for the lease.
+      // The request, a whole rotation, and the lease request.
       assert.ok(ring.now - since <= (1 + size + 2) * HOP_MS, `${ring.now - since} ms`);
     }
   }
 });
 
-Deno.test("who waits is served before anybody else is served twice", () => {
+Deno.test("a waiting node is served before any other node is served twice", () => {
   const size = 5;
   const ring = startedRing(size, 1000);
-  for (let node = 0; node < size; node++) insist(ring, node, 3);
+  for (let node = 0; node < size; node++) relockForever(ring, node, 3);
   ring.run(500);
   const { grants } = ring;
   assert.ok(grants.length > 50, `${grants.length} grants`);
@@ -42,9 +42,9 @@ Deno.test("who waits is served before anybody else is served twice", () => {
   }
 });
 
-Deno.test("a node whose users always want the lock again lets the others have it all the same", () => {
+Deno.test("a node whose users always want the lock still lets the others have it", () => {
   const ring = startedRing(3, 1000);
-  for (let user = 0; user < 3; user++) insist(ring, 0, 2);
+  for (let user = 0; user < 3; user++) relockForever(ring, 0, 2);
   ring.run(100);
   const before = ring.of("granted", 0).length;
   assert.ok(before > 20, "alone, they go on without a pause");
@@ -67,7 +67,7 @@ Deno.test("all requests of a node that waited when the token came are served in 
   assert.deepEqual(served, [first, second, third]);
 });
 
-Deno.test("the next waiter has the lock as soon as it is let go", () => {
+Deno.test("the next waiter gets the lock as soon as it is released", () => {
   const ring = startedRing(5, 1000);
   const held = hold(ring, 0);
   const request = ring.lock(3);
@@ -91,7 +91,7 @@ Deno.test("a lock that is held for longer than the lease is kept, with a majorit
   assert.equal(epochsOf(ring).length, 1);
 });
 
-Deno.test("a lease counts from when the question left, however late the answer comes", () => {
+Deno.test("a lease counts from when the request was sent, however late the answer arrives", () => {
   const ring = startedRing(3, 60_000);
   const owner = ring.owners[0]!;
   ring.fate = (_from, _to, { type }) => [type === "support" ? 800 : HOP_MS];
@@ -102,7 +102,7 @@ Deno.test("a lease counts from when the question left, however late the answer c
   assert.equal(leaseUntil, asked + heldMs(LEASE_MS));
 });
 
-Deno.test("who gets its answers so late that nothing is left of the lease isn't granted the lock", () => {
+Deno.test("a node whose answers arrive too late to leave any lease isn't granted the lock", () => {
   const ring = startedRing(3, 60_000);
   const owner = ring.owners[0]!;
   ring.fate = (_from, _to, { type }) => [type === "support" ? 1200 : HOP_MS];
@@ -122,7 +122,7 @@ Deno.test("a holder whose machine has slept for longer than its lease has lost t
   }
 });
 
-Deno.test("who waits is told who has the lock", () => {
+Deno.test("a waiting node is notified of the holder", () => {
   const ring = startedRing(3, 1000);
   ring.lock(0);
   ring.runUntil(() => ring.of("granted").length === 1);
@@ -135,7 +135,7 @@ Deno.test("who waits is told who has the lock", () => {
   assert.equal(ring.ring(2).status.waiting, 1);
 });
 
-Deno.test("who has given up is not served, and the others are", () => {
+Deno.test("a cancelled request is not served, and the others are", () => {
   const ring = startedRing(3, 1000);
   const held = hold(ring, 0);
   const given = ring.lock(1);
@@ -149,7 +149,7 @@ Deno.test("who has given up is not served, and the others are", () => {
   assert.equal(ring.isGranted(1, given), false);
 });
 
-Deno.test("a node that alone has given up just passes the token on", () => {
+Deno.test("a node whose only request was cancelled just passes the token on", () => {
   const ring = startedRing(3, 200);
   const request = ring.lock(1);
   ring.unlock(1, request);
@@ -158,7 +158,7 @@ Deno.test("a node that alone has given up just passes the token on", () => {
   assert.equal(ring.owners.length, 1);
 });
 
-Deno.test("who gives up while the lease is asked for is not served", () => {
+Deno.test("a request cancelled during the lease request is not served", () => {
   const ring = startedRing(3, 60_000);
   const owner = ring.owners[0]!;
   const request = ring.lock(owner);
@@ -168,7 +168,7 @@ Deno.test("who gives up while the lease is asked for is not served", () => {
   assert.equal(ring.isGranted(owner, request), false);
 });
 
-Deno.test("to let go what one doesn't have forges no token and takes none away", () => {
+Deno.test("releasing a lock that isn't held neither creates nor removes a token", () => {
   const ring = startedRing(3, 200);
   hold(ring, 1);
   const arrived = ring.of("arrived").length;
@@ -178,7 +178,7 @@ Deno.test("to let go what one doesn't have forges no token and takes none away",
   assert.deepEqual(ring.owners, [1]);
 });
 
-Deno.test("a lock that was let go twice is let go once", () => {
+Deno.test("releasing a lock twice has the effect of releasing it once", () => {
   const ring = startedRing(3, 60_000);
   const first = hold(ring, 1);
   const second = ring.lock(1);
@@ -190,7 +190,7 @@ Deno.test("a lock that was let go twice is let go once", () => {
   assert.deepEqual(ring.grants, [1, 1]);
 });
 
-Deno.test("who can't renew its lease is told before it is over, and then another one has the lock", () => {
+Deno.test("a holder that can't renew its lease is notified in time, and then another node gets the lock", () => {
   const ring = startedRing(5, 1000);
   hold(ring, 2);
   ring.run(700);
@@ -203,7 +203,7 @@ Deno.test("who can't renew its lease is told before it is over, and then another
   ring.runUntil(() => ring.isGranted(4, request), 2000);
 });
 
-Deno.test("a holder that was paused beyond its lease learns that it is lost when it goes on", () => {
+Deno.test("a holder paused beyond its lease learns of the loss when it resumes", () => {
   const ring = startedRing(5, 1000);
   hold(ring, 2);
   ring.pause(2);
@@ -252,7 +252,7 @@ Deno.test("when an epoch has no fencing numbers left, a higher one begins", () =
   assert.equal(two!.fence, fenceOf({ epoch: higher, grants: 1 }));
 });
 
-Deno.test("users who come and go at all nodes, many at once, are all served", () => {
+Deno.test("many concurrent users at all nodes are all served", () => {
   const ring = startedRing(20, 1000);
   const requests = Array.from({ length: 200 }, (_, i) => [i % 20, ring.lock(i % 20, 1)] as const);
   ring.runUntilGranted(requests, 2000);

@@ -3,7 +3,7 @@ import type { ProcessId } from "../../../src/core/protocol/process.ts";
 import { assertServed, epochsOf, hold, REPAIR_MS, startedRing } from "./started_ring.ts";
 import { HOP_MS, VirtualRing } from "./virtual_ring.ts";
 
-/** Lets the next token message be lost for ever, with all its repetitions. Returns who sent it. */
+/** Drops the next token message and all its retransmissions. Returns its sender. */
 function loseToken(ring: VirtualRing): ProcessId {
   let sender = -1;
   let lost = -1;
@@ -36,7 +36,7 @@ Deno.test("a lost acknowledgement makes no second token", () => {
   assert.equal(ring.owners.length, 1);
 });
 
-Deno.test("a token that is lost for good is made again, once, in a higher epoch", () => {
+Deno.test("a permanently lost token is recreated once, in a higher epoch", () => {
   for (let seed = 1; seed <= 30; seed++) {
     const ring = startedRing(5, 100, { seed });
     const [before] = epochsOf(ring);
@@ -53,7 +53,7 @@ Deno.test("a token that is lost for good is made again, once, in a higher epoch"
   }
 });
 
-Deno.test("each epoch's token is made once, though its makers are killed and messages lost", () => {
+Deno.test("each epoch's token is created once, though its creators are killed and messages are lost", () => {
   for (let seed = 1; seed <= 20; seed++) {
     const ring = startedRing(5, 50, { seed });
     let sent = 0;
@@ -61,7 +61,7 @@ Deno.test("each epoch's token is made once, though its makers are killed and mes
     for (let round = 1; round <= 8; round++) {
       const before = epochsOf(ring).length;
       ring.restart(ring.of("arrived").at(-1)!.node);
-      ring.runUntil(() => epochsOf(ring).length > before); // The world looks who made it.
+      ring.runUntil(() => epochsOf(ring).length > before); // The virtual ring checks which node created it.
     }
   }
 });
@@ -105,7 +105,7 @@ Deno.test("a token of an older epoch that comes late is refused, and not taken",
   assert.equal(epochsOf(ring).length, 2);
 });
 
-Deno.test("a member that was killed is bridged: the others' view is without it", () => {
+Deno.test("a killed member is bypassed and removed from the view", () => {
   for (const dead of [0, 1, 2, 3, 4]) {
     const ring = startedRing(5);
     ring.kill(dead);
@@ -128,7 +128,7 @@ Deno.test("two of five may die at once", () => {
   assertServed(ring, [0, 2, 4], 2 * REPAIR_MS);
 });
 
-Deno.test("three of five are too many: nobody is granted the lock, and the others say so", () => {
+Deno.test("when three of five die the lock isn't granted, and the others report no quorum", () => {
   const ring = startedRing(5);
   for (const node of [1, 2, 3]) ring.kill(node);
   ring.lock(0);
@@ -143,7 +143,7 @@ Deno.test("three of five are too many: nobody is granted the lock, and the other
   ring.runUntil(() => ring.of("granted").length > 0, 2 * REPAIR_MS);
 });
 
-Deno.test("a process that was started again doesn't take what was meant for the one before", () => {
+Deno.test("a restarted process doesn't accept a token meant for its predecessor", () => {
   const ring = startedRing(3, 1000);
   const owner = ring.owners[0]!;
   const next = (owner + 1) % 3;
@@ -163,15 +163,15 @@ Deno.test("a process that was started again doesn't take what was meant for the 
   assert.equal(epochsOf(ring).length, 2, "the token that it had no part in is dead");
 });
 
-Deno.test("a holder that is started again, before anybody noticed, has nothing and spoils nothing", () => {
+Deno.test("a holder that restarts before its crash is noticed has no lock and does no harm", () => {
   const ring = startedRing(3, 1000);
   hold(ring, 1);
   ring.restart(1);
-  // The world knows that the killed one's use goes on to the end of its lease.
+  // The virtual ring counts the killed holder's use until the end of its lease.
   assertServed(ring, [0, 1, 2], 2 * REPAIR_MS);
 });
 
-Deno.test("an owner who learns that its token is dead drops it, and a new one is made soon", () => {
+Deno.test("an owner that learns that its token is superseded drops it, and a new one is created soon", () => {
   const ring = startedRing(3, 60_000);
   const owner = ring.owners[0]!;
   ring.forge((owner + 1) % 3, owner, { type: "refuse", epoch: 1, promised: 7, waitMs: 0 });
@@ -180,7 +180,7 @@ Deno.test("an owner who learns that its token is dead drops it, and a new one is
   assert.ok(epochsOf(ring)[1]! > 7);
 });
 
-Deno.test("a token that is dead isn't dropped while the lock is in use, but then", () => {
+Deno.test("a superseded token is dropped only after the lock is no longer in use", () => {
   const ring = startedRing(3, 60_000);
   const held = hold(ring, 1);
   const refuse = () => ring.forge(2, 1, { type: "refuse", epoch: 1, promised: 7, waitMs: 0 });

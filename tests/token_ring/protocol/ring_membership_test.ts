@@ -2,19 +2,19 @@ import assert from "node:assert/strict";
 import { assertServed, epochsOf, hold, startedRing } from "./started_ring.ts";
 import { HOP_MS, VirtualRing } from "./virtual_ring.ts";
 
-/** To whom the token goes next, so many times. */
+/** Returns the token's next `count` owners. */
 function nextOwners(ring: VirtualRing, count: number): number[] {
   const at = ring.of("arrived").length;
   ring.runUntil(() => ring.of("arrived").length >= at + count);
   return ring.of("arrived").slice(at, at + count).map(({ node }) => node);
 }
 
-/** Goes on until a node has the token, at rest. */
+/** Runs until the token rests at this node. */
 function untilOwns(ring: VirtualRing, node: number): void {
   ring.runUntil(() => ring.of("arrived").at(-1)?.node === node);
 }
 
-Deno.test("who comes late is in the next view, and the epoch stays", () => {
+Deno.test("a late joiner is in the next view, and the epoch stays the same", () => {
   const ring = new VirtualRing({ size: 5, paceMs: 100, absent: [2, 4] });
   ring.start(0);
   ring.runUntil(() => ring.of("arrived").length >= 4);
@@ -28,7 +28,7 @@ Deno.test("who comes late is in the next view, and the epoch stays", () => {
   assert.equal(epochsOf(ring).length, 1);
 });
 
-Deno.test("all that are told of a view are told the same, and its number grows", () => {
+Deno.test("all nodes see the same views, with increasing numbers", () => {
   const ring = startedRing(5);
   ring.leave(3);
   ring.run(500);
@@ -48,7 +48,7 @@ Deno.test("all that are told of a view are told the same, and its number grows",
   assert.equal(epochsOf(ring).length, 1);
 });
 
-Deno.test("who has left and comes back is a member again, as another process", () => {
+Deno.test("a node that leaves and comes back is a member again, as a new incarnation", () => {
   const ring = startedRing(3);
   ring.leave(1);
   ring.runUntil(() => ring.of("left").length === 1 && ring.members(0).join() === "0,2", 300);
@@ -57,7 +57,7 @@ Deno.test("who has left and comes back is a member again, as another process", (
   assert.equal(epochsOf(ring).length, 1);
 });
 
-Deno.test("who was killed and comes back at once is a member again, before it is missed", () => {
+Deno.test("a killed node that restarts immediately is a member again before its crash is detected", () => {
   for (const node of [0, 1, 2, 3, 4]) {
     const ring = startedRing(5, 400);
     ring.runUntil(() => ring.owners[0] === (node + 2) % 5);
@@ -69,7 +69,7 @@ Deno.test("who was killed and comes back at once is a member again, before it is
   }
 });
 
-Deno.test("the token goes as members wish, and in the order of the file otherwise", () => {
+Deno.test("the token follows preferred successors, and the order of the file otherwise", () => {
   const ring = startedRing(5, 100, { next: { 0: 3, 3: 1 } });
   untilOwns(ring, 0);
   assert.deepEqual(nextOwners(ring, 5), [3, 1, 2, 4, 0]);
@@ -78,7 +78,7 @@ Deno.test("the token goes as members wish, and in the order of the file otherwis
   assert.deepEqual(nextOwners(back, 4), [3, 2, 1, 0]);
 });
 
-Deno.test("the wish of one who comes late is fulfilled, too", () => {
+Deno.test("a late joiner's preferred successor is honored too", () => {
   const ring = new VirtualRing({ size: 4, paceMs: 100, absent: [2], next: { 2: 0 } });
   ring.start(0);
   ring.runUntil(() => ring.of("arrived").length >= 5);
@@ -88,7 +88,7 @@ Deno.test("the wish of one who comes late is fulfilled, too", () => {
   assert.deepEqual(nextOwners(ring, 1), [0]);
 });
 
-Deno.test("who leaves with the token passes it on at once", () => {
+Deno.test("a node that leaves with the token passes it on immediately", () => {
   const ring = startedRing(5, 60_000);
   const owner = ring.owners[0]!;
   const since = ring.now;
@@ -100,7 +100,7 @@ Deno.test("who leaves with the token passes it on at once", () => {
   assert.equal(epochsOf(ring).length, 1);
 });
 
-Deno.test("the token of one who leaves goes to the one after, so nobody is passed over", () => {
+Deno.test("a leaving node's token goes to its successor, so no member is skipped", () => {
   for (const node of [0, 1, 2, 3, 4]) {
     const ring = startedRing(5);
     untilOwns(ring, node);
@@ -109,7 +109,7 @@ Deno.test("the token of one who leaves goes to the one after, so nobody is passe
   }
 });
 
-Deno.test("who leaves with the lock lets it go, and the next waiter has it in a moment", () => {
+Deno.test("a node that leaves with the lock releases it, and the next waiter gets it quickly", () => {
   const ring = startedRing(5, 60_000);
   hold(ring, 3);
   const request = ring.lock(1);
@@ -120,7 +120,7 @@ Deno.test("who leaves with the lock lets it go, and the next waiter has it in a 
   assert.ok(ring.now - since <= (5 + 2) * HOP_MS, `${ring.now - since} ms`);
 });
 
-Deno.test("who leaves without the token is gone when all know, and soon in any case", () => {
+Deno.test("a node that leaves without the token exits once all have noticed, or after a timeout", () => {
   const ring = startedRing(5, 60_000);
   const [owner] = ring.owners;
   const node = (owner! + 2) % 5;
@@ -135,7 +135,7 @@ Deno.test("who leaves without the token is gone when all know, and soon in any c
   ring.runUntil(() => ring.of("left", other).length === 1, 1500);
 });
 
-Deno.test("who leaves and is not heard is bridged like a dead one", () => {
+Deno.test("a node whose leave message is lost is bypassed like a dead one", () => {
   const ring = startedRing(3);
   const isGoodbye = (from: number, type: string) => from === 1 && type === "leave";
   ring.fate = (from, _to, { type }) => isGoodbye(from, type) ? [] : [HOP_MS];
@@ -144,7 +144,7 @@ Deno.test("who leaves and is not heard is bridged like a dead one", () => {
   assertServed(ring, [0, 2], 3000);
 });
 
-Deno.test("who leaves with the lock, alone, promises nothing that a later process must wait for", () => {
+Deno.test("a lone node that leaves with the lock leaves no promise for a later process to wait out", () => {
   const ring = startedRing(1);
   hold(ring, 0);
   const one = ring.ring(0);
@@ -153,7 +153,7 @@ Deno.test("who leaves with the lock, alone, promises nothing that a later proces
   assert.ok(one.status.supportsUntil <= ring.clock(0));
 });
 
-Deno.test("a request of one who leaves is forgotten", () => {
+Deno.test("a leaving node's request is dropped", () => {
   const ring = startedRing(3, 60_000);
   const held = hold(ring, 0);
   ring.lock(1);
@@ -178,7 +178,7 @@ Deno.test("all leave, one after the other, and all at once", () => {
   }
 });
 
-Deno.test("who never was a member leaves at once, and so does who leaves twice", () => {
+Deno.test("a non-member leaves immediately, and so does a node that leaves twice", () => {
   const ring = new VirtualRing({ size: 3 });
   ring.leave(1);
   assert.equal(ring.of("left").length, 1);
@@ -190,7 +190,7 @@ Deno.test("who never was a member leaves at once, and so does who leaves twice",
   assert.equal(started.of("left").length, 1);
 });
 
-Deno.test("one who has left does nothing more, whatever comes", () => {
+Deno.test("a node that has left ignores all input", () => {
   const ring = startedRing(3);
   const one = ring.ring(1);
   ring.leave(1);
@@ -204,7 +204,7 @@ Deno.test("one who has left does nothing more, whatever comes", () => {
   assert.deepEqual([ring.events.length, ring.datagrams], [told, datagrams]);
 });
 
-Deno.test("after all but a minority have left, the lock is not granted, and that is said", () => {
+Deno.test("after all but a minority have left, the lock is not granted, and no quorum is reported", () => {
   const ring = startedRing(5);
   for (const node of [1, 2, 4]) {
     ring.leave(node);

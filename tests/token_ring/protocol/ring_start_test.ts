@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { begunRing, epochsOf } from "./started_ring.ts";
 import { VirtualRing } from "./virtual_ring.ts";
 
-/** Asserts that the token's value grew by one with each hop, and that there was one token alone. */
+/** Asserts that only one token existed, and that its value grew by one with each hop. */
 function assertOneToken(ring: VirtualRing): void {
   assert.equal(epochsOf(ring).length, 1);
   const values = ring.of("arrived").map(({ token }) => token.sequence);
@@ -29,7 +29,7 @@ for (const size of [1, 2, 3, 5, 20, 64]) {
   });
 }
 
-Deno.test("two that start at the same time make one token, however long a datagram takes", () => {
+Deno.test("two simultaneous starts create one token, however long a datagram takes", () => {
   for (const hopMs of [0.05, 1, 20, 90]) {
     for (let seed = 1; seed <= 20; seed++) {
       const ring = new VirtualRing({ size: 5, paceMs: 100, seed });
@@ -43,7 +43,7 @@ Deno.test("two that start at the same time make one token, however long a datagr
   }
 });
 
-Deno.test("to start where there is a token makes no other one", () => {
+Deno.test("a start while a token exists creates no second one", () => {
   const ring = new VirtualRing({ size: 3, paceMs: 100 });
   ring.start(0);
   ring.runUntil(() => ring.of("arrived").length >= 5);
@@ -52,7 +52,7 @@ Deno.test("to start where there is a token makes no other one", () => {
   assertOneToken(ring);
 });
 
-Deno.test("nobody starts: there is no token, and who asks for the lock waits", () => {
+Deno.test("without a start there is no token, and lock requests wait", () => {
   const ring = new VirtualRing({ size: 3 });
   const request = ring.lock(1);
   ring.run(10_000);
@@ -62,7 +62,7 @@ Deno.test("nobody starts: there is no token, and who asks for the lock waits", (
   ring.runUntil(() => ring.isGranted(1, request), 1000);
 });
 
-Deno.test("a node that was started before its time has to wait for a majority, and says so", () => {
+Deno.test("a node started before the others waits for a majority, and reports no quorum", () => {
   const ring = new VirtualRing({ size: 5, absent: [2, 3, 4] });
   ring.start(0);
   ring.lock(1);
@@ -87,7 +87,7 @@ Deno.test("two nodes need both", () => {
   ring.runUntil(() => ring.of("granted", 0).length === 1, 2000);
 });
 
-Deno.test("a ring whose nodes all ended goes on in a higher epoch, and with higher fences", () => {
+Deno.test("a ring whose nodes all exited continues in a higher epoch, with higher fencing numbers", () => {
   const ring = new VirtualRing({ size: 3, paceMs: 100 });
   ring.start(0);
   ring.lock(1, 5);
@@ -95,7 +95,7 @@ Deno.test("a ring whose nodes all ended goes on in a higher epoch, and with high
   for (const node of [0, 1, 2]) ring.restart(node);
   ring.start(2);
   ring.lock(0, 5);
-  ring.runUntil(() => ring.of("granted", 0).length === 1, 5000); // The world checks the fence.
+  ring.runUntil(() => ring.of("granted", 0).length === 1, 5000); // The virtual ring checks the fencing number.
   const [first, second, ...others] = epochsOf(ring);
   assert.ok(first! < second! && others.length === 0, `${epochsOf(ring)}`);
 });

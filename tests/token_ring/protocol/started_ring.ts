@@ -1,21 +1,18 @@
-/**
- * What the tests of whole rings do again and again.
- *
- * @module
- */
+/** Helpers for tests of whole rings. */
 
 import type { Millis, ProcessId } from "../../../src/core/protocol/process.ts";
 import type { LockRequest } from "../../../src/token_ring/protocol/outbox.ts";
 import { VirtualRing, type VirtualRingOptions } from "./virtual_ring.ts";
 
-/** How long a lease lasts. */
 export const LEASE_MS: Millis = 1500;
 
-/** From the last sign of a token until there is a new one, at most: patience, a vote or two, and the
- * time in which nobody votes. */
+/**
+ * The maximum time from a token's last heartbeat until its replacement: the election timeout, a
+ * vote or two, and the time in which support prevents votes.
+ */
 export const REPAIR_MS: Millis = 2 * LEASE_MS;
 
-/** A ring whose nodes have heard of each other when one of them starts. */
+/** Returns a ring whose nodes have exchanged hellos before one of them starts. */
 export function begunRing(options: VirtualRingOptions, starter: ProcessId = 0): VirtualRing {
   const ring = new VirtualRing(options);
   ring.run(5);
@@ -23,7 +20,7 @@ export function begunRing(options: VirtualRingOptions, starter: ProcessId = 0): 
   return ring;
 }
 
-/** A ring that has a token, everybody in its view. */
+/** Returns a ring with a token and all nodes in its view. */
 export function startedRing(
   size: number,
   paceMs: Millis = 100,
@@ -34,19 +31,19 @@ export function startedRing(
   return ring;
 }
 
-/** The epochs of all tokens that there were. */
+/** Returns the epochs of all tokens so far. */
 export function epochsOf(ring: VirtualRing): number[] {
   return [...new Set(ring.of("arrived").map(({ token }) => token.epoch))];
 }
 
-/** Lets a node have the lock until it is told otherwise. Returns its request. */
+/** Makes a node get the lock and keep it. Returns its request. */
 export function hold(ring: VirtualRing, node: ProcessId): LockRequest {
   const request = ring.lock(node);
   ring.runUntil(() => ring.isGranted(node, request));
   return request;
 }
 
-/** Asserts that each of some nodes is served within a time. */
+/** Asserts that each of these nodes is served within a time limit. */
 export function assertServed(
   ring: VirtualRing,
   nodes: readonly ProcessId[],

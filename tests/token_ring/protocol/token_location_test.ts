@@ -12,7 +12,7 @@ function handover(patienceMs = 600): Handover {
   return new Handover(token(3, 40), TO, patienceMs, 1000);
 }
 
-/** When it is sent again within a time, if somebody looks at each deadline. */
+/** Returns the retransmission times up to a limit, polling at each deadline. */
 function resends(of: Handover, untilMs: number): number[] {
   const times: number[] = [];
   while (of.deadline < Math.min(of.endsAt, untilMs)) {
@@ -33,21 +33,21 @@ Deno.test("a token is due once for each time, and not before", () => {
   assert.equal(sent.isDue(1020), false);
 });
 
-Deno.test("a process that slept sends it once, not for all times that it has missed", () => {
+Deno.test("after a sleep the token is retransmitted once, not for each missed deadline", () => {
   const sent = handover(5000);
   assert.equal(sent.isDue(3000), true);
   assert.equal(sent.isDue(3000), false);
   assert.ok(sent.deadline > 3000);
 });
 
-Deno.test("it is given up when its patience is over, and that is a deadline", () => {
+Deno.test("the handover times out, and the timeout is a deadline", () => {
   const sent = handover(30);
   assert.equal(sent.endsAt, 1030);
   sent.isDue(1020);
   assert.equal(sent.deadline, 1030);
 });
 
-Deno.test("the receiver's acknowledgement, or any later sign of the token, ends it", () => {
+Deno.test("the receiver's ack, or any later version of the token, completes the handover", () => {
   const sent = handover();
   assert.equal(sent.isDone(3, 39), false);
   assert.equal(sent.isDone(3, 40), true);
@@ -56,7 +56,7 @@ Deno.test("the receiver's acknowledgement, or any later sign of the token, ends 
   assert.equal(sent.isDone(2, 99), false, "an old one says nothing");
 });
 
-Deno.test("a token is news once, and after an older epoch whatever its sequence", () => {
+Deno.test("a token version is new once, and a higher epoch is new whatever its sequence", () => {
   const location = new TokenLocation(0);
   assert.ok(location.isNews(token(1, 1)));
   location.came(token(1, 7));
@@ -72,7 +72,7 @@ Deno.test("a token is news once, and after an older epoch whatever its sequence"
   ]);
 });
 
-Deno.test("a token that goes on is on its way until somebody knows of it, or of a later one", () => {
+Deno.test("a passed token is in transit until another node reports it or a later version", () => {
   for (const seen of [token(1, 8), token(1, 9), token(2, 1)]) {
     const location = new TokenLocation(0);
     location.came(token(1, 7));
@@ -87,7 +87,7 @@ Deno.test("a token that goes on is on its way until somebody knows of it, or of 
   }
 });
 
-Deno.test("what is seen elsewhere is remembered, and nothing older", () => {
+Deno.test("a version seen elsewhere is remembered, unless it is older", () => {
   const location = new TokenLocation(0);
   location.seen({ epoch: 2, sequence: 5 });
   location.seen({ epoch: 1, sequence: 9 });
@@ -98,7 +98,7 @@ Deno.test("what is seen elsewhere is remembered, and nothing older", () => {
   assert.equal(location.fence, null, "that was a grant of another node");
 });
 
-Deno.test("a doomed epoch takes the older ones with it, and not the next", () => {
+Deno.test("retiring an epoch retires the older ones too, but not the next", () => {
   const location = new TokenLocation(0);
   assert.equal(location.isDoomed(1), false);
   location.doom(4);
@@ -106,7 +106,7 @@ Deno.test("a doomed epoch takes the older ones with it, and not the next", () =>
   assert.deepEqual([2, 4, 5].map((epoch) => location.isDoomed(epoch)), [true, true, false]);
 });
 
-Deno.test("a token that is lost is nowhere; its age is known all the same", () => {
+Deno.test("a lost token has no owner, but its version is remembered", () => {
   const location = new TokenLocation(0);
   location.came(token(3, 4));
   location.lost();

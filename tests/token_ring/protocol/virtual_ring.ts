@@ -1,6 +1,6 @@
 /**
- * A ring in virtual time: the real nodes, a network that does what the test says, disks that keep
- * votes, and users who look whether anybody else has the lock.
+ * A ring in virtual time: real nodes, a network that the test controls, disks that keep votes, and
+ * users that check mutual exclusion.
  *
  * ```ts
  * import { VirtualRing } from "./virtual_ring.ts";
@@ -10,8 +10,6 @@
  * const request = ring.lock(1);
  * ring.runUntil(() => ring.isGranted(1, request));
  * ```
- *
- * @module
  */
 
 import assert from "node:assert/strict";
@@ -28,25 +26,24 @@ import { RING_RULES, type RingRules } from "../../../src/token_ring/protocol/rin
 import { TokenRing } from "../../../src/token_ring/protocol/token_ring.ts";
 import { deepCopy, VirtualProcess, VirtualWorld } from "../../core/protocol/virtual_world.ts";
 
-/** What the network does with a datagram: when its copies arrive, from now on; none if it is lost. */
+/** Returns the delays of a datagram's copies; empty if it is lost. */
 export type Fate = (from: ProcessId, to: ProcessId, message: RingMessage) => readonly Millis[];
 
-/** How a ring is set up. */
 export interface VirtualRingOptions {
   readonly size: number;
   readonly leaseMs?: Millis;
   readonly paceMs?: Millis;
   readonly seed?: number;
-  /** Who wants to pass the token to whom. */
+  /** The nodes' preferred successors. */
   readonly next?: Readonly<Record<ProcessId, ProcessId>>;
   readonly rules?: RingRules;
-  /** Nodes that are not there at the beginning. */
+  /** Nodes that don't run at first. */
   readonly absent?: readonly ProcessId[];
-  /** What a node's clock shows, of the true time. */
+  /** Converts the true time to a node's clock. */
   readonly clock?: (node: ProcessId, trueMs: Millis) => Millis;
 }
 
-/** What a node told its host. Times are true ones. */
+/** An output of a node, at the true time. */
 export type RingEvent =
   & { readonly at: Millis; readonly node: ProcessId }
   & (
@@ -67,10 +64,10 @@ export type RingEvent =
     | { readonly type: "left" }
   );
 
-/** What it takes a datagram to arrive, by default. */
+/** The default latency of a datagram. */
 export const HOP_MS: Millis = 1;
 
-/** Who uses the lock; it ends with the lease, by the clock of its own node. */
+/** The current use of the lock. It ends with the lease, by its node's clock. */
 interface Use {
   readonly node: ProcessId;
   readonly request: LockRequest;
@@ -79,19 +76,19 @@ interface Use {
   leaseUntil: Millis;
 }
 
-/** All machines of a file, and what is between them. */
+/** All machines of a file, and the network between them. */
 export class VirtualRing extends VirtualWorld {
   readonly #options: Required<Omit<VirtualRingOptions, "absent">>;
   readonly #nodes: (VirtualProcess<TokenRing> | null)[] = [];
   readonly #votes: Vote[] = [];
-  /** Until when nodes that don't run may have promised support, by their clocks. */
+  /** Until when stopped nodes may have promised support, by their clocks. */
   readonly #promisedUntil = new Map<ProcessId, Millis>();
   readonly events: RingEvent[] = [];
   /** Datagrams that were sent, by type. */
   readonly sent = new Map<RingMessage["type"], number>();
-  /** What happens to what is sent from now on. */
+  /** The fate of datagrams sent from now on. */
   fate: Fate = () => [HOP_MS];
-  /** All tokens that there were, as epoch and value, and their epochs. */
+  /** All tokens so far, as epoch and value, and their epochs. */
   readonly #seen = new Set<string>();
   readonly #epochs = new Set<number>();
   #use: Use | null = null;
@@ -101,7 +98,7 @@ export class VirtualRing extends VirtualWorld {
   /** How long each request is to keep the lock. */
   readonly #holdMs = new Map<LockRequest, Millis>();
 
-  /** All nodes run, and nobody has started. */
+  /** Boots all nodes, without starting the ring. */
   constructor(options: VirtualRingOptions) {
     super();
     this.#options = {
@@ -120,9 +117,9 @@ export class VirtualRing extends VirtualWorld {
     }
   }
 
-  // --- what is done to nodes
+  // --- actions
 
-  /** A process begins to run. It votes for nobody while one before it may have promised that. */
+  /** Starts a process, in quarantine if its predecessor's support may still last. */
   boot(node: ProcessId): void {
     assert.equal(this.#nodes[node], null, `${node} runs already`);
     const isQuarantined = this.clock(node) < (this.#promisedUntil.get(node) ?? -Infinity);
@@ -148,25 +145,24 @@ export class VirtualRing extends VirtualWorld {
     this.#nodes[node] = new VirtualProcess(this, make, () => this.clock(node));
   }
 
-  /** It is killed; its vote stays, and so does what is on its way. */
+  /** Kills a process. Its vote and its messages in flight remain. */
   kill(node: ProcessId): void {
     this.#at(node).end();
     this.#nodes[node] = null;
     this.#promisedUntil.set(node, this.clock(node) + this.#options.leaseMs);
   }
 
-  /** It is killed and started again. */
   restart(node: ProcessId): void {
     this.kill(node);
     this.boot(node);
   }
 
-  /** It stands still; what comes waits, until `resume`. */
+  /** Pauses a process. Incoming messages are queued until `resume`. */
   pause(node: ProcessId): void {
     this.#at(node).pause();
   }
 
-  /** It goes on, with all that has come meanwhile. */
+  /** Resumes a process, and delivers its queued messages. */
   resume(node: ProcessId): void {
     this.#at(node).resume();
   }
@@ -175,7 +171,7 @@ export class VirtualRing extends VirtualWorld {
     this.#at(node).do((ring, now) => ring.start(now));
   }
 
-  /** Asks for the lock. With `holdMs`, it is let go so long after it was granted. */
+  /** Requests the lock. With `holdMs`, it is released that long after the grant. */
   lock(node: ProcessId, holdMs = Infinity): LockRequest {
     const request = ++this.#requests;
     this.#holdMs.set(request, holdMs);
@@ -183,9 +179,9 @@ export class VirtualRing extends VirtualWorld {
     return request;
   }
 
-  /** Lets a lock go, or waits no longer. */
+  /** Releases the lock, or cancels the request. */
   unlock(node: ProcessId, request: LockRequest): void {
-    this.#tell(node, { type: "unlocked", request });
+    this.#record(node, { type: "unlocked", request });
     if (this.#use?.request === request) this.#use = null;
     this.#at(node).do((ring, now) => ring.unlock(request, now));
   }
@@ -195,7 +191,7 @@ export class VirtualRing extends VirtualWorld {
     this.#at(node).do((ring, now) => ring.leave(now));
   }
 
-  /** A message that nobody may have sent comes to a node. */
+  /** Delivers a message that no node has sent. */
   forge(from: ProcessId, to: ProcessId, message: RingMessage): void {
     this.#at(to).do((ring, now) => ring.receive(from, message, now));
   }
@@ -205,19 +201,18 @@ export class VirtualRing extends VirtualWorld {
     return this.#options.clock(node, this.now);
   }
 
-  // --- what can be seen
+  // --- observations
 
   /** A running node. */
   ring(node: ProcessId): TokenRing {
     return this.#at(node).protocol;
   }
 
-  /** Those that run. */
   get running(): ProcessId[] {
     return this.#nodes.flatMap((process, node) => process === null ? [] : [node]);
   }
 
-  /** The nodes that have the token, in use or not, as they believe. */
+  /** The nodes that believe they have the token, whether or not the lock is in use. */
   get owners(): ProcessId[] {
     return this.running.filter((node) => this.ring(node).status.owner === node);
   }
@@ -235,7 +230,7 @@ export class VirtualRing extends VirtualWorld {
     return this.of("granted", node).some((event) => event.request === request);
   }
 
-  /** Goes on until all of these requests are granted, each at its node. */
+  /** Runs until all these requests are granted, each at its node. */
   runUntilGranted(
     requests: readonly (readonly [node: ProcessId, request: LockRequest])[],
     boundMs?: Millis,
@@ -249,7 +244,7 @@ export class VirtualRing extends VirtualWorld {
     return this.of("granted").map(({ node }) => node);
   }
 
-  /** Who is in the view of a node. */
+  /** Returns the members of a node's view. */
   members(node: ProcessId): ProcessId[] {
     return this.ring(node).status.view.members.map((member) => member.node);
   }
@@ -259,42 +254,42 @@ export class VirtualRing extends VirtualWorld {
     return [...this.sent.values()].reduce((sum, count) => sum + count, 0);
   }
 
-  // --- what nodes want
+  // --- the nodes' outputs
 
   #outbox(node: ProcessId): TokenRingOutbox {
-    const tell = (event: Untimed) => this.#tell(node, event);
+    const record = (event: Untimed) => this.#record(node, event);
     return {
       send: (to, message) => this.#send(node, to, message),
-      store: (vote) => tell({ type: "stored", vote }),
+      store: (vote) => record({ type: "stored", vote }),
       storeList: () => {}, // The list never changes here.
-      arrived: (token) => tell({ type: "arrived", token }),
-      viewed: (view) => tell({ type: "viewed", view }),
-      quorum: (hasQuorum, reached) => tell({ type: "quorum", hasQuorum, reached }),
+      arrived: (token) => record({ type: "arrived", token }),
+      viewed: (view) => record({ type: "viewed", view }),
+      quorum: (hasQuorum, reached) => record({ type: "quorum", hasQuorum, reached }),
       granted: (request, fence, leaseUntil) => {
-        tell({ type: "granted", request, fence, leaseUntil });
+        record({ type: "granted", request, fence, leaseUntil });
         this.#grant({ node, request, fence, leaseUntil });
       },
       extended: (request, leaseUntil) => this.#extend(request, leaseUntil),
-      lost: (request) => tell({ type: "lost", request }),
-      busy: (holder, fence) => tell({ type: "busy", holder, fence }),
-      left: () => tell({ type: "left" }),
+      lost: (request) => record({ type: "lost", request }),
+      busy: (holder, fence) => record({ type: "busy", holder, fence }),
+      left: () => record({ type: "left" }),
     };
   }
 
-  /** What a node told its host, at this moment. */
-  #tell(node: ProcessId, event: Untimed): void {
+  /** Records an output of a node. */
+  #record(node: ProcessId, event: Untimed): void {
     this.events.push({ at: this.now, node, ...event });
-    if (event.type === "arrived") this.#see(node, event.token);
+    if (event.type === "arrived") this.#checkToken(node, event.token);
     if (event.type === "stored") this.#votes[node] = event.vote;
     if (event.type === "left") {
       const { supportsUntil } = this.ring(node).status;
       this.kill(node);
-      this.#promisedUntil.set(node, supportsUntil); // It had the time to note that.
+      this.#promisedUntil.set(node, supportsUntil); // The node had time to record its exit.
     }
   }
 
-  /** Asserts that a token is in one place at a time, and made by who has stored its vote for that. */
-  #see(node: ProcessId, { epoch, sequence }: Token): void {
+  /** Asserts that a token is at one node at a time, and that its creator has stored its vote. */
+  #checkToken(node: ProcessId, { epoch, sequence }: Token): void {
     const state = `${epoch} ${sequence}`;
     assert.ok(!this.#seen.has(state), `the token ${state} is there twice`);
     this.#seen.add(state);
@@ -318,7 +313,10 @@ export class VirtualRing extends VirtualWorld {
     }
   }
 
-  /** Asserts that nobody else uses the lock, and that the fencing number is higher than all before. */
+  /**
+   * Asserts that no other node uses the lock, and that the fencing number is higher than all
+   * before.
+   */
   #grant(use: Use): void {
     const other = this.#use;
     if (other !== null) {
@@ -353,7 +351,7 @@ export class VirtualRing extends VirtualWorld {
   }
 }
 
-/** An event without its time and place, each kind by itself. */
+/** An event without its time and node, distributed over the union. */
 type Untimed = RingEvent extends infer Event
   ? Event extends RingEvent ? Omit<Event, "at" | "node"> : never
   : never;

@@ -1,8 +1,4 @@
-/**
- * What a node of a token ring is asked over TCP, and what it answers, for tests.
- *
- * @module
- */
+/** Test fixtures: the TCP requests and replies of a token ring node. */
 
 import type { RingReply, RingRequest } from "../../../src/token_ring/wire/ring_control_messages.ts";
 

@@ -14,13 +14,13 @@ const cases: [message: object, decode: (value: unknown) => object][] = [
   ...RING_REPLIES.map((message) => [message, decodeRingReply] as [object, typeof decodeRingReply]),
 ];
 
-Deno.test("what is said about a lock is read as it was written", () => {
+Deno.test("control messages round-trip", () => {
   for (const [message, decode] of cases) {
     assert.deepEqual(decode(decodeValue(encodeValue(message).slice())), message);
   }
 });
 
-Deno.test("what is said about a lock needs each of its fields, of the right kind", () => {
+Deno.test("control messages need each of their fields, with the right type", () => {
   const mayBeMissing = new Set(["holder", "fence", "hasQuorum"]);
   for (const [message, decode] of cases) {
     for (const field of Object.keys(message)) {
@@ -40,7 +40,7 @@ Deno.test("anything else is refused", () => {
       for (const decode of [decodeRingRequest, decodeRingReply]) {
         try {
           decode(value);
-          return; // By chance it was one.
+          return; // The random value happened to be valid.
         } catch (error) {
           assert.ok(error instanceof TypeError);
         }

@@ -55,7 +55,7 @@ Deno.test("the largest numbers and views of a ring are read as they were written
   }
 });
 
-Deno.test("in a closed ring, a promise says whom it is for, also in a list of another sequence", () => {
+Deno.test("in a closed ring, a promise names its candidate, also in a reordered list", () => {
   const message = { ...RING_MESSAGES.promise, candidate: 2 };
   const ring = { group: GROUP, size: SIZE, isSealed: true };
   const [sender, receiver, open] = [
@@ -76,14 +76,14 @@ Deno.test("a ring is bounded", () => {
   assert.throws(() => new RingDatagrams({ group: 1, self: 0, size: MAX_NODES + 1 }), RangeError);
 });
 
-Deno.test("a datagram stays as it is when the next one is written", () => {
+Deno.test("an encoded datagram is unchanged by encoding the next one", () => {
   const first = SENDER.encode(RING_MESSAGES.ack);
   const hex = first.toHex();
   SENDER.encode(RING_MESSAGES.renew);
   assert.equal(first.toHex(), hex);
 });
 
-Deno.test("what comes from another ring is told apart, whatever it says", () => {
+Deno.test("a datagram from another ring is recognized, whatever it contains", () => {
   const other = new RingDatagrams({ group: GROUP + 1, self: 5, size: 9 });
   for (const message of Object.values(RING_MESSAGES)) {
     assert.equal(RECEIVER.decode(other.encode(message)), "other ring");
@@ -125,9 +125,9 @@ const FORGED: Record<string, Uint8Array> = {
   "a sequence number that is text": forged("ack", { 5: "1000" }),
   "incarnation 0": forged("leave", { 4: 0 }),
   "incarnation 2^32": forged("leave", { 4: 2 ** 32 }),
-  "a wish for who is in no file": forged("hello", { 5: 3 }),
-  "a wish below 0": forged("want", { 5: -1 }),
-  "a promise with a wish for who is in no file": forged("promise", { 6: 3 }),
+  "a preferred successor outside the file": forged("hello", { 5: 3 }),
+  "a preferred successor below 0": forged("want", { 5: -1 }),
+  "a promise with a preferred successor outside the file": forged("promise", { 6: 3 }),
   "a token to incarnation 0": forged("token", { 4: 0 }),
   "a token of epoch 0": forged("token", { 5: 0 }),
   "a token of too many grants": forged("token", { 7: GRANTS_PER_EPOCH + 1 }),
@@ -140,7 +140,7 @@ const FORGED: Record<string, Uint8Array> = {
   "a view of a member and a half": forged("token", { 10: [0, 11, null, 1] }),
   "a view with somebody twice": forged("token", { 10: [1, 11, null, 1, 12, null] }),
   "a view with who is in no file": forged("token", { 10: [3, 11, null] }),
-  "a view with who is in no file as a wish": forged("token", { 10: [0, 11, 3] }),
+  "a view with a preferred successor outside the file": forged("token", { 10: [0, 11, 3] }),
   "a view with incarnation 0": forged("token", { 10: [0, 0, null] }),
   "a view of 65 nodes": forged("token", {
     10: Array.from({ length: 65 }, (_, i) => [i, 11, null]).flat(),
@@ -159,7 +159,7 @@ const FORGED: Record<string, Uint8Array> = {
   "a refusal with a wait of no end": forged("refuse", { 6: Infinity }),
 };
 
-Deno.test("what is forged here is valid before", () => {
+Deno.test("the forged datagrams are valid before they are changed", () => {
   for (const type of Object.keys(RING_MESSAGES) as RingMessage["type"][]) {
     assert.equal(typeof RECEIVER.decode(forged(type, {})), "object");
   }

@@ -1,8 +1,4 @@
-/**
- * A message of each kind that nodes of a token ring say, for tests.
- *
- * @module
- */
+/** Test fixtures: a token ring message of each kind. */
 
 import type {
   RingMember,
@@ -26,7 +22,7 @@ const MEMBERS: readonly RingMember[] = [
 /** A view of all three. */
 export const VIEW: RingView = { number: 4, members: MEMBERS };
 
-/** A token that somebody waits for. */
+/** A token that a node is waiting for. */
 export const TOKEN: Token = { epoch: 2, sequence: 1000, grants: 5, view: VIEW, waiting: [1] };
 
 /** One of each kind. */

@@ -30,7 +30,7 @@ Deno.test("a list arrives in parts that fit into datagrams", () => {
   assert.deepEqual(read, MACHINES);
 });
 
-Deno.test("what is no part of a list is told apart", () => {
+Deno.test("other datagrams aren't decoded as parts of a list", () => {
   const valid = { ...HEAD, first: 62, machines: MACHINES.slice(0, 2) };
   const elements = decodeValue(encodeListPart(valid)) as unknown[];
   assert.equal(elements[1], LIST_KIND);

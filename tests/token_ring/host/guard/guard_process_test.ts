@@ -4,12 +4,12 @@ import { guardWords } from "../../../../src/token_ring/host/guard/guard_channel.
 import { guardDeadline } from "../../../../src/token_ring/host/guard/guard_deadline.ts";
 import { ioTest } from "../../../permissions.ts";
 
-ioTest("a guard whose mpcomm was killed meanwhile leaves nothing of it", {
+ioTest("a guard whose mpcomm was killed before it connected removes the socket", {
   ignore: Deno.build.os === "windows",
 }, async () => {
   const folder = await Deno.makeTempDir({ prefix: "mpcomm-guard-" });
   const socket = `${folder}/guard`;
-  // Nobody listens at a file, as nobody does at the socket of who was killed.
+  // A plain file refuses connections, like the socket of a killed process.
   await Deno.writeTextFile(socket, "");
   const { command, args } = selfCommand(guardWords(socket));
   const { code } = await new Deno.Command(command, { args }).output();
@@ -17,7 +17,7 @@ ioTest("a guard whose mpcomm was killed meanwhile leaves nothing of it", {
   await assert.rejects(Deno.stat(folder), Deno.errors.NotFound);
 });
 
-Deno.test("a command is asked 300 ms and killed 100 ms before the end of a lease", () => {
+Deno.test("a command gets SIGTERM 300 ms and SIGKILL 100 ms before its lease expires", () => {
   assert.deepEqual(guardDeadline(10_000, 1500), {
     until: 10_000,
     startBy: 9550,
@@ -27,7 +27,7 @@ Deno.test("a command is asked 300 ms and killed 100 ms before the end of a lease
   });
 });
 
-Deno.test("of a short lease a share is left, always in the same order", () => {
+Deno.test("a short lease has proportional deadlines, in the same order", () => {
   for (const leaseMs of [1, 10, 100, 500, 999]) {
     const { until, startBy, termAt, killAt, backupAt } = guardDeadline(1000, leaseMs);
     assert.ok(

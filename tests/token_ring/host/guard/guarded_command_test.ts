@@ -9,10 +9,10 @@ import { ioTest } from "../../../permissions.ts";
 
 const NOT_WINDOWS = Deno.build.os !== "windows";
 
-/** Lives until it is killed, and says by the system's clock that it does. Linux has such a clock. */
+/** Runs until it is killed, and keeps printing the system clock. Needs Linux. */
 const TICKS = "while read up idle </proc/uptime; do echo $up >&9; sleep 0.02; done";
 
-/** Between the question and the end of who doesn't answer there is no less time. */
+/** The minimum time between SIGTERM and SIGKILL. */
 const ASKING_MS = 100;
 
 /** For how long a script with {@linkcode TICKS} has lived, in milliseconds. */
@@ -39,11 +39,11 @@ test("a command that dies of a signal has 128 and its number", async () => {
   assert.deepEqual(await run.ended, { code: 137, signal: "SIGKILL", wasEnded: null });
 });
 
-test("each signal is passed on to the whole group, once", async () => {
+test("each signal is forwarded to the whole group, once", async () => {
   const signals = ["TERM", "INT", "HUP"] as const;
   const tell = (who: string) =>
     signals.map((name) => `trap "echo ${who} ${name} >&9" ${name}; `).join("");
-  // Below is in the foreground: a shell shields from Ctrl-C what it runs in the background.
+  // The child runs in the foreground, because a shell shields background jobs from Ctrl-C.
   const below = `${tell("below")}trap "exit" USR1; echo ready >&9; while :; do sleep 0.05; done`;
   await using run = await GuardedScript.run(
     `${tell("above")}trap : USR1; sh -c '${below}'; exit 3`,
@@ -62,7 +62,7 @@ test("each signal is passed on to the whole group, once", async () => {
   );
 });
 
-test("kill -9 of the parent ends the command and all below it, deaf ones too", async () => {
+test("kill -9 of the parent terminates the command and its descendants, even if they ignore SIGTERM", async () => {
   const leaseMs = 120_000;
   await using run = await GuardedProcess.run(
     '(trap "" TERM; while :; do sleep 0.05; done) & ' +
@@ -73,7 +73,7 @@ test("kill -9 of the parent ends the command and all below it, deaf ones too", a
   await run.kill("SIGKILL");
   const killedAt = performance.now();
   assert.equal(await run.witness.end(), "ready\nasked\n");
-  // Half a second of it is theirs. The bound is wide since this machine may be busy.
+  // They get half a second of grace. The bound is wide since this machine may be busy.
   assert.ok(performance.now() - killedAt < leaseMs / 2);
 });
 
@@ -88,7 +88,7 @@ test("a parent that is stopped can't keep the command beyond its lease", async (
   await run.kill("SIGSTOP");
   const witness = await run.witness.end();
   const { toleratedMs } = lateness;
-  // Who wakes too late has no time left to ask.
+  // A guard that wakes too late has no time left for SIGTERM.
   if (toleratedMs < ASKING_MS) assert.match(witness, /asked/);
   const latestMs = leaseMs - 50 + toleratedMs;
   assert.ok(lifeMs(witness) < latestMs, `${lifeMs(witness)} ms, of ${latestMs} ms`);
@@ -98,7 +98,7 @@ test("a parent that is stopped can't keep the command beyond its lease", async (
   assert.deepEqual(ended, { event: "ended", code: 137, signal: "SIGKILL", wasEnded: "lease" });
 }, true);
 
-test("a command without an extension may end by itself when it is asked to", async () => {
+test("a command whose lease isn't extended may exit by itself on SIGTERM", async () => {
   using lateness = new Lateness();
   await using run = await GuardedScript.run(
     'trap "echo asked >&9; exit 5" TERM; while :; do sleep 0.02; done',
@@ -107,7 +107,7 @@ test("a command without an extension may end by itself when it is asked to", asy
   const ended = await run.ended;
   const asked = { code: 5, signal: null, wasEnded: "lease" };
   const killed = { ...asked, code: 137, signal: "SIGKILL" };
-  // Where the guard or the command wakes too late there is no time left for words.
+  // If the guard or the command wakes too late, there is no time left for output.
   const isTooLate = ended.code !== 5 && lateness.toleratedMs >= ASKING_MS;
   assert.deepEqual(ended, isTooLate ? killed : asked);
   if (!isTooLate) assert.equal(await run.witness.end(), "asked\n");
@@ -150,7 +150,7 @@ async function stopGuard(): Promise<void> {
 test("a guard that is stopped can't keep the command beyond its lease", stopGuard, true);
 
 test("nor can one that is stopped before it says that the command has started", async () => {
-  // That moment is too short to aim at, so the report is dropped instead.
+  // That window is too short to hit, so the report is dropped instead.
   const { open } = GuardConnection;
   GuardConnection.open = async (place) =>
     Object.defineProperty(await open(place), "pid", { get: () => null, set() {} });
@@ -161,7 +161,7 @@ test("nor can one that is stopped before it says that the command has started", 
   }
 }, true);
 
-test("a command that kills its whole group takes the guard along, and that is its end", async () => {
+test("a command that kills its whole group also kills the guard, and is reported as ended", async () => {
   await using run = await GuardedScript.run("kill -9 0");
   assert.equal((await run.ended).code, 137);
   await run.witness.end();
@@ -174,7 +174,7 @@ test("the guard outlives what a command sends to its group", async () => {
   assert.deepEqual(await run.ended, { code: 6, signal: null, wasEnded: null });
 });
 
-test("what a command leaves in its group has ended before the end is told", async () => {
+test("processes left in a command's group have exited before its end is reported", async () => {
   await using run = await GuardedScript.run(
     'trap "exit 7" USR1; (trap "" TERM USR1; echo ready >&9; while :; do sleep 0.05; done) & ' +
       "while :; do sleep 0.05; done",
@@ -185,7 +185,7 @@ test("what a command leaves in its group has ended before the end is told", asyn
   await run.witness.end();
 });
 
-test("who has made a session of its own ends with the command that waits for it", async () => {
+test("a child in its own session is terminated with the command that waits for it", async () => {
   await using run = await GuardedProcess.run(
     "setsid sh -c 'echo ready >&9; while :; do sleep 0.05; done'; echo survived >&9",
   );
@@ -194,7 +194,7 @@ test("who has made a session of its own ends with the command that waits for it"
   assert.equal(await run.witness.end(), "ready\n");
 }, true);
 
-test("it ends so too where a busy machine takes long to list its processes", async () => {
+test("that child is also terminated when listing the processes is slow", async () => {
   await using run = await GuardedProcess.run(
     "setsid sh -c 'echo ready >&9; while :; do sleep 0.05; done'; echo survived >&9",
     { tools: { cat: 'sleep 0.4; exec /bin/cat "$@"' } },
@@ -204,7 +204,7 @@ test("it ends so too where a busy machine takes long to list its processes", asy
   assert.equal(await run.witness.end(), "ready\n");
 }, true);
 
-test("a command that is not there or can't be run says so before the lock is asked for", async () => {
+test("a missing or non-executable command is reported before the lock is requested", async () => {
   using folder = new TemporaryFolder();
   const missing = `${folder}/missing`;
   const cases = [
@@ -229,7 +229,7 @@ test("a command whose interpreter is missing could not be started", async () => 
 
 test("a command that is not needed any more leaves no guard behind", async () => {
   const guarded = await GuardedCommand.prepare({ command: "sh", args: ["-c", "exit 1"] });
-  guarded.signal("SIGTERM"); // Nobody is there yet whom it could reach.
+  guarded.signal("SIGTERM"); // There is no process yet that it could reach.
   await guarded.abandon();
 });
 
@@ -240,7 +240,7 @@ test("a command that is abandoned while it runs is ended", async () => {
   assert.notEqual((await guarded.ended).code, 0);
 });
 
-test("a lease that is over when the grant is heard of runs nothing", async () => {
+test("a lease that has expired when the grant arrives runs nothing", async () => {
   using folder = new TemporaryFolder();
   const args = ["-c", `touch ${folder}/ran`];
   const guarded = await GuardedCommand.prepare({ command: "sh", args });
