@@ -99,7 +99,7 @@ Deno.test("who comes sees the last lines, as earlier ones", () => {
   again.say("hello again");
   assert.ok(chat.runUntil(() => haveLine([again, b, c], "a:1:hello again")));
   assert.deepEqual(again.lines, ["a:1:hello again"]);
-  const earlier = again.told.flatMap((news) => news.type === "earlier" ? [news.text] : []);
+  const earlier = again.told.flatMap((event) => event.type === "earlier" ? [event.text] : []);
   assert.deepEqual(earlier, Array.from({ length: 30 }, (_, i) => `${i + 11}`));
 });
 
@@ -109,7 +109,9 @@ Deno.test("a member that another one can't hear is let go once, until it can", (
     const all = gather(chat, "a", "b", "c");
     chat.setFate((sender, receiver) => sender === from && receiver === to ? [] : [1]);
     chat.run(10_000);
-    const views = all.map(({ told }) => told.filter(({ type }) => type === "view").length);
+    const views = all.map(({ told: events }) =>
+      events.filter(({ type }) => type === "view").length
+    );
     assert.ok(Math.max(...views) <= 3, `from ${from} to ${to}: ${views} views`);
     chat.setFate(() => [1]);
     assert.ok(chat.runUntil(() => isView(all, "a", "b", "c"), 2000), `from ${from} to ${to}`);
@@ -150,7 +152,7 @@ Deno.test("who leaves alone leaves at once, unless others may still be found to 
   const d = chat.start("d");
   assert.ok(chat.runUntil(() => c.group.left, 2000));
   assert.equal(c.group.unseen, 0);
-  assert.ok(d.told.some((news) => news.type === "earlier" && news.text === "is anybody here?"));
+  assert.ok(d.told.some((event) => event.type === "earlier" && event.text === "is anybody here?"));
 });
 
 Deno.test("a line that was delivered to its sender alone is unseen, until others come", () => {
@@ -247,24 +249,24 @@ Deno.test("who is killed is announced at once, the others go on, and it comes ba
       assert.deepEqual(view?.type === "view" && view.departed, [{ name: "b", why: "ended" }]);
       const again = chat.start("b");
       assert.ok(chat.runUntil(() => isView([again, ...staying], ...names), 1000), where);
-      const earlier = again.told.flatMap((news) => news.type === "earlier" ? [news.text] : []);
+      const earlier = again.told.flatMap((event) => event.type === "earlier" ? [event.text] : []);
       assert.deepEqual(earlier, ["before", "is b there?"]);
       assert.deepEqual(again.warnings, [], where);
     }
   }
 });
 
-Deno.test("without news of its death, who is killed is left out by the majority after a while", () => {
+Deno.test("without proof of its death, a killed member is excluded by the majority after a while", () => {
   const chat = new VirtualChat({ names: ["a", "b", "c"], hasLifelines: false });
   const [a, b, c] = gather(chat, "a", "b", "c");
   chat.kill(c);
   a.say("is c there?");
   assert.ok(chat.runUntil(() => isView([a, b], "a", "b"), 3000));
   assert.ok(chat.runUntil(() => haveLine([a, b], "a:1:is c there?"), 100));
-  assert.ok(a.told.some((news) => news.type === "silent" && news.name === "c"));
+  assert.ok(a.told.some((event) => event.type === "silent" && event.name === "c"));
   const again = chat.start("c");
   assert.ok(chat.runUntil(() => isView([a, b, again], "a", "b", "c"), 1000));
-  assert.ok(a.told.some((news) => news.type === "heard" && news.name === "c"));
+  assert.ok(a.told.some((event) => event.type === "heard" && event.name === "c"));
 });
 
 Deno.test("a chat of two waits for one that is silent, and goes on when it is started again", () => {
@@ -290,8 +292,8 @@ Deno.test("those who are left after most have been killed at once go on", () => 
     b.say("who is left?");
     assert.ok(chat.runUntil(() => isView([b, e], "b", "e"), 6000), kind);
     assert.ok(chat.runUntil(() => haveLine([b, e], "b:1:who is left?"), 1000), kind);
-    const departed = [b, e].flatMap(({ told }) => told)
-      .flatMap((news) => news.type === "view" ? news.departed : []);
+    const departed = [b, e].flatMap(({ told: events }) => events)
+      .flatMap((event) => event.type === "view" ? event.departed : []);
     for (const { name, why } of departed) {
       assert.equal(why, ["b", "e"].includes(name) ? "silent" : "ended", `${kind}: ${name}`);
     }
@@ -313,15 +315,15 @@ Deno.test("most are killed and started again at once, and see the last lines of 
       for (const each of killed) chat.kill(each);
       const again = killed.map(({ name }) => chat.start(name));
       assert.ok(chat.runUntil(() => isView(again, "a", "b", "c"), 8000), `${kind}: ${left}`);
-      for (const { told } of again) {
-        const earlier = told.filter(({ type }) => type === "earlier");
+      for (const { told: events } of again) {
+        const earlier = events.filter(({ type }) => type === "earlier");
         assert.equal(earlier.length, 3, `${kind}: ${left}`);
       }
     }
   }
 });
 
-Deno.test("who is cut off is told from whom, goes on typing, and misses nothing", () => {
+Deno.test("a member that is cut off is notified, keeps typing, and misses nothing", () => {
   for (const kind of ["static", "open"] as const) {
     const names = ["a", "b", "c", "d", "e"];
     const chat = new VirtualChat({ kind, names: kind === "static" ? names : [] });
@@ -341,8 +343,9 @@ Deno.test("who is cut off is told from whom, goes on typing, and misses nothing"
     assert.ok(chat.runUntil(() => all.every(({ lines }) => lines.length === 3), 1000), kind);
     for (const each of all) assert.deepEqual(each.lines, c.lines, each.name);
     assert.deepEqual(a.latest("blocked"), []);
-    const news = a.told.filter(({ type }) => ["blocked", "outside", "view"].includes(type));
-    const [last, view] = [news.at(-2), news.at(-1)];
+    const event = a.told.filter(({ type }) => ["blocked", "outside", "view"].includes(type));
+    const last = event.at(-2);
+    const view = event.at(-1);
     assert.deepEqual([last?.type, view?.type], ["blocked", "view"], "it is back when it says so");
   }
 });
@@ -375,14 +378,14 @@ Deno.test("who leaves while it is cut off waits a little, and says what was lost
   assert.ok(chat.runUntil(() => isView([b, c], "b", "c"), 4000));
 });
 
-Deno.test("a second process of a living member's name is told that the name is taken", () => {
+Deno.test("a second process with a live member's name is notified that the name is taken", () => {
   for (const kind of ["static", "open"] as const) {
     const chat = new VirtualChat({ kind, names: kind === "static" ? ["a", "b", "c"] : [] });
     const all = gather(chat, "a", "b", "c");
-    // The namesake has an address of its own.
+    // The second process has its own address.
     const second = chat.add({ name: "b", id: 4_000_000, life: 0, host: "10.0.0.1", port: 77 });
     chat.run(6000);
-    const taken = second.told.flatMap((news) => news.type === "warning" ? [news.isTaken] : []);
+    const taken = second.told.flatMap((event) => event.type === "warning" ? [event.isTaken] : []);
     assert.deepEqual(taken, [true]);
     assert.deepEqual(all[0].warnings, ["another process called b tried to join, and was refused"]);
     all[0].say("nothing is wrong");

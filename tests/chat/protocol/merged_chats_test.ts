@@ -23,7 +23,7 @@ function assertOnce(chatters: readonly Chatter[]): void {
   }
 }
 
-Deno.test("who was stopped while a newcomer began a chat gets its lines, and the other way round", () => {
+Deno.test("a member that was paused while a joiner created a chat exchanges lines with it", () => {
   for (let seed = 1; seed <= 10; seed++) { // Either chat may be given up.
     const chat = new VirtualChat({ kind: "open", seed });
     const [a] = gather(chat, "a");
@@ -42,7 +42,7 @@ Deno.test("who was stopped while a newcomer began a chat gets its lines, and the
   }
 });
 
-Deno.test("who has begun a chat alone, and leaves, first finds the others and tells them", () => {
+Deno.test("a member that has created a chat alone finds the others and sends its lines before it leaves", () => {
   for (let seed = 1; seed <= 10; seed++) {
     const chat = new VirtualChat({ kind: "open", seed });
     const [a, b] = gather(chat, "a", "b");
@@ -58,7 +58,7 @@ Deno.test("who has begun a chat alone, and leaves, first finds the others and te
   }
 });
 
-Deno.test("when two halves come together, everybody sees what was said in the other one", () => {
+Deno.test("when two halves merge, all members see the other half's lines", () => {
   const chat = new VirtualChat({ kind: "open" });
   const [a, b] = gather(chat, "a", "b");
   const here = [a.self.port, b.self.port];

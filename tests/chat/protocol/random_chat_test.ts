@@ -86,7 +86,9 @@ function endsOf(lines: readonly string[]): readonly string[] {
 /** Whether nobody has begun another chat than the first one, where others would have said something
  * else before it. */
 function isOneChat(chatters: readonly Chatter[], size: number): boolean {
-  const views = chatters.flatMap(({ told }) => told.filter((news) => news.type === "view"));
+  const views = chatters.flatMap(({ told: events }) =>
+    events.filter((event) => event.type === "view")
+  );
   return views.every(({ number, members }) => number > 1 || members.length === size);
 }
 

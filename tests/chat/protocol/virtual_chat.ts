@@ -29,7 +29,7 @@ export class Chatter extends VirtualProcess<ChatGroup> {
     super(chat, self, (place, network, now) =>
       new ChatGroup(
         { ...place, codec: chatCodec },
-        { ...network, news: (news) => this.#hear(news) },
+        { ...network, news: (event) => this.#hear(event) },
         now,
       ));
   }
@@ -39,13 +39,13 @@ export class Chatter extends VirtualProcess<ChatGroup> {
     return this.#latest("view")?.members ?? [];
   }
 
-  /** The names in the latest news of this type. */
+  /** The names in the latest event of this type. */
   latest(type: "waiting" | "blocked"): readonly string[] | undefined {
     return this.#latest(type)?.names;
   }
 
   get warnings(): string[] {
-    return this.told.flatMap((news) => news.type === "warning" ? [news.reason] : []);
+    return this.told.flatMap((event) => event.type === "warning" ? [event.reason] : []);
   }
 
   say(text: string): void {
@@ -54,12 +54,12 @@ export class Chatter extends VirtualProcess<ChatGroup> {
   }
 
   #latest<Type extends ChatNews["type"]>(type: Type): (ChatNews & { type: Type }) | undefined {
-    return this.told.findLast((news) => news.type === type) as ChatNews & { type: Type };
+    return this.told.findLast((event) => event.type === type) as ChatNews & { type: Type };
   }
 
-  #hear(news: ChatNews): void {
-    this.told.push(news);
-    if (news.type === "deliver") this.lines.push(`${news.sender}:${news.seq}:${news.text}`);
+  #hear(event: ChatNews): void {
+    this.told.push(event);
+    if (event.type === "deliver") this.lines.push(`${event.sender}:${event.seq}:${event.text}`);
   }
 }
 

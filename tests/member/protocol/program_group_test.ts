@@ -38,7 +38,8 @@ Deno.test("two who were excluded wait for an operator if all others have died", 
   let cutPorts: readonly number[] = [];
   const isCut = (from: number, to: number) => cutPorts.includes(from) !== cutPorts.includes(to);
   const world = new VirtualPrograms({
-    ...{ names: ["a", "b", "c", "d", "e"], isCut },
+    names: ["a", "b", "c", "d", "e"],
+    isCut,
     fate: (from, to) => isCut(from, to) ? [] : [1],
   });
   const [a, b, c, d, e] = begin(world, "a", "b", "c", "d", "e");
@@ -58,7 +59,7 @@ Deno.test("two who were excluded wait for an operator if all others have died", 
   for (const { list } of here) assert.deepEqual(list, ["before"]);
 });
 
-Deno.test("a newcomer that never got the state doesn't keep the others from beginning anew", () => {
+Deno.test("a joiner that never got the state doesn't keep the others from recreating the group", () => {
   let isClogged = false;
   const world = new VirtualPrograms({
     names: ["a", "b", "c"],
@@ -69,23 +70,23 @@ Deno.test("a newcomer that never got the state doesn't keep the others from begi
   assert.ok(world.runUntil(() => c.list.length > 0));
   world.kill(c);
   isClogged = true;
-  const newcomer = world.start("c");
+  const joiner = world.start("c");
   assert.ok(world.runUntil(() => a.members.length === 2));
   assert.ok(world.runUntil(() => a.members.length === 3));
   for (const each of [a, b]) world.kill(each);
   isClogged = false;
-  const here = [newcomer, world.start("a"), world.start("b")];
+  const here = [joiner, world.start("a"), world.start("b")];
   assert.ok(world.runUntil(() => areTogether(...here), 120_000));
 });
 
-Deno.test("whoever can't get in, or back, because of one broken path is told which one", () => {
-  for (const isNewcomer of [true, false]) {
+Deno.test("a process that one broken path keeps from joining or rejoining reports that path", () => {
+  for (const isJoiner of [true, false]) {
     const world = new VirtualPrograms({ kind: "open" });
     const [a, b] = begin(world, "a", "b");
     const c = world.start("c");
     const from = a.self.port;
     const to = c.self.port;
-    if (!isNewcomer) assert.ok(world.runUntil(() => areTogether(a, b, c)));
+    if (!isJoiner) assert.ok(world.runUntil(() => areTogether(a, b, c)));
     world.setFate((sender, receiver) => sender === from && receiver === to ? [] : [1]);
     const waiting = () => c.told.findLast((event) => event.type === "waiting");
     assert.ok(world.runUntil(() => a.members.length === 2 && waiting()?.names.join() === "a"));
@@ -110,7 +111,7 @@ Deno.test("a member that was given up is in no group, as its figures say", () =>
   assert.deepEqual([members, view, waiting, multicast], [0, 0, 0, 1]);
 });
 
-Deno.test("a newcomer is asked for a snapshot if it gets too many messages to send any", () => {
+Deno.test("a joiner is asked for a snapshot if its log is too long for it to send", () => {
   const world = new VirtualPrograms({ names: ["a", "b"] }, { logBytes: 100 });
   const [a, b] = begin(world, "a", "b");
   while (!a.group.lacksSnapshot) {
@@ -118,10 +119,10 @@ Deno.test("a newcomer is asked for a snapshot if it gets too many messages to se
     world.run(5);
   }
   world.kill(b);
-  const newcomer = world.start("b");
-  assert.ok(world.runUntil(() => areTogether(a, newcomer)));
-  newcomer.say("the latest");
-  newcomer.answer();
+  const joiner = world.start("b");
+  assert.ok(world.runUntil(() => areTogether(a, joiner)));
+  joiner.say("the latest");
+  joiner.answer();
   assert.ok(world.runUntil(() => a.list.at(-1) === "the latest"));
 });
 
@@ -161,16 +162,16 @@ Deno.test("a program that crashes again and again doesn't keep others from getti
   const [a, b] = begin(world, "a", "b");
   for (let i = 0; i < 60; i++) a.say("x".repeat(100_000));
   assert.ok(world.runUntil(() => b.list.length === 60));
-  const newcomer = world.start("c");
+  const joiner = world.start("c");
   for (let i = 0; i < 10; i++) {
     const restless = world.start("d");
     world.run(1000);
     world.kill(restless);
   }
-  assert.equal(newcomer.list.length, 60);
+  assert.equal(joiner.list.length, 60);
 });
 
-Deno.test("a newcomer on a slow link gets the state, though it takes more than a minute", () => {
+Deno.test("a joiner on a slow link gets the state, though it takes more than a minute", () => {
   const bytesPerMs = 100;
   let slowPort = 0;
   let freeAt = 0;
@@ -186,9 +187,9 @@ Deno.test("a newcomer on a slow link gets the state, though it takes more than a
   const [a, b] = begin(world, "a", "b");
   for (let i = 0; i < 70; i++) a.say("x".repeat(100_000));
   assert.ok(world.runUntil(() => b.list.length === 70));
-  const newcomer = world.start("c");
-  slowPort = newcomer.self.port;
-  assert.ok(world.runUntil(() => newcomer.list.length === 70, 180_000));
+  const joiner = world.start("c");
+  slowPort = joiner.self.port;
+  assert.ok(world.runUntil(() => joiner.list.length === 70, 180_000));
 });
 
 Deno.test("a joiner counts as another copy of the state only once it has multicast something", () => {

@@ -1,9 +1,7 @@
 /**
- * Replicated programs whose members are killed, stopped, slow, cut off and started again, at random. What a
- * client was told must hold: nothing that took effect is lost, and nothing takes effect before what had ended
- * when it began.
- *
- * @module
+ * Replicated programs whose members are killed, paused, slowed down, cut off and restarted at
+ * random. The clients' results must hold: no operation that took effect is lost, and none takes
+ * effect before an operation that had ended when it started.
  */
 
 import assert from "node:assert/strict";
@@ -57,7 +55,7 @@ function runRandom(kind: "static" | "open", seed: number): void {
     }
   };
   assert.ok(world.runUntil(() => areTogether([...latest.values()], names), 60_000), where);
-  // Whoever leaves takes along what nobody else has, should the others be cut off meanwhile.
+  // A leaving member may have the only copy of some messages if the others are cut off meanwhile.
   const isAnyLeaving = () => [...latest.values()].some((each) => each.isLeaving && !isGone(each));
   const mayLeave = () =>
     cuts.size === 0 && !isAnyLeaving() && ![...latest.values()].some(({ isStopped }) => isStopped);
@@ -119,8 +117,8 @@ function runRandom(kind: "static" | "open", seed: number): void {
   assert.ok(haveAll(), `${where}: they come together, and everything that they said takes effect`);
   pass(2000);
   // On a bad network, what all others have may take longer to the last one.
-  const isSomebodyBehind = () => new Set(here.map(({ list }) => list.length)).size > 1;
-  for (let i = 0; i < 300 && isSomebodyBehind(); i++) pass(100);
+  const isAnyBehind = () => new Set(here.map(({ list }) => list.length)).size > 1;
+  for (let i = 0; i < 300 && isAnyBehind(); i++) pass(100);
   const [{ list }] = here as [VirtualProgram];
   for (const { list: other, name } of here) assert.deepEqual(other, list, `${where}: ${name}`);
   check(world.processes, list, where);
@@ -174,10 +172,14 @@ function areTogether(programs: readonly VirtualProgram[], names: readonly string
   return programs.every(({ members }) => members.toSorted().join() === wanted);
 }
 
-/** Whether enough others have the latest state: in Lamport's order one, since each has whatever anybody has
- * delivered. A sequencer's messages are only known to more than half. */
+/**
+ * Whether enough others have the latest state. In Lamport's order one is enough, since every member
+ * has all delivered messages. With a sequencer, only a majority is known to have them.
+ */
 function hasHeir({ processes, order }: VirtualPrograms, program: VirtualProgram): boolean {
-  const views = processes.flatMap(({ told }) => told.filter((news) => news.type === "view"));
+  const views = processes.flatMap(({ told: events }) =>
+    events.filter((event) => event.type === "view")
+  );
   const newest = views.reduce((best, view) => view.number > best.number ? view : best);
   const heirs = processes.filter((other) =>
     other !== program && !isGone(other) && !other.isStopped && !other.isLeaving &&

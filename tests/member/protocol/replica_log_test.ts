@@ -37,7 +37,7 @@ function catchUp(own: ReplicaLog, other: ReplicaLog, self = ADA.id) {
   };
 }
 
-Deno.test("a message counts once, whoever repeats it", () => {
+Deno.test("a duplicate message counts once", () => {
   const log = new ReplicaLog(true, true);
   const message = writeMessage(MessageKind.text, 1, 1, encoder.encode("one"));
   assert.ok(log.note(ADA, message));
@@ -45,29 +45,33 @@ Deno.test("a message counts once, whoever repeats it", () => {
   assert.ok(log.note(BEN, message));
 });
 
-Deno.test("a newcomer gets the snapshot, and all that came after it", () => {
+Deno.test("a joiner gets the snapshot and all later messages", () => {
   const log = new ReplicaLog(true, true);
   say(log, "ada 1", "ben 1");
   const mark = log.mark();
   say(log, "ada 2");
   log.compact(snapshot("[1,1]"), mark);
   say(log, "ben 2");
-  const newcomer = new ReplicaLog(true, true);
-  const { isReset, snapshot: state, missed, own } = catchUp(newcomer, log);
+  const joiner = new ReplicaLog(true, true);
+  const { isReset, snapshot: state, missed, own } = catchUp(joiner, log);
   assert.deepEqual([isReset, state, missed, own], [true, "[1,1]", ["ada 2", "ben 2"], 1]);
-  assert.deepEqual(newcomer.state, log.state, "it can give the same to others");
+  assert.deepEqual(joiner.state, log.state, "it can give the same to others");
 });
 
-Deno.test("whoever was away only gets what it missed, if the snapshot has nothing new to it", () => {
-  const log = new ReplicaLog(true, true);
-  const away = new ReplicaLog(true, true);
-  for (const each of [log, away]) say(each, "ada 1", "ben 1", "ada 2");
-  say(log, "ben 2", "ada 3");
-  const { isReset, missed } = catchUp(away, log);
-  assert.deepEqual([isReset, missed], [false, ["ben 2", "ada 3"]]);
-});
+Deno.test(
+  "a rejoining member gets only the messages that it missed, if it has all that the snapshot " +
+    "covers",
+  () => {
+    const log = new ReplicaLog(true, true);
+    const away = new ReplicaLog(true, true);
+    for (const each of [log, away]) say(each, "ada 1", "ben 1", "ada 2");
+    say(log, "ben 2", "ada 3");
+    const { isReset, missed } = catchUp(away, log);
+    assert.deepEqual([isReset, missed], [false, ["ben 2", "ada 3"]]);
+  },
+);
 
-Deno.test("whoever was away for too long begins again with the snapshot", () => {
+Deno.test("a member that was away for too long is reset to the snapshot", () => {
   const log = new ReplicaLog(true, true);
   const away = new ReplicaLog(true, true);
   for (const each of [log, away]) say(each, "ada 1");
@@ -77,7 +81,7 @@ Deno.test("whoever was away for too long begins again with the snapshot", () => 
   assert.deepEqual([isReset, state, missed], [true, "[1,2]", []]);
 });
 
-Deno.test("whoever delivered something else begins again, and says once more what is lacking", () => {
+Deno.test("a member with a different history is reset, and resends its missing messages", () => {
   const log = new ReplicaLog(true, true);
   const other = new ReplicaLog(true, true);
   say(log, "ada 1", "ben 1");
@@ -95,7 +99,7 @@ Deno.test("the same messages in another order are something else", () => {
   assert.ok(catchUp(other, log).isReset);
 });
 
-Deno.test("without a total order, everybody hears each message once, in the order of its sender", () => {
+Deno.test("without a total order, each message is delivered once, in its sender's order", () => {
   const log = new ReplicaLog(false, true);
   const away = new ReplicaLog(false, true);
   say(log, "ben 1", "ada 1", "ben 2");
@@ -105,12 +109,12 @@ Deno.test("without a total order, everybody hears each message once, in the orde
   assert.ok(!away.note(ADA, writeMessage(MessageKind.text, 2, 2, encoder.encode("ada 2"))));
 });
 
-Deno.test("where nothing is kept, whoever comes keeps nothing either", () => {
+Deno.test("if the group keeps no log, a joiner keeps none either", () => {
   const log = new ReplicaLog(true, false);
   say(log, "ada 1", "ben 1");
-  const newcomer = new ReplicaLog(true, true);
-  const { isReset, missed } = catchUp(newcomer, log);
-  assert.deepEqual([isReset, missed, newcomer.lengthBytes], [false, [], 0]);
-  say(newcomer, "ada 1", "ada 2");
-  assert.equal(newcomer.state.log, null);
+  const joiner = new ReplicaLog(true, true);
+  const { isReset, missed } = catchUp(joiner, log);
+  assert.deepEqual([isReset, missed, joiner.lengthBytes], [false, [], 0]);
+  say(joiner, "ada 1", "ada 2");
+  assert.equal(joiner.state.log, null);
 });

@@ -111,7 +111,9 @@ for (const [before, after] of [["ab", "abc"], ["abc", "ab"], ["abc", "acd"]] as 
       settle();
     }
     for (const { list } of running.values()) assert.deepEqual(list, ["kept"]);
-    assert.ok(world.processes.every(({ told }) => told.every(({ type }) => type !== "warning")));
+    assert.ok(
+      world.processes.every(({ told: events }) => events.every(({ type }) => type !== "warning")),
+    );
   });
 }
 
@@ -126,27 +128,29 @@ for (const after of ["a", "ac"]) {
     world.run(1234);
     const fresh = [...after].map((name) => startWithFile(world, name, after));
     assert.ok(world.runUntil(() => areTogether(b!, ...fresh), 5000));
-    assert.ok(fresh.every(({ told }) => told.every(({ type }) => type !== "bootstrap")));
+    assert.ok(fresh.every(({ told: events }) => events.every(({ type }) => type !== "bootstrap")));
     for (const { list } of fresh) assert.deepEqual(list, ["kept"]);
   });
 }
 
-Deno.test("a joiner with another file and other terms is not admitted, and is told why", () => {
+Deno.test("a joiner with another file and other terms is not admitted, and reports why", () => {
   const world = new VirtualPrograms();
   const group = ["a", "b"].map((name) => startWithFile(world, name, "ab"));
   assert.ok(world.runUntil(() => areTogether(...group)));
   const c = startWithFile(world, "c", "abc", 8);
   world.run(10_000);
   assert.ok(areTogether(...group));
-  assert.match(c.told.find((news) => news.type === "warning")!.reason, /--order/);
+  assert.match(c.told.find((event) => event.type === "warning")!.reason, /--order/);
 });
 
-Deno.test("only the first members of an empty group are told of its bootstrap", () => {
+Deno.test("only the first members of an empty group get the bootstrap event", () => {
   const world = new VirtualPrograms({ names: ["a", "b"] });
   const [a, b] = begin(world, "a", "b");
   world.kill(b);
   const again = world.start("b");
   assert.ok(world.runUntil(() => areTogether(a, again)));
-  const bootstraps = [a, b, again].map(({ told }) => told.some(({ type }) => type === "bootstrap"));
+  const bootstraps = [a, b, again].map(({ told: events }) =>
+    events.some(({ type }) => type === "bootstrap")
+  );
   assert.deepEqual(bootstraps, [true, true, false]);
 });

@@ -36,13 +36,14 @@ function waiting({ group }: VirtualProgram, world: VirtualPrograms) {
   return [reason, ...waitingFor];
 }
 
-function failureOf({ told }: VirtualProgram): string | undefined {
-  return told.find((news) => news.type === "failed")?.reason;
+function failureOf({ told: events }: VirtualProgram): string | undefined {
+  return events.find((event) => event.type === "failed")?.reason;
 }
 
 Deno.test("refused connections speed up the majority, and don't let the minority go on", () => {
   const { world, partition, programs } = partitioned(["a", "b", "c", "d", "e"]);
-  const [majority, minority] = [programs.slice(0, 3), programs.slice(3)];
+  const majority = programs.slice(0, 3);
+  const minority = programs.slice(3);
   partition.isolate(...minority);
   reject(majority, minority);
   assert.ok(world.runUntil(() => areTogether(...majority), 100));
@@ -72,7 +73,8 @@ for (const names of [["a", "b"], ["a", "b", "c"], ["a", "b", "c", "d", "e", "f"]
 Deno.test("a minority doesn't outbid the majority when only connections are refused", () => {
   const { world, programs } = partitioned(["a", "b", "c", "d", "e"]);
   world.setFate(() => [30]);
-  const [majority, minority] = [programs.slice(0, 3), programs.slice(3)];
+  const majority = programs.slice(0, 3);
+  const minority = programs.slice(3);
   reject(majority, minority);
   majority[0]!.say("later");
   assert.ok(world.runUntil(() => majority.every(({ list }) => list.length === 1), 900));
@@ -108,7 +110,9 @@ Deno.test("a replacement waits for its unreachable predecessor until an operator
   world.run(30_000);
   assert.deepEqual(a.list, []);
   assert.deepEqual(waiting(replacements[0]!, world), ["name-conflict", "b"]);
-  assert.ok(replacements.every(({ told }) => !told.some(({ type }) => type === "warning")));
+  assert.ok(
+    replacements.every(({ told: events }) => !events.some(({ type }) => type === "warning")),
+  );
   for (const each of [b, c]) world.kill(each);
   assert.deepEqual(world.remove("b", [a]), ["removed"]);
   world.run(5000);
@@ -143,7 +147,7 @@ Deno.test("a survivor that was in contact up to the others' crash goes on, with 
   world.run(1000);
   for (const each of [a!, b!]) world.kill(each);
   assert.ok(world.runUntil(() => areTogether(c!), 200));
-  assert.ok(c!.told.some((news) => news.type === "warning" && news.isMinority));
+  assert.ok(c!.told.some((event) => event.type === "warning" && event.isMinority));
 });
 
 for (const absence of ["cut off", "paused"]) {

@@ -1,8 +1,6 @@
 /**
- * Replicated programs in virtual time: each keeps a list of all that was ever multicast, and changes it only
- * by what it is told.
- *
- * @module
+ * Replicated programs in virtual time. Each keeps a list of all multicast messages, which only its
+ * group's callbacks change.
  */
 
 import type { Millis } from "../../../src/core/protocol/process.ts";
@@ -63,7 +61,7 @@ export class VirtualProgram extends VirtualProcess<ProgramGroup> {
         const content = encoder.encode(JSON.stringify(this.list));
         this.#snapshots.push({ isJson: true, content });
       },
-      news: (news) => this.told.push(news),
+      news: (event) => this.told.push(event),
     };
     super(
       world,
@@ -81,7 +79,7 @@ export class VirtualProgram extends VirtualProcess<ProgramGroup> {
 
   /** The members of its latest view. */
   get members(): readonly string[] {
-    return this.told.findLast((news) => news.type === "view")?.members ?? [];
+    return this.told.findLast((event) => event.type === "view")?.members ?? [];
   }
 
   /** Multicasts a text, unless it is leaving. */

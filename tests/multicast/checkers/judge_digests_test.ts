@@ -73,10 +73,10 @@ Deno.test("digests suffice for most of what logs say", () => {
       REFERENCE[property](reference) !== "inconclusive"
     );
     assert.ok(known.length >= 100);
-    const told = known.filter(({ verdicts }) => verdicts[property].outcome !== "inconclusive");
+    const reported = known.filter(({ verdicts }) => verdicts[property].outcome !== "inconclusive");
     assert.ok(
-      told.length >= share * known.length,
-      `${property}: ${told.length} of ${known.length}`,
+      reported.length >= share * known.length,
+      `${property}: ${reported.length} of ${known.length}`,
     );
   }
 });
@@ -225,7 +225,7 @@ Deno.test("without logs, who may have gone on is excused", () => {
   assert.equal(outcomesOf(runOf(["m1 m2 d0:1", "d0:1 d0:2"], [1])), "hvvhhi");
 });
 
-Deno.test("without logs, a process without a digest leaves open what only it can tell", () => {
+Deno.test("without logs, a missing digest leaves the properties that depend on it inconclusive", () => {
   const { verdicts, measures } = judgeDigests(
     digestsOf(runOf(["m1 d0:1 d2:1", "d0:1 d2:1", null])),
   );

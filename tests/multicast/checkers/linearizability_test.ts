@@ -34,7 +34,8 @@ const MIXES: readonly (readonly OperationKind[])[] = [
 /** A few operations with few values and times, so that half of the histories have an order. */
 function drawHistory(random: Random): Operation[] {
   const mix = MIXES[random.below(MIXES.length)]!;
-  const [values, times] = [2 + random.below(4), 2 + random.below(14)];
+  const values = 2 + random.below(4);
+  const times = 2 + random.below(14);
   const value = () => random.below(values) || (mix.includes("put") ? null : 0);
   return Array.from({ length: 1 + random.below(7) }, (_, i): Operation => {
     const op = mix[random.below(mix.length)]!;
@@ -84,13 +85,13 @@ Deno.test("the search agrees on the first operations of stores, right and wrong"
   const counts = { right: 0, wrong: 0 };
   for (let i = 0; i < effort(300); i++) {
     const seed = (first + i) % 2 ** 32;
-    const mistake = [null, ...MISTAKES][i % (MISTAKES.length + 1)]!;
-    const history = simulateStore(seed, mistake).sort((a, b) => a.start - b.start);
+    const bug = [null, ...MISTAKES][i % (MISTAKES.length + 1)]!;
+    const history = simulateStore(seed, bug).sort((a, b) => a.start - b.start);
     for (const key of ["x", "y", "hits"]) {
       const begun = history.filter((operation) => operation.key === key).slice(0, 16);
       const isRight = isLinearizable(begun);
       counts[isRight ? "right" : "wrong"]++;
-      assert.equal(hasOrder(stepsOf(begun), AMPLE), isRight, `seed ${seed}, ${mistake}, ${key}`);
+      assert.equal(hasOrder(stepsOf(begun), AMPLE), isRight, `seed ${seed}, ${bug}, ${key}`);
     }
   }
   assert.ok(Math.min(counts.right, counts.wrong) > effort(300) / 10, JSON.stringify(counts));
@@ -151,7 +152,7 @@ Deno.test("a store that is right passes, in spite of its crashes", () => {
   assert.ok(open > effort(200), "some are never answered");
 });
 
-/** What the sentences may say of each mistake. */
+/** The explanations that each bug may produce. */
 const SENTENCES: Readonly<Record<Mistake, RegExp>> = {
   "stale-replica":
     /^c\d (read|found nothing at) .*, but c\d had (written|deleted|swapped|read|added|found)/,
@@ -165,18 +166,18 @@ const SENTENCES: Readonly<Record<Mistake, RegExp>> = {
     /^c\d read hits = \d+ .*, but it can't have been more than \d+|nobody (wrote|deleted)/,
 };
 
-for (const mistake of MISTAKES) {
-  Deno.test(`a store with the mistake ${mistake} is caught, and the sentence says how`, () => {
+for (const bug of MISTAKES) {
+  Deno.test(`a store with the bug ${bug} is caught, and the sentence explains it`, () => {
     const first = firstSeed();
     const runs = effort(40);
     const sentences: string[] = [];
     for (let i = 0; i < runs; i++) {
-      const { violations } = judgeLinearizability(simulateStore((first + i) % 2 ** 32, mistake));
+      const { violations } = judgeLinearizability(simulateStore((first + i) % 2 ** 32, bug));
       sentences.push(...violations.map(({ sentence }) => sentence));
     }
     assert.ok(sentences.length > runs / 4, `seed ${first}: only ${sentences.length}`);
-    const telling = sentences.filter((sentence) => SENTENCES[mistake].test(sentence));
-    assert.ok(telling.length > 0, `seed ${first}: ${sentences.slice(0, 9).join("\n")}`);
+    const explanations = sentences.filter((sentence) => SENTENCES[bug].test(sentence));
+    assert.ok(explanations.length > 0, `seed ${first}: ${sentences.slice(0, 9).join("\n")}`);
   });
 }
 
@@ -197,32 +198,44 @@ Deno.test("a sentence names the operations, and what came between them", () => {
   const cases: readonly (readonly [string, ...string[]])[] = [
     [
       "c2 read x = 1 from 5 to 6, but c1 had written 2 by 4, and nobody wrote 1 after that",
-      ...["c1 put 1 1-2", "c1 put 2 3-4", "c2 get 1 5-6"],
+      "c1 put 1 1-2",
+      "c1 put 2 3-4",
+      "c2 get 1 5-6",
     ],
     [
       "c2 found nothing at x from 5 to 6, but c1 had written 1 by 2, and nobody deleted x after that",
-      ...["c1 put 1 1-2", "c2 get null 5-6"],
+      "c1 put 1 1-2",
+      "c2 get null 5-6",
     ],
     [
       "c4 read x = 1 from 7 to 8, but c3 had read 2 by 6, and nobody wrote 1 after that",
-      ...["c1 put 1 1-9", "c2 put 2 1-9", "c2 get 1 2-3", "c3 get 2 4-6", "c4 get 1 7-8"],
+      "c1 put 1 1-9",
+      "c2 put 2 1-9",
+      "c2 get 1 2-3",
+      "c3 get 2 4-6",
+      "c4 get 1 7-8",
     ],
     ["c2 read x = 7 from 5 to 6, but nobody ever wrote 7", "c1 put 1 1-2", "c2 get 7 5-6"],
     [
       "c2 read x = 7 from 1 to 2, but nobody wrote 7 before c1 did, from 3 on",
-      ...["c1 put 7 3-4", "c2 get 7 1-2"],
+      "c1 put 7 3-4",
+      "c2 get 7 1-2",
     ],
     [
       "c2 read x = 7 from 3 to 4, but c1 wrote 7 as a string, not as a number",
-      ...['c1 put "7" 1-2', "c2 get 7 3-4"],
+      'c1 put "7" 1-2',
+      "c2 get 7 3-4",
     ],
     [
       "c3 read x = 1 from 5 to 6, but c1 had added 1 and c2 had added 1 by 2",
-      ...["c1 add 1 1-2", "c2 add 1 1-2", "c3 get 1 5-6"],
+      "c1 add 1 1-2",
+      "c2 add 1 1-2",
+      "c3 get 1 5-6",
     ],
     [
       "c2 read x = 2 from 5 to 6, but it can't have been more than 1 by 6: c1 added 1",
-      ...["c1 add 1 1-2", "c2 get 2 5-6"],
+      "c1 add 1 1-2",
+      "c2 get 2 5-6",
     ],
   ];
   for (const [sentence, ...lines] of cases) assert.equal(sentenceOf(...lines), sentence);

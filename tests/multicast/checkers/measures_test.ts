@@ -53,7 +53,7 @@ Deno.test("a message that nobody delivered is lost at every process", () => {
   assert.equal(measure(indexOf(["m1", "", ""])).lost, 3);
 });
 
-Deno.test("what a process may still deliver is told apart from what it has missed", () => {
+Deno.test("pending deliveries are distinguished from lost ones", () => {
   const run = runOf(["m1 m2 d0:1", "d0:1", "d0:1 d0:2"], [1]);
   const { lost, pending } = measure(new MessageIndex(run));
   assert.deepEqual([lost, pending], [2, 1]);

@@ -4,7 +4,8 @@ import { checkPace } from "../../../src/multicast/checkers/pace.ts";
 
 /** A run in which process 1 delivers a message of process 0 after `tookMs`. */
 function runWith(tookMs: number) {
-  const [sender, receiver] = [new Journal(0), new Journal(1)];
+  const sender = new Journal(0);
+  const receiver = new Journal(1);
   sender.multicast(1, NaN, 1000, 10);
   receiver.deliver(0, 1, NaN, 1000 + tookMs);
   return {

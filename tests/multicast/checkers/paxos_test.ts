@@ -14,8 +14,8 @@ const X: Successor = { members: MEMBERS, newcomers: [], left: [], cut: [0, 0, 0]
 const Y: Successor = { ...X, cut: [1, 0, 0] };
 
 /** A message that is sent, and received by `to` if that is given. */
-function tell(from: number, news: BallotNews, to?: number): BallotEvent[] {
-  const message = { group: 1, view: 1, from: MEMBERS[from]!, news };
+function send(from: number, body: BallotNews, to?: number): BallotEvent[] {
+  const message = { group: 1, view: 1, from: MEMBERS[from]!, news: body };
   const sent: BallotEvent = { kind: "sent", message };
   return to === undefined ? [sent] : [sent, { kind: "received", process: to, message }];
 }
@@ -29,17 +29,17 @@ function prepare(
 ): BallotEvent[] {
   const holdings = { held: [], time: 0, unheard: [], hasState: true };
   return [
-    ...tell(coordinator, { type: "freeze", ballot }, voter),
-    ...tell(voter, { type: "frozen", ballot, accepted, ...holdings }, coordinator),
+    ...send(coordinator, { type: "freeze", ballot }, voter),
+    ...send(voter, { type: "frozen", ballot, accepted, ...holdings }, coordinator),
   ];
 }
 
 function propose(ballot: number, coordinator: number, successor: Successor): BallotEvent[] {
-  return tell(coordinator, { type: "propose", ballot, successor });
+  return send(coordinator, { type: "propose", ballot, successor });
 }
 
 function decide(process: number, successor: Successor, to?: number): BallotEvent[] {
-  return tell(process, { type: "decided", successor }, to);
+  return send(process, { type: "decided", successor }, to);
 }
 
 function check(...steps: readonly BallotEvent[][]): string {
@@ -50,7 +50,7 @@ function check(...steps: readonly BallotEvent[][]): string {
 const CHOSEN = [
   ...prepare(1, 0, 1),
   ...propose(1, 0, X),
-  ...tell(1, { type: "accept", ballot: 1 }, 0),
+  ...send(1, { type: "accept", ballot: 1 }, 0),
 ];
 const ACCEPTED: Accepted = { ballot: 1, successor: X };
 
@@ -66,7 +66,7 @@ Deno.test("a view has one decision, and a ballot one coordinator and one value",
   assert.match(check(CHOSEN, decide(0, X, 2), decide(2, Y)), /second, different decision/);
   assert.match(check(CHOSEN, propose(1, 0, Y)), /two values in ballot 1/);
   assert.match(check(CHOSEN, propose(1, 2, X)), /used ballot 1 of process 0/);
-  assert.match(check(tell(1, { type: "accept", ballot: 1 })), /has no proposal/);
+  assert.match(check(send(1, { type: "accept", ballot: 1 })), /has no proposal/);
 });
 
 Deno.test("a proposal needs a quorum of promises for its own ballot", () => {
@@ -92,7 +92,7 @@ Deno.test("a proposal repeats the highest accepted one, unless that is the coord
 });
 
 Deno.test("a voter keeps its promises, and reports what it has accepted", () => {
-  const late = tell(1, { type: "accept", ballot: 1 });
+  const late = send(1, { type: "accept", ballot: 1 });
   assert.match(
     check(prepare(1, 0, 1), propose(1, 0, X), prepare(2, 2, 1), late),
     /sent accept for ballot 1 after promising ballot 2/,

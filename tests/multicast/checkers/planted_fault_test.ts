@@ -201,10 +201,11 @@ Deno.test("sorted by sender at the end: total and FIFO order hold, causal order 
   assert.ok(!found.includes("total") && !found.includes("fifo"), found.join());
 });
 
-Deno.test("FIFO tells a gap from a late arrival", () => {
+Deno.test("FIFO distinguishes a gap from a late arrival", () => {
   const late = runOf(["m1 m2 m3 0:1 0:2 0:3", "0:1 0:3 0:2"]);
   const gap = runOf(["m1 m2 m3 0:1 0:2 0:3", "0:1 0:3"]);
-  const [lateVerdict, gapVerdict] = [judge(late).verdicts.fifo, judge(gap).verdicts.fifo];
+  const lateVerdict = judge(late).verdicts.fifo;
+  const gapVerdict = judge(gap).verdicts.fifo;
   const earlier = "which process 0 multicast earlier";
   assert.equal(sentence(lateVerdict), `process 1 delivered 0:3 before 0:2, ${earlier}`);
   assert.equal(sentence(gapVerdict), `process 1 delivered 0:3 but never 0:2, ${earlier}`);
@@ -244,8 +245,8 @@ Deno.test("what was received and still held back is no dependency", () => {
   assert.equal(judge(run).verdicts.causal.outcome, "holds");
 });
 
-Deno.test("a message from nowhere breaks integrity, whoever it claims to be from", () => {
-  const [known, stranger] = [
+Deno.test("a message that was never multicast violates integrity, whichever sender it names", () => {
+  const [known, unknown] = [
     runOf(["m1 0:1", "0:1 0:2"]),
     runOf(["m1 0:1", "0:1 7:1"]),
   ];
@@ -254,7 +255,7 @@ Deno.test("a message from nowhere breaks integrity, whoever it claims to be from
     "process 1 delivered 0:2, which process 0 never multicast",
   );
   assert.equal(
-    sentence(judge(stranger).verdicts.integrity),
+    sentence(judge(unknown).verdicts.integrity),
     "process 1 delivered 7:1, but the group has no process 7",
   );
 });
@@ -338,28 +339,32 @@ Deno.test("a hole in a damaged journal is not a violation, a late delivery is", 
   assert.equal(late.fifo.outcome, "violated");
 });
 
-Deno.test("the clock condition: a clock that is never merged, one that stands still, one that runs back", () => {
-  const cases: [string, string[]][] = [
-    ["process 1 received 0:1 at time 1, but process 0 multicast it at time 5", [
-      "m1@5 d0:1@5",
-      "r0:1@1 d0:1@9",
-    ]],
-    ["process 1 delivered 0:1 at time 4, but process 0 multicast it at time 5", [
-      "m1@5 d0:1@5",
-      "d0:1@4",
-    ]],
-    ["process 0 multicast 0:1 at time 5, then multicast 0:2 at time 5", ["m1@5 m2@5"]],
-    ["process 0 delivered 0:1 at time 7, then delivered 0:2 at time 6", [
-      "m1@1 m2@2 d0:1@7 d0:2@6",
-    ]],
-  ];
-  for (const [expected, scripts] of cases) {
-    const run = runOf(scripts);
-    const { clock } = judge(run).verdicts;
-    assert.equal(sentence(clock), expected);
-    assertProof(run, clock.witness!);
-  }
-});
+Deno.test(
+  "the clock condition: a clock that is never merged, one that doesn't advance, one that runs " +
+    "back",
+  () => {
+    const cases: [string, string[]][] = [
+      ["process 1 received 0:1 at time 1, but process 0 multicast it at time 5", [
+        "m1@5 d0:1@5",
+        "r0:1@1 d0:1@9",
+      ]],
+      ["process 1 delivered 0:1 at time 4, but process 0 multicast it at time 5", [
+        "m1@5 d0:1@5",
+        "d0:1@4",
+      ]],
+      ["process 0 multicast 0:1 at time 5, then multicast 0:2 at time 5", ["m1@5 m2@5"]],
+      ["process 0 delivered 0:1 at time 7, then delivered 0:2 at time 6", [
+        "m1@1 m2@2 d0:1@7 d0:2@6",
+      ]],
+    ];
+    for (const [expected, scripts] of cases) {
+      const run = runOf(scripts);
+      const { clock } = judge(run).verdicts;
+      assert.equal(sentence(clock), expected);
+      assertProof(run, clock.witness!);
+    }
+  },
+);
 
 Deno.test("deliveries do not tick the clock", () => {
   const run = runOf(["m1@1 d0:1@1 m2@2 r1:1@4 d0:2@4 d1:1@4", "r0:1@2 m1@3 d0:1@3 d1:1@3"]);
@@ -392,7 +397,8 @@ Deno.test("a run without messages keeps all that was promised", () => {
 });
 
 Deno.test("sequence numbers of four billion cost no memory and hide nothing", () => {
-  const [first, second] = ["m1 0:1 0:4294967295", "0:1 0:4294967295 4294967295:4294967295"];
+  const first = "m1 0:1 0:4294967295";
+  const second = "0:1 0:4294967295 4294967295:4294967295";
   const run = runOf([first, second]);
   const { verdicts } = judge(run);
   for (const property of ["integrity", "agreement"] as const) {

@@ -150,8 +150,10 @@ const DEFINITIONS: Record<DeliveryProperty, (run: ReferenceRun) => Outcome> = {
   },
 
   agreement(run) {
-    const everybody = Array.from({ length: run.processes }, (_, p) => p);
-    const lacking = run.delivered.flatMap((m) => everybody.filter((p) => !run.log(p).includes(m)));
+    const allProcesses = Array.from({ length: run.processes }, (_, p) => p);
+    const lacking = run.delivered.flatMap((m) =>
+      allProcesses.filter((p) => !run.log(p).includes(m))
+    );
     return verdict(
       lacking.some((p) => run.complete.has(p)),
       lacking.length > 0 || run.present.length === 0,
@@ -311,7 +313,8 @@ export function referenceMeasures(run: ReferenceRun) {
   const plain = logs.map((log) => [...new Set(log)]);
   const length = Math.max(0, ...plain.map((log) => log.length));
   const reference = plain.find((log) => log.length === length) ?? [];
-  let [moved, inversions] = [0, 0];
+  let moved = 0;
+  let inversions = 0;
   for (const log of plain) {
     const common = log.filter((m) => reference.includes(m)).map((m) => reference.indexOf(m));
     moved += common.length - longestIncreasing(common);

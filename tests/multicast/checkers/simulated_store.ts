@@ -1,6 +1,6 @@
 /**
- * A store with a replica, in virtual time: clients ask it, wait, and ask again; it crashes now and then,
- * and keeps what it has stored. It can have one of the mistakes that such stores have.
+ * A store with a replica, in virtual time. Clients send one request at a time. The store crashes
+ * occasionally and keeps its stored data. It can have one of the typical bugs of such stores.
  *
  * ```ts
  * import { simulateStore } from "./simulated_store.ts";
@@ -8,8 +8,6 @@
  * const [operation] = simulateStore(7, "stale-replica");
  * console.assert(operation?.start !== undefined);
  * ```
- *
- * @module
  */
 
 import { Random } from "../../../src/core/protocol/random.ts";
@@ -26,7 +24,8 @@ export const MISTAKES = [
 
 export type Mistake = typeof MISTAKES[number];
 
-const [CLIENTS, OPERATIONS] = [5, 120];
+const CLIENTS = 5;
+const OPERATIONS = 120;
 const TIMEOUT = 40;
 const REGISTER_KINDS: readonly OperationKind[] = ["get", "get", "put", "put", "cas", "delete"];
 
@@ -36,14 +35,14 @@ interface Request {
 }
 
 /** What the clients noted. */
-export function simulateStore(seed: number, mistake: Mistake | null = null): Operation[] {
-  const world = new World(seed, mistake);
+export function simulateStore(seed: number, bug: Mistake | null = null): Operation[] {
+  const world = new World(seed, bug);
   return world.run();
 }
 
 class World {
   readonly #random: Random;
-  readonly #mistake: Mistake | null;
+  readonly #bug: Mistake | null;
   readonly #history: Operation[] = [];
   readonly #events: { readonly at: number; readonly act: () => void }[] = [];
   readonly #store = new Map<string, unknown>();
@@ -54,12 +53,12 @@ class World {
   #now = 0;
   #asked = 0;
   /** How often the store has crashed. */
-  #life = 0;
+  #incarnation = 0;
   #isUp = true;
 
-  constructor(seed: number, mistake: Mistake | null) {
+  constructor(seed: number, bug: Mistake | null) {
     this.#random = new Random([seed]);
-    this.#mistake = mistake;
+    this.#bug = bug;
   }
 
   run(): Operation[] {
@@ -116,28 +115,28 @@ class World {
 
   #receive({ operation, answer }: Request): void {
     if (!this.#isUp) return answer({ failed: true });
-    const life = this.#life;
-    // Whoever crashes before it has answered never will.
+    const incarnation = this.#incarnation;
+    // A request that is in progress during a crash is never answered.
     const reply = (found: Partial<Operation>) =>
       this.#soon(4, () => {
-        if (this.#life === life) answer(found);
+        if (this.#incarnation === incarnation) answer(found);
       });
     const { op, key, value = null, old } = operation;
     const present = this.#store.get(key) ?? null;
     if (op === "get") {
-      const isStale = this.#mistake === "stale-replica" && this.#random.below(2) === 0;
+      const isStale = this.#bug === "stale-replica" && this.#random.below(2) === 0;
       return reply({ value: (isStale ? this.#replica.get(key) : present) ?? null });
     }
     if (op === "cas" && present !== old) return reply({ result: false });
     const write = () => {
-      const before = this.#mistake === "loses-an-update" ? present : this.#store.get(key) ?? null;
+      const before = this.#bug === "loses-an-update" ? present : this.#store.get(key) ?? null;
       this.#write(key, op === "add" ? Number(before) + Number(value) : value);
     };
-    const isLate = this.#mistake === "answers-before-storing" ||
-      (this.#mistake === "loses-an-update" && op === "add");
+    const isLate = this.#bug === "answers-before-storing" ||
+      (this.#bug === "loses-an-update" && op === "add");
     if (isLate) this.#soon(15, write);
     else write();
-    if (this.#mistake === "applies-twice" && this.#random.below(4) === 0) this.#soon(30, write);
+    if (this.#bug === "applies-twice" && this.#random.below(4) === 0) this.#soon(30, write);
     reply(op === "cas" ? { result: true } : {});
   }
 
@@ -149,9 +148,9 @@ class World {
   }
 
   #crash(): void {
-    this.#life++;
+    this.#incarnation++;
     this.#isUp = false;
-    if (this.#mistake === "forgets-at-crash") {
+    if (this.#bug === "forgets-at-crash") {
       for (const undo of this.#undo.splice(-4).reverse()) undo();
     }
     this.#soon(20, () => this.#isUp = true);

@@ -1,9 +1,7 @@
 /**
- * Random runs of groups whose members come and go, as they should be: who is left behind has
- * delivered a beginning of its view (in an order that isn't uniform, also its own last messages), and
- * whoever comes is given what it missed.
- *
- * @module
+ * Correct random runs of groups with view changes. An excluded process has delivered a prefix of
+ * its view (in a non-uniform order, also its own last messages), and a joiner receives the messages
+ * that it missed.
  */
 
 import fc from "fast-check";
@@ -37,7 +35,7 @@ interface Step {
   /** ... and how many it multicasts that nobody receives. */
   readonly unsent: number;
   /** Who comes with the next view. */
-  readonly comes: "nobody" | "a stranger" | "one who was away";
+  readonly comes: "nobody" | "a non-member" | "one who was away";
 }
 
 const steps: fc.Arbitrary<readonly Step[]> = fc.array(
@@ -47,7 +45,7 @@ const steps: fc.Arbitrary<readonly Step[]> = fc.array(
     who: fc.nat(7),
     reach: fc.nat(5),
     unsent: fc.nat(2),
-    comes: fc.constantFrom("nobody", "a stranger", "one who was away"),
+    comes: fc.constantFrom("nobody", "a non-member", "one who was away"),
   }),
   { minLength: 1, maxLength: 7 },
 );
@@ -111,10 +109,10 @@ class World {
       }
       this.#away.push({ process: leaver, isDead: fate === "crashes" });
     }
-    const newcomers = this.#admit(comes);
-    if (!isLeaving && newcomers.length === 0) return;
+    const joiners = this.#admit(comes);
+    if (!isLeaving && joiners.length === 0) return;
     const why = fate === "crashes" ? "ended" : "silent";
-    this.#begin([...staying, ...newcomers], isLeaving ? [{ process: leaver.id, why }] : []);
+    this.#begin([...staying, ...joiners], isLeaving ? [{ process: leaver.id, why }] : []);
   }
 
   /** Ends the run once everything is delivered that members have multicast. */
@@ -149,7 +147,7 @@ class World {
 
   #admit(comes: Step["comes"]): Process[] {
     if (comes === "nobody") return [];
-    const one = comes === "a stranger" ? undefined : this.#away.shift();
+    const one = comes === "a non-member" ? undefined : this.#away.shift();
     if (one === undefined) return [this.#add()];
     if (!one.isDead) return [one.process];
     // Its number stays away for good.

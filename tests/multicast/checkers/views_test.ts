@@ -117,7 +117,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
     shift(one, i, -1);
     return true;
   },
-  "a newcomer isn't given everything": ({ members }) => {
+  "a joiner's state is incomplete": ({ members }) => {
     const member = members.find(({ views }) => views[0]!.restored > 0);
     if (member === undefined) return false;
     const [first] = member.views;
@@ -126,7 +126,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
     shift(member, 0, -1);
     return true;
   },
-  "a newcomer is given what belongs to its own view": ({ members }) => {
+  "a joiner's state includes a message of its own view": ({ members }) => {
     const isNext = ({ views: [first] }: Member) => ({ kind }: Action, place: number) =>
       kind === "deliver" && place >= first!.after;
     const member = members.find((each) =>
@@ -168,8 +168,8 @@ function runWithViews(
   const run = runOf(scripts, incomplete);
   for (const [process, records] of views.entries()) {
     for (const [after, view] of records) {
-      const usual = { restored: 0, number: 1, members: [0, 1, 2], left: [], since: 0, at: 0 };
-      run.journals.get(process)!.view({ ...usual, after, ...view });
+      const baseline = { restored: 0, number: 1, members: [0, 1, 2], left: [], since: 0, at: 0 };
+      run.journals.get(process)!.view({ ...baseline, after, ...view });
     }
   }
   return run;
@@ -207,7 +207,9 @@ Deno.test("an answer may precede its question if only who answered had that, and
     const run = runWithViews(
       ["4:1 3:1", "4:1 3:1", "4:1 3:1", "m1 3:1 4:1", "3:1 m1 4:1"],
       [
-        ...[staying, staying, staying],
+        staying,
+        staying,
+        staying,
         [[0, { members: all }], [3, { number: 4, members: all, restored: 1 }]],
         [[0, { members: all }], [3, { number: 3, members: [0, 1, 2, 4] }], [3, {
           number: 4,
@@ -225,7 +227,7 @@ Deno.test("an answer may precede its question if only who answered had that, and
   );
 });
 
-Deno.test("whoever is left behind must have delivered a beginning, if the order is total", () => {
+Deno.test("in a total order, an excluded process must have delivered a prefix", () => {
   const run = runWithViews(
     ["m1 m2 0:1 0:2", "0:1 0:2", "0:2"],
     [[[0, {}], [4, CRASHED]], [[0, {}], [2, CRASHED]], [[0, {}]]],
@@ -268,7 +270,7 @@ Deno.test("without a majority, only one of two goes on, if the other one has end
   );
 });
 
-Deno.test("whoever is killed before and after each return is followed to the last one", () => {
+Deno.test("a process that is killed before and after each rejoin is tracked to its last incarnation", () => {
   const silent = (process: number) => [{ process, why: "silent" }] as const;
   const run = runWithViews(["", "", "", "", ""], [
     [],
@@ -290,7 +292,7 @@ Deno.test("whoever is killed before and after each return is followed to the las
   ]);
 });
 
-Deno.test("neither a crashed process nor what a newcomer was given distorts the measures", () => {
+Deno.test("neither a crashed process nor a joiner's state distorts the measures", () => {
   const run = runWithViews(
     ["m1+0 m2+10 0:1+2 0:2+12", "0:1+2 0:2+12", "0:1+3 m1+4", "0:1 0:2+13"],
     [

@@ -1,8 +1,6 @@
 /**
- * Checks that a witness tells the truth: its positions hold its messages, its sentence names them,
- * and together they do break the property.
- *
- * @module
+ * Checks that a witness is accurate: its positions hold its messages, its sentence names them, and
+ * together they violate the property.
  */
 
 import assert from "node:assert/strict";

@@ -33,7 +33,8 @@ function latenciesMs(group: VirtualGroup): Millis[] {
 
 Deno.test("5 % loss on links of 10 ms hold deliveries up for a few round trips at most", () => {
   const latencies: Millis[] = [];
-  let [messages, retransmitted] = [0, 0];
+  let messages = 0;
+  let retransmitted = 0;
   for (let seed = 1; seed <= 40; seed++) {
     const group = new VirtualGroup({
       size: 3,
@@ -125,7 +126,7 @@ function multicastMany(group: VirtualGroup, p: ProcessId, count: number): void {
   }
 }
 
-function everybodyHas(group: VirtualGroup, count: number): boolean {
+function allHave(group: VirtualGroup, count: number): boolean {
   return group.runUntil(() => group.members.every((m) => m.delivered.length === count), 10_000);
 }
 
@@ -133,20 +134,20 @@ Deno.test("causal: a burst without deliveries in between takes one clock, and on
   const { fate, ofProcess, sizes } = countingOrderSegments(4);
   const group = readyGroup({ size: 4, fate: fate, order: "causal" });
   multicastMany(group, 0, 500);
-  assert.ok(everybodyHas(group, 500));
+  assert.ok(allHave(group, 500));
   assert.deepEqual(
     ofProcess,
     [0, 0, 0, 0],
     "who has delivered nothing of others has no clock to send",
   );
   multicastMany(group, 1, 500);
-  assert.ok(everybodyHas(group, 1000));
+  assert.ok(allHave(group, 1000));
   assert.deepEqual(ofProcess, [0, 1, 0, 0]);
   multicastMany(group, 1, 500);
-  assert.ok(everybodyHas(group, 1500));
+  assert.ok(allHave(group, 1500));
   assert.deepEqual(ofProcess, [0, 1, 0, 0], "nothing has grown since");
   multicastMany(group, 2, 1);
-  assert.ok(everybodyHas(group, 1501));
+  assert.ok(allHave(group, 1501));
   assert.deepEqual(ofProcess, [0, 1, 1, 0]);
   assert.deepEqual(sizes, [8, 16], "one entry, and then two: the entries that have grown");
 });
@@ -155,10 +156,10 @@ Deno.test("sequencer: it speaks once for all that a turn brings, and not for its
   const { fate, ofProcess } = countingOrderSegments(4);
   const group = readyGroup({ size: 4, fate: fate, order: "sequencer" });
   multicastMany(group, 0, 500);
-  assert.ok(everybodyHas(group, 500));
+  assert.ok(allHave(group, 500));
   assert.deepEqual(ofProcess, [0, 0, 0, 0]);
   for (const p of [1, 2, 3]) multicastMany(group, p, 300);
-  assert.ok(everybodyHas(group, 1400));
+  assert.ok(allHave(group, 1400));
   const [words, ...others] = ofProcess;
   assert.deepEqual(others, [0, 0, 0]);
   assert.ok(words! > 0 && words! < 30, `${words} words for 900 messages`);
@@ -169,7 +170,7 @@ Deno.test("fifo and causal deliver after one one-way delay, sequencer after two 
     const group = readyGroup({ size: 4, fate: CLEAN, order });
     for (let i = 0; i < 20; i++) {
       multicastMany(group, 1 + i % 3, 1);
-      assert.ok(everybodyHas(group, i + 1));
+      assert.ok(allHave(group, i + 1));
     }
     const latencies = latenciesMs(group);
     assert.equal(latencies.length, 80);
@@ -193,7 +194,7 @@ Deno.test("a lost datagram costs a stream a few round trips, however long acknow
   }
 });
 
-Deno.test("a message after a pause that is lost to somebody comes after a timeout, in any order", () => {
+Deno.test("a message after a pause that one receiver loses arrives after a timeout, in any order", () => {
   for (const order of ["fifo", "causal", "sequencer"] as const) {
     const group = new VirtualGroup({
       size: 3,

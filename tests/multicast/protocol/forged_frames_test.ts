@@ -1,8 +1,6 @@
 /**
- * A stranger who knows the number of a run can do harm, since nothing is authenticated yet; but no
- * frame that passes the reader makes a process fail.
- *
- * @module
+ * An attacker who knows the run number can do harm, since this layer authenticates nothing. But no
+ * frame that passes the reader makes a process throw.
  */
 
 import assert from "node:assert/strict";
@@ -59,7 +57,7 @@ Deno.test("a stop marker that names another number of messages is counted", () =
   assert.equal(process.inconsistencies, 1);
 });
 
-// --- what is said of the order, by somebody who shouldn't or couldn't
+// --- forged order segments
 
 type Positions = readonly (readonly [process: ProcessId, seq: number])[];
 
@@ -177,7 +175,8 @@ for (const order of ["causal", "sequencer"] as const) {
     const seq = fc.oneof(fc.nat(12), fc.constant(MAX_SEQ));
     const positions = fc.array(fc.tuple(fc.nat(2), seq), { minLength: 1, maxLength: 4 });
     const step = fc.tuple(fc.nat(2), fc.option(positions, { nil: undefined }));
-    let [delivered, steps] = [0, 0];
+    let delivered = 0;
+    let steps = 0;
     fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (siege) => {
         const besieged = new Besieged(order);

@@ -67,7 +67,9 @@ Deno.test("a message of one piece isn't copied", () => {
 });
 
 Deno.test("empty fragments, which nobody has to send, change nothing", () => {
-  const [empty, a, b] = [bytes(0), Uint8Array.of(1, 2), Uint8Array.of(3)];
+  const empty = bytes(0);
+  const a = Uint8Array.of(1, 2);
+  const b = Uint8Array.of(3);
   const reassembler = new Reassembler();
   assert.deepEqual(reassemble(reassembler, [empty, a, empty, b, empty]), Uint8Array.of(1, 2, 3));
   assert.deepEqual(reassemble(reassembler, [empty, empty, empty]), empty);

@@ -198,7 +198,7 @@ Deno.test("payloads of every size around the limits arrive whole, on a bad netwo
   }
 });
 
-Deno.test("equal timestamps are told apart by process number, everywhere alike", () => {
+Deno.test("process numbers break ties between equal timestamps, identically everywhere", () => {
   const group = readyGroup({ size: 4, fate: (from, to) => [1 + ((from * 7 + to * 3) % 5)] });
   for (const p of [3, 1, 2, 0]) group.members[p]!.process.multicast(textPayload(p, 1), group.now);
   assert.ok(group.runUntil(() => group.members.every((m) => m.delivered.length === 4), 1000));
@@ -381,7 +381,7 @@ Deno.test("none: a run with losses ends by itself, and what is lost stays lost",
   assert.deepEqual(deliveries(group)[1], ["1:1", "1:2", "1:3", "1:4"]);
 });
 
-Deno.test("nobody begins before all have heard from all, even those who have heard everybody", () => {
+Deno.test("no process multicasts before all have heard from all", () => {
   // Process 0 hears all and is heard by all, but 2 never hears 1.
   let isDead = true;
   const group = new VirtualGroup({
@@ -395,7 +395,7 @@ Deno.test("nobody begins before all have heard from all, even those who have hea
   runAndJudge(group, { messages: 1 });
 });
 
-Deno.test("a message that somebody lacks waits, although the one before it is delivered", () => {
+Deno.test("a message that one member is missing waits, although the one before it is delivered", () => {
   // Process 2 has only the first; its clock is past the second one's stamp nevertheless.
   const fate: Fate = (from, to, _now, bytes) =>
     from === 0 && to === 2 && peek(bytes, to, 3).times.includes(2) ? [] : [1];
@@ -409,7 +409,7 @@ Deno.test("a message that somebody lacks waits, although the one before it is de
   assert.deepEqual(group.members[1]!.process.waitingFor, [2]);
 });
 
-Deno.test("whoever has finished is not complete before all others have", () => {
+Deno.test("a finished process is not complete before all others have finished", () => {
   // Process 2 has everything, but hears no acknowledgement of 1 and so can't deliver.
   let isDeaf = true;
   const fate: Fate = (from, to, _now, bytes) => {

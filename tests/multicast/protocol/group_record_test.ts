@@ -21,7 +21,9 @@ function member(name: string, id: number, changes: Partial<Registrant> = {}): Re
   };
 }
 
-const [a, b, c] = [member("a", 1), member("b", 2), member("c", 3)];
+const a = member("a", 1);
+const b = member("b", 2);
+const c = member("c", 3);
 
 function view(group: number, number: number, ...members: Registrant[]): ReportedView {
   return { group, number, members: members.map(({ name, udp, id }) => ({ name, udp, id })) };
@@ -193,7 +195,8 @@ Deno.test("members of an older release are matched with a view by their addresse
 Deno.test("two groups of one name both stay listed", () => {
   const manager = Manager.running();
   manager.hearOnly();
-  const [otherA, d] = [member("a", 4), member("d", 5)];
+  const otherA = member("a", 4);
+  const d = member("d", 5);
   manager.register(otherA, d);
   manager.report(d, view(2, 9, otherA, d));
   assert.deepEqual(manager.lost, ["a:1*", "b:2", "c:3"]);

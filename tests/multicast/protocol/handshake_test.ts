@@ -94,7 +94,7 @@ Deno.test("two processes need a hello and an answer each way, and measure the ro
   assert.ok(b.done);
 });
 
-Deno.test("whoever is done still answers: its last hello may have been lost", () => {
+Deno.test("a process that is done still answers, since its last hello may have been lost", () => {
   const hands = new Hands(2);
   const [a, b] = hands.processes as [Handshake, Handshake];
   a.tick(0);

@@ -37,12 +37,14 @@ Deno.test("an empty queue has no head", () => {
 
 Deno.test("the lowest stamp is the head, whatever came first", () => {
   const queue = new HoldbackQueue(3, 64);
-  const [a, b, c] = [held(2, 1, 5), held(0, 1, 9), held(1, 1, 7)];
+  const a = held(2, 1, 5);
+  const b = held(0, 1, 9);
+  const c = held(1, 1, 7);
   for (const one of [a, b, c]) push(queue, one);
   assert.deepEqual([take(queue), take(queue), take(queue), take(queue)], [a, c, b, null]);
 });
 
-Deno.test("equal times are told apart by process, as in Lamport's relation ⇒", () => {
+Deno.test("process numbers break ties between equal times, as in Lamport's relation ⇒", () => {
   // Lamport 1978, "Ordering the Events Totally": ties are broken by an arbitrary total order of
   // the processes.
   const queue = new HoldbackQueue(3, 64);

@@ -3,41 +3,41 @@ import fc from "fast-check";
 import { Knowledge } from "../../../src/multicast/protocol/knowledge.ts";
 
 Deno.test("what a process has multicast or accepted is in its own vector", () => {
-  const knowledge = new Knowledge(0, 3);
-  knowledge.multicasted(1);
-  knowledge.multicasted(2);
-  knowledge.accept(2, 1, 10);
-  assert.deepEqual([...knowledge.own], [2, 0, 1]);
+  const matrix = new Knowledge(0, 3);
+  matrix.multicasted(1);
+  matrix.multicasted(2);
+  matrix.accept(2, 1, 10);
+  assert.deepEqual([...matrix.own], [2, 0, 1]);
 });
 
 Deno.test("an origin has its own segments, without saying so", () => {
-  const knowledge = new Knowledge(0, 3);
-  assert.ok(knowledge.has(1, 1, 5));
-  assert.equal(knowledge.has(2, 1, 5), false);
+  const matrix = new Knowledge(0, 3);
+  assert.ok(matrix.has(1, 1, 5));
+  assert.equal(matrix.has(2, 1, 5), false);
 });
 
 Deno.test("a segment is stable when all others are known to have it", () => {
-  const knowledge = new Knowledge(0, 3);
-  for (let seq = 1; seq <= 5; seq++) knowledge.multicasted(seq);
-  assert.equal(knowledge.stable(0), 0);
-  knowledge.learn(1, Uint32Array.of(4, 0, 0), 0, 0);
-  assert.equal(knowledge.stable(0), 0);
-  knowledge.learn(2, Uint32Array.of(3, 0, 0), 0, 0);
-  assert.equal(knowledge.stable(0), 3);
+  const matrix = new Knowledge(0, 3);
+  for (let seq = 1; seq <= 5; seq++) matrix.multicasted(seq);
+  assert.equal(matrix.stable(0), 0);
+  matrix.learn(1, Uint32Array.of(4, 0, 0), 0, 0);
+  assert.equal(matrix.stable(0), 0);
+  matrix.learn(2, Uint32Array.of(3, 0, 0), 0, 0);
+  assert.equal(matrix.stable(0), 3);
 });
 
 Deno.test("an older vector that comes late takes nothing back", () => {
-  const knowledge = new Knowledge(0, 3);
-  knowledge.learn(1, Uint32Array.of(4, 2, 7), 2, 20);
-  knowledge.learn(1, Uint32Array.of(3, 1, 9), 1, 15);
-  assert.equal(knowledge.acknowledged(1, 0), 4);
-  assert.equal(knowledge.acknowledged(1, 2), 9);
+  const matrix = new Knowledge(0, 3);
+  matrix.learn(1, Uint32Array.of(4, 2, 7), 2, 20);
+  matrix.learn(1, Uint32Array.of(3, 1, 9), 1, 15);
+  assert.equal(matrix.acknowledged(1, 0), 4);
+  assert.equal(matrix.acknowledged(1, 2), 9);
 });
 
-Deno.test("what is learnt is news only if something in it is higher than all before", () => {
-  const knowledge = new Knowledge(0, 3);
+Deno.test("a merged frame is new only if one of its values is higher than all before", () => {
+  const matrix = new Knowledge(0, 3);
   const learn = (acks: number[], sent: number, clock: number) =>
-    knowledge.learn(1, Uint32Array.from(acks), sent, clock);
+    matrix.learn(1, Uint32Array.from(acks), sent, clock);
   assert.ok(learn([1, 2, 0], 2, 20));
   assert.equal(learn([1, 2, 0], 2, 20), false, "the same again");
   assert.equal(learn([0, 1, 0], 1, 10), false, "an older one");
@@ -48,37 +48,37 @@ Deno.test("what is learnt is news only if something in it is higher than all bef
 
 Deno.test("an acknowledgement before its data doesn't count for order", () => {
   // q's frame overtakes q's earlier segment, which may have a lower stamp.
-  const knowledge = new Knowledge(0, 2);
-  knowledge.learn(1, Uint32Array.of(0, 1), 1, 30);
-  knowledge.settle(1);
-  assert.equal(knowledge.isPast(1, 1), false);
-  knowledge.accept(1, 1, 12);
-  assert.ok(knowledge.isPast(1, 12), "the segment itself shows that its sender is past its stamp");
-  assert.equal(knowledge.isPast(1, 13), false);
-  knowledge.settle(1);
-  assert.ok(knowledge.isPast(1, 30));
-  assert.equal(knowledge.isPast(1, 31), false);
+  const matrix = new Knowledge(0, 2);
+  matrix.learn(1, Uint32Array.of(0, 1), 1, 30);
+  matrix.settle(1);
+  assert.equal(matrix.isPast(1, 1), false);
+  matrix.accept(1, 1, 12);
+  assert.ok(matrix.isPast(1, 12), "the segment itself shows that its sender is past its stamp");
+  assert.equal(matrix.isPast(1, 13), false);
+  matrix.settle(1);
+  assert.ok(matrix.isPast(1, 30));
+  assert.equal(matrix.isPast(1, 31), false);
 });
 
 Deno.test("a clock counts at once where everything before it is here", () => {
-  const knowledge = new Knowledge(0, 2);
-  knowledge.accept(1, 1, 12);
-  knowledge.learn(1, Uint32Array.of(0, 1), 2, 40);
-  knowledge.learn(1, Uint32Array.of(0, 1), 1, 15); // Sent earlier, came later.
-  assert.ok(knowledge.isPast(1, 15));
-  assert.equal(knowledge.isPast(1, 40), false);
+  const matrix = new Knowledge(0, 2);
+  matrix.accept(1, 1, 12);
+  matrix.learn(1, Uint32Array.of(0, 1), 2, 40);
+  matrix.learn(1, Uint32Array.of(0, 1), 1, 15); // Sent earlier, came later.
+  assert.ok(matrix.isPast(1, 15));
+  assert.equal(matrix.isPast(1, 40), false);
 });
 
 Deno.test("a group of one is past everything and has everything", () => {
-  const knowledge = new Knowledge(0, 1);
-  knowledge.multicasted(1);
-  assert.equal(knowledge.allPast(), Infinity);
-  assert.equal(knowledge.stable(0), 1);
+  const matrix = new Knowledge(0, 1);
+  matrix.multicasted(1);
+  assert.equal(matrix.allPast(), Infinity);
+  assert.equal(matrix.stable(0), 1);
 });
 
 // --- against a naive matrix, in a history that can happen
 
-/** What is told of a sender's state when it sends a frame. */
+/** A sender's state when it sends a frame. */
 interface Said {
   readonly acks: Uint32Array;
   readonly sent: number;
@@ -114,8 +114,8 @@ class Sender {
   }
 }
 
-/** Remembers everything and works each answer out anew. */
-class NaiveKnowledge {
+/** Remembers all inputs, and recomputes each answer from them. */
+class NaiveAckMatrix {
   readonly #heard: { from: number; said: Said }[] = [];
   readonly #accepted: number[];
 
@@ -162,7 +162,7 @@ class NaiveKnowledge {
   }
 }
 
-Deno.test("knowledge is what a naive matrix would say, in whatever order frames come", () => {
+Deno.test("the ack matrix agrees with a naive one, in whatever order frames arrive", () => {
   const SIZE = 4;
   const SELF = 1;
   const step = fc.record({
@@ -173,47 +173,47 @@ Deno.test("knowledge is what a naive matrix would say, in whatever order frames 
   });
   fc.assert(fc.property(fc.array(step, { maxLength: 200, size: "max" }), (steps) => {
     const senders = Array.from({ length: SIZE }, () => new Sender(SIZE));
-    const knowledge = new Knowledge(SELF, SIZE);
-    const naive = new NaiveKnowledge(SELF, SIZE, senders);
+    const matrix = new Knowledge(SELF, SIZE);
+    const naive = new NaiveAckMatrix(SELF, SIZE, senders);
     for (const { act, process, elapsed, pick } of steps) {
       const { stamps, said } = senders[process]!;
-      const received = knowledge.own[process]!;
+      const received = matrix.own[process]!;
       if (act === "multicast") senders[process]!.multicast(elapsed);
       else if (act === "say") senders[process]!.say(process, elapsed - 1, pick);
       else if (act === "accept" && received < stamps.length) {
-        knowledge.accept(process, received + 1, stamps[received]!);
-        knowledge.settle(process);
+        matrix.accept(process, received + 1, stamps[received]!);
+        matrix.settle(process);
         naive.accept(process);
       } else if (act === "hear" && said.length > 0) {
         // Mostly a late one, sometimes an old one, sometimes one again.
         const heard = said[Math.max(0, said.length - 1 - pick % 4)]!;
-        knowledge.learn(process, heard.acks, heard.sent, heard.clock);
-        knowledge.settle(process);
+        matrix.learn(process, heard.acks, heard.sent, heard.clock);
+        matrix.settle(process);
         naive.hear(process, heard);
       }
-      assertSame(knowledge, naive);
+      assertSame(matrix, naive);
     }
   }));
 
-  function assertSame(knowledge: Knowledge, naive: NaiveKnowledge): void {
+  function assertSame(matrix: Knowledge, naive: NaiveAckMatrix): void {
     const pasts: number[] = [];
     for (let q = 0; q < SIZE; q++) {
       for (let p = 0; p < SIZE; p++) {
         if (q === p) continue; // What an origin has of itself is never asked.
         const acknowledged = naive.acknowledged(q, p);
-        assert.equal(knowledge.acknowledged(q, p), acknowledged);
-        assert.ok(acknowledged === 0 || knowledge.has(q, p, acknowledged));
-        assert.equal(knowledge.has(q, p, acknowledged + 1), false);
+        assert.equal(matrix.acknowledged(q, p), acknowledged);
+        assert.ok(acknowledged === 0 || matrix.has(q, p, acknowledged));
+        assert.equal(matrix.has(q, p, acknowledged + 1), false);
       }
-      assert.equal(knowledge.stable(q), naive.stable(q));
+      assert.equal(matrix.stable(q), naive.stable(q));
       if (q === SELF) continue;
       // Of several clocks that can't count yet, only the latest is kept: in between, the process is
       // not known to be quite as far as it is. It is never taken to be further.
       const past = naive.past(q);
-      assert.ok(knowledge.isPast(q, naive.isComplete(q) ? past : naive.lastStamp(q)));
-      assert.equal(knowledge.isPast(q, past + 1), false);
+      assert.ok(matrix.isPast(q, naive.isComplete(q) ? past : naive.lastStamp(q)));
+      assert.equal(matrix.isPast(q, past + 1), false);
       pasts.push(past);
     }
-    assert.ok(knowledge.allPast() <= Math.min(...pasts));
+    assert.ok(matrix.allPast() <= Math.min(...pasts));
   }
 });

@@ -132,7 +132,7 @@ Deno.test("The Partial Ordering, (i): events of one process have the order in wh
       for (const [i, a] of events.entries()) {
         for (const [j, b] of events.entries()) {
           assert.equal(happenedBefore(a, b), i < j);
-          assert.equal(a.time < b.time, i < j, "and their clock tells it");
+          assert.equal(a.time < b.time, i < j, "and their clock shows it");
         }
       }
     }
@@ -250,7 +250,7 @@ Deno.test("Ordering the Events Totally, (i) and (ii): by time, and equal times b
   }
 });
 
-Deno.test("Ordering the Events Totally: if a → b then a ⇒ b, and everybody delivers by ⇒", () => {
+Deno.test("Ordering the Events Totally: if a → b then a ⇒ b, and all processes deliver by ⇒", () => {
   for (const group of randomRuns(40)) {
     const { events, happenedBefore } = spaceTime(group);
     const sendings = events.filter(({ kind }) => kind === "multicast");
@@ -367,7 +367,7 @@ Deno.test("Mutual exclusion, rule 5(i): no request is granted while an earlier o
   assert.deepEqual(lone.delivered, [0, 1]);
 });
 
-Deno.test("Mutual exclusion, rule 5(ii): everybody must have been heard of with a later stamp", () => {
+Deno.test("Mutual exclusion, rule 5(ii): every process must have been heard from with a later stamp", () => {
   for (const silent of [1, 2, 3]) {
     const lone = new LoneOrdering(0, 4);
     lone.requestOwn(); // ⟨1,0⟩
@@ -414,7 +414,7 @@ Deno.test("Mutual exclusion, condition III: every request is granted in the end"
   }
 });
 
-Deno.test("State machines: whoever executes the commands in order passes through the same states", () => {
+Deno.test("State machines: processes that execute the commands in order pass through the same states", () => {
   // Commands that don't commute: any two in another order give another state.
   const execute = (state: number, command: string) =>
     [...command].reduce((hash, letter) => (hash * 31 + letter.charCodeAt(0)) % 65_521, state);
@@ -460,11 +460,12 @@ function telephoneCall(hear: (group: VirtualGroup) => void): string[] {
 }
 
 Deno.test("Anomalous Behavior: the order knows nothing of a telephone call", () => {
-  // A precedes B for whoever knows of the call, but the system doesn't: nothing of 0 has come to 1.
+  // A precedes B for an observer of the call, but not for the system: 1 has received nothing from
+  // 0.
   assert.deepEqual(telephoneCall(() => {}), ["B", "A"]);
 });
 
-Deno.test("Anomalous Behavior: it is no anomaly if the system itself brings the news", () => {
+Deno.test("Anomalous Behavior: there is no anomaly if the system itself carries the information", () => {
   const order = telephoneCall((group) => {
     assert.ok(group.runUntil(() => group.members[1]!.journal.length === 1, 100));
   });

@@ -51,7 +51,7 @@ Deno.test("the clock condition: what can have caused an event has a lower time",
   }));
 });
 
-Deno.test("vector clock: at first nothing has been delivered of anybody", () => {
+Deno.test("vector clock: initially no segment is covered", () => {
   const clock = new VectorClock(3);
   for (const p of [0, 1, 2]) {
     assert.equal(clock.at(p), 0);

@@ -29,7 +29,7 @@ export interface GroupSettings {
   readonly maxDatagramBytes: number;
 }
 
-/** Where a process lives. */
+/** A process's environment. */
 export interface MemberWorld {
   readonly now: Millis;
   readonly members: readonly RecordedMember[];

@@ -68,7 +68,7 @@ Deno.test("only the lease's owner can renew or deregister", () => {
   assert.deepEqual(names(group, 1), ["b"]);
 });
 
-Deno.test("registering again under the same name replaces, and the old lease is told so", () => {
+Deno.test("registering again under the same name replaces the old lease, whose owner is notified", () => {
   const group = registry();
   group.register(peer("a", 1), "L1", 0);
   group.register(peer("b", 2), "L2", 0);
@@ -127,7 +127,7 @@ Deno.test("when the replacing member is gone, those it replaced may register aga
   assert.equal(group.renew("a", "L1", 100).type, "unknown");
 });
 
-Deno.test("a full group turns newcomers away, but lets members register again", () => {
+Deno.test("a full group rejects new processes, but lets members register again", () => {
   const group = registry(2);
   group.register(peer("a", 1), "L1", 0);
   group.register(peer("b", 2), "L2", 50);

@@ -11,7 +11,9 @@ Deno.test("unsettled messages are multicast again in each view, once and in orde
   );
   fc.assert(fc.property(fc.array(step, { maxLength: 100 }), (steps) => {
     const queue = new SendQueue();
-    let [count, settled, inView] = [0, 0, 0];
+    let count = 0;
+    let settled = 0;
+    let inView = 0;
     for (const each of steps) {
       if (each.type === "push") {
         assert.equal(queue.push(Uint8Array.of(count & 0xff)), ++count);

@@ -102,7 +102,7 @@ export class VirtualGroup implements MemberWorld {
     if (!member.paused && member.process.deadline <= this.now) member.process.tick(this.now);
   }
 
-  /** Whoever says that everybody is finished must be right. */
+  /** A process that is complete implies that all are finished. */
   #checkComplete(): void {
     const early = this.members.findIndex(({ process }) => process.complete);
     if (early === -1) return;
@@ -154,7 +154,7 @@ export interface Load {
   /** Bounds of the pause between two multicasts. */
   intervalMs?: [number, number];
   seed?: number;
-  /** Who multicasts; everybody unless said otherwise. */
+  /** The senders; all processes by default. */
   senders?: ProcessId[];
   payload?: (sender: ProcessId, seq: number) => Uint8Array;
 }
@@ -240,7 +240,7 @@ export function deliveries(group: VirtualGroup): string[][] {
   );
 }
 
-/** What a datagram holds, seen by somebody who listens in. */
+/** A datagram's contents, as an observer sees them. */
 export function peek(bytes: Uint8Array, to: ProcessId, size: number): Frame {
   const frame = new Frame(size);
   assert.equal(new DatagramReader(77, to, size).read(bytes, frame), "frame");

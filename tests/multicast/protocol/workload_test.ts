@@ -141,7 +141,8 @@ Deno.test("with a limit, a message that is delivered at once takes its place for
 
 Deno.test("very many messages can be on their way at a time", () => {
   // If each arrival moved all others in an array, this would take ten seconds.
-  const [messages, outstanding] = [600_000, 300_000];
+  const messages = 600_000;
+  const outstanding = 300_000;
   const workload = makeWorkload({ messages, outstanding, intervalMinMs: 0, intervalMaxMs: 0 });
   workload.begin(0);
   let now = 0;

@@ -41,7 +41,7 @@ Deno.test("a run's latencies are those of the definition", () => {
   );
 });
 
-Deno.test("a sender's own deliveries are told apart from those in its place", () => {
+Deno.test("a sender's own deliveries are separate from the others in its location", () => {
   const report = latencyReport({
     run,
     latencyOf: "last-delivery",
@@ -49,7 +49,13 @@ Deno.test("a sender's own deliveries are told apart from those in its place", ()
     delays: [[null, 41, 30], [2, null, 1], [30, 7, null]],
   });
   const pairs = report!.pairs.map(({ from, to, count, quantiles, oneWayMs }) => [
-    ...[from, to, count, quantiles[0], quantiles[50], quantiles[100], oneWayMs],
+    from,
+    to,
+    count,
+    quantiles[0],
+    quantiles[50],
+    quantiles[100],
+    oneWayMs,
   ]);
   assert.deepEqual(pairs, [
     ["eu", "us", 2, 45, 45, 70, 30],
@@ -85,7 +91,7 @@ Deno.test("from place to place there is nothing where there are more than 20 pla
   assert.equal(pairsOf(own.with(20, "p19")), 20);
 });
 
-Deno.test("across machines there is only what one clock tells", () => {
+Deno.test("across machines, only latencies on a single clock are reported", () => {
   const places = ["p0", "p1", "p2"];
   const report = latencyReport({ run, latencyOf: "own-delivery", places, delays: null });
   assert.equal(report!.last, null);
@@ -180,6 +186,9 @@ Deno.test("an estimated floor is the lowest of all runs, an emulated one each ru
   const orders = [withFloor(9), { latency: null } as OrderReport, withFloor(7), withFloor(null)];
   assert.deepEqual(floorsOf(withCommonFloor(orders, ESTIMATED.origin)), [7, undefined, 7, 7]);
   assert.deepEqual(floorsOf(withCommonFloor(orders, "minimum of the emulated delays")), [
-    ...[9, undefined, 7, null],
+    9,
+    undefined,
+    7,
+    null,
   ]);
 });

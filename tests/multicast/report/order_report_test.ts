@@ -26,7 +26,7 @@ function report(run: Run, ...verdicts: ReportedVerdict[]) {
   return orderReport({ event, verdicts, run, names, regions, delays: null, trace: null });
 }
 
-/** Two processes that deliver the messages of process 0, as many as told. */
+/** Two processes that deliver the given numbers of process 0's messages. */
 function longRun(messages: number): Run {
   const journals = [new Journal(0), new Journal(1)];
   for (let seq = 1; seq <= messages; seq++) {
@@ -55,7 +55,9 @@ Deno.test("a short run is in the report as a whole", async () => {
   assert.deepEqual([matrix!.total, matrix!.first, matrix!.count], [1, 0, 1]);
   const rounds = await unpackMatrix(matrix!, 3);
   assert.deepEqual(rounds.map(({ sender, seq }) => [[...sender], [...seq]]), [
-    ...[[[0], [1]], [[0], [1]], [[], []]],
+    [[0], [1]],
+    [[0], [1]],
+    [[], []],
   ]);
 });
 
@@ -99,8 +101,8 @@ Deno.test("what was never delivered is shown where it was multicast", async () =
 
 function flight(seq: number, sentAt: number, arrivedAt: number | null): Flight {
   const fate = arrivedAt === null ? "lost" : "arrived";
-  const isUsual = { isRetransmission: false, isDuplicate: false };
-  return { from: 0, to: 1, sender: 0, seq, sentAt, arrivedAt, fate, ...isUsual };
+  const isDefault = { isRetransmission: false, isDuplicate: false };
+  return { from: 0, to: 1, sender: 0, seq, sentAt, arrivedAt, fate, ...isDefault };
 }
 
 Deno.test("a part of a trace has what was on its way in it, and counts the rest", () => {

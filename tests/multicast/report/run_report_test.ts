@@ -89,8 +89,13 @@ Deno.test("rates have a row where they were measured, and unknown latencies a da
 
 Deno.test("the paths of one run whose rate was measured have a table, those in the way first", () => {
   const path: RunPath = {
-    ...{ from: 0, to: 1, roundTripMs: 73.5, bytesPerSecond: 2e6, lostRate: 0.01 },
-    ...{ datagramBytes: 1400, limitedBy: "path" },
+    from: 0,
+    to: 1,
+    roundTripMs: 73.5,
+    bytesPerSecond: 2e6,
+    lostRate: 0.01,
+    datagramBytes: 1400,
+    limitedBy: "path",
   };
   const measured = run("fifo", { deliveredPerSecond: 2000, paths: [path, { ...path, to: 2 }] });
   const table = formatRuns([measured], PLAIN).split("\n").slice(-5);
@@ -130,7 +135,7 @@ Deno.test("a busy machine is blamed for what it dropped, if anything is missing"
   assert.doesNotMatch(of({ lost: 0, overflowed: 3 }), /too busy/);
 });
 
-Deno.test("what is not known without logs has a dash, and nothing is told of it", () => {
+Deno.test("values that are unknown without logs are shown as a dash, and left out of the summary", () => {
   const unknown = {
     log: "none" as const,
     messages: null,
@@ -156,7 +161,7 @@ Deno.test("messages that were lost with a crashed process don't spoil the order 
   assert.deepEqual(tellRuns([run("lamport", { rounds: 28 })]), []);
 });
 
-Deno.test("the story says what is to be seen: disorder, order, and its price", () => {
+Deno.test("the summary describes the disorder, the order, and its price", () => {
   assert.deepEqual(tellRuns([DISORDER, run("lamport")]), [
     "Without coordination (none), the 3 processes disagreed in 21 of 30 rounds: 4 deliveries are " +
     "missing, and each process delivered the messages in its own order.",
@@ -175,7 +180,7 @@ Deno.test("runs of different groups have a sentence for each size", () => {
   ]);
 });
 
-Deno.test("the story of all orders says why each is as it is, and each price", () => {
+Deno.test("the summary of all orders explains each result and each price", () => {
   const disorder = (order: string) => ({ ...DISORDER, order, lost: 0 });
   const sequencer = run("sequencer", { latencyMs: { p50: 9.96, p99: 11, max: 12 } });
   const runs = [disorder("none"), disorder("fifo"), disorder("causal"), run("lamport"), sequencer];
@@ -234,7 +239,7 @@ Deno.test("what was still due when a run ended isn't called lost", () => {
   );
 });
 
-Deno.test("a broken promise is told first, and disorder isn't explained by the order that broke it", () => {
+Deno.test("a violation comes first, and disorder isn't explained by the order that violated its promise", () => {
   const broken = (order: string, ...names: ReportedProperty[]) =>
     run(order, {
       messages: 16_667,
@@ -262,7 +267,7 @@ Deno.test("a broken promise is told first, and disorder isn't explained by the o
   assert.deepEqual(tellRuns([{ ...broken("none", "total"), demanded: ["fifo"] }]).length, 1);
 });
 
-Deno.test("of latencies it is told how many messages they are of, where these aren't all", () => {
+Deno.test("the summary says how many messages a latency covers, if not all", () => {
   const some = { ...DISORDER, messages: 30_000, latencyMessages: 6343 };
   assert.equal(
     tellRuns([some, run("lamport")]).at(-1),
@@ -289,14 +294,14 @@ Deno.test("large numbers are grouped, and one is no plural", () => {
 
 Deno.test("a run without messages keeps all promises, and it is said that this is nothing", () => {
   const nothing = { rounds: 0, messages: 0, messagesPerPeer: 0 };
-  const told = [
+  const sentences = [
     "Nothing was multicast, so there was nothing to order, and no promise could be broken.",
   ];
-  assert.deepEqual(tellRuns([run("none", nothing), run("lamport", nothing)]), told);
+  assert.deepEqual(tellRuns([run("none", nothing), run("lamport", nothing)]), sentences);
   assert.deepEqual(tellRuns([run("lamport", { ...nothing, messagesPerPeer: 3 })]), []);
 });
 
-Deno.test("what a message costs is told for the messages that were multicast, by however many", () => {
+Deno.test("the cost per message counts the messages that were multicast, by any number of senders", () => {
   const few = run("causal", { senders: 1, messages: 10, rounds: 10, datagrams: 25, bytes: 1234 });
   const none = run("fifo", { messages: 0, rounds: 0, datagrams: 25 });
   const table = formatRuns([few, none], PLAIN);
@@ -304,7 +309,7 @@ Deno.test("what a message costs is told for the messages that were multicast, by
   assert.match(table, /^bytes per message +123 +-$/m);
 });
 
-Deno.test("nothing is told that isn't so", () => {
+Deno.test("the summary makes no false claims", () => {
   assert.deepEqual(tellRuns([run("lamport", { peers: 1, rounds: 10, messages: 10 })]), []);
   assert.deepEqual(tellRuns([run("lamport", { lost: 1 })]), []);
   assert.deepEqual(tellRuns([run("lamport", { messages: 31 })]), [], "nobody delivered the 31st");
@@ -330,7 +335,7 @@ Deno.test("what may still come is no alarm", () => {
   assert.deepEqual(marked({ agreement: "inconclusive", total: "violated" }), ["!2", "4"]);
 });
 
-Deno.test("if members changed, there is the longest standstill", () => {
+Deno.test("if the membership changed, the longest stall is shown", () => {
   const views = { count: 2, departures: [], longestStandstillMs: 80, longestWaitMs: 1300 };
   assert.match(formatRuns([run("lamport", { views })], PLAIN), /^longest standstill +80\.0 ms$/m);
   assert.match(

@@ -25,18 +25,24 @@ Deno.test("a run is written with vector clocks", () => {
     [
       String.raw`(?<host>\S*) (?<clock>{.*})\n(?<event>.*)`,
       "",
-      ...['ann {"ann":1}', "multicast 0:1"],
-      ...['p1 {"p1":1,"ann":1}', "receive 0:1"],
-      ...['p1 {"p1":2,"ann":1}', "deliver 0:1"],
-      ...['p1 {"p1":3,"ann":1}', "multicast 1:1"],
-      ...['ann {"ann":2,"p1":3}', "receive 1:1"],
-      ...['eve {"eve":1,"ann":1}', "deliver 0:1"],
+      'ann {"ann":1}',
+      "multicast 0:1",
+      'p1 {"p1":1,"ann":1}',
+      "receive 0:1",
+      'p1 {"p1":2,"ann":1}',
+      "deliver 0:1",
+      'p1 {"p1":3,"ann":1}',
+      "multicast 1:1",
+      'ann {"ann":2,"p1":3}',
+      "receive 1:1",
+      'eve {"eve":1,"ann":1}',
+      "deliver 0:1",
       "",
     ].join("\n"),
   );
 });
 
-Deno.test("ShiViz can read every run, and its clocks tell what happened before what", () => {
+Deno.test("ShiViz can read every run, and its clocks match happened-before", () => {
   fc.assert(fc.property(samples, ({ run }) => {
     const { text, runs } = exportShiviz([shivizRun(run)]);
     if (runs.length === 0) return;
@@ -46,7 +52,7 @@ Deno.test("ShiViz can read every run, and its clocks tell what happened before w
   }));
 });
 
-Deno.test("several runs are told apart, and share the places", () => {
+Deno.test("several runs are separated, and share the event limit", () => {
   const { text, runs } = exportShiviz([
     shivizRun(cleanRun(400), "none"),
     shivizRun(runOf([null, ""]), "fifo"),

@@ -1,28 +1,27 @@
 /**
- * What a scenario can say, and what it prints.
+ * The commands of a scenario, and their output.
  *
- * Three commands set the stage, and print nothing but what follows from them:
+ * Set-up commands, which print only their consequences:
  *
- * - `group 3 lamport [datagrams=200]`: a group of three processes; a second one is a second run on
- *   the same addresses, and what is under way stays so;
- * - `ready`: the handshake, on links of 10 ms; datagrams are numbered from 1 afterwards. Where nothing
- *   is to happen before it, it stands at the end of `group`;
- * - `run 1s`: time passes, and each datagram arrives 10 ms after it was sent; only what is worth
- *   telling is printed, and a summary. It ends early when nothing is left to happen.
+ * - `group 3 lamport [datagrams=200]`: a group of three processes. A second `group` starts a second
+ *   run on the same addresses, and datagrams in flight stay in flight;
+ * - `ready`: the handshake, on links of 10 ms; datagrams are numbered from 1 afterwards. It can be
+ *   appended to `group` if nothing happens before it;
+ * - `run 1s`: time passes, and each datagram arrives 10 ms after it was sent. Only the important
+ *   events and a summary are printed. It ends early when nothing is left to happen.
  *
  * The application: `multicast 0 "a" "b" 3000*x` (in one turn), `stop 0`, `stop all`.
  *
- * The network: `receive 3 5` (these arrive, in this order; `0>1` names all that are on their way from 0
- * to 1), `receive all`, `drop 4`, `duplicate 2` (a copy with a number of its own), `hold 4` (`run` leaves it under way), `block 0>1 1-2` (a link
- * loses everything, one way or both), `heal`, `forge 4 clock=2^53` (a copy with other contents),
- * `cut 4 10` (a copy of the first ten bytes).
+ * The network: `receive 3 5` (these arrive, in this order; `0>1` names all in flight from 0 to 1),
+ * `receive all`, `drop 4`, `duplicate 2` (a copy with a new number), `hold 4` (`run` leaves it in
+ * flight), `block 0>1 1-2` (a link loses everything, one way or both), `heal`, `forge 4 clock=2^53`
+ * (a copy with other contents), `cut 4 10` (a copy of the first ten bytes).
  *
  * The machines: `pause 2`, `resume 2`, `crash 2`, `tick 20ms` (time passes, nothing arrives).
  *
- * To look: `flight` (what is under way), `status`, `log` (what each has delivered), `judge` (the
- * same, and what the checkers say), `judge sorted` (what they would say had each log been sorted in the end).
- *
- * @module
+ * Inspection: `flight` (the datagrams in flight), `status`, `log` (each process's deliveries),
+ * `judge` (the same, with the checkers' verdicts), `judge sorted` (the verdicts if each log had
+ * been sorted in the end).
  */
 
 import { ORDERS } from "../../../src/core/protocol/process.ts";
@@ -64,7 +63,8 @@ const COMMANDS: Readonly<Record<string, Command>> = {
     return [`not ready after ${describeMs(world.now - begin)}`, ...waiting(world)];
   },
   run(world, words) {
-    const [begin, arrived] = [world.now, world.arrived];
+    const begin = world.now;
+    const arrived = world.arrived;
     world.flow(duration(words[0]));
     const actions = world.takeNotes().filter(({ weight }) => weight === "action");
     const summary = `${world.arrived - arrived} datagrams in ${describeMs(world.now - begin)}`;
@@ -233,7 +233,7 @@ function become(
   return changed.map(({ self }) => `${self} ${verb}`);
 }
 
-/** Who waits for whom, where somebody does. */
+/** Describes each blocked process, and the processes that it waits for. */
 function waiting(world: World): string[] {
   return world.members.flatMap(({ self, health, process }) =>
     health === "up" && process.waitingFor.length > 0

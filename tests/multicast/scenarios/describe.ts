@@ -58,7 +58,7 @@ export function describeDatagram(
     case FrameKind.hello:
       return describeHello(frame);
     case FrameKind.loose:
-      return describeLoose(frame);
+      return describeBestEffort(frame);
     default:
       return describeData(frame, settings.order);
   }
@@ -69,7 +69,7 @@ function describeHello({ flags }: Frame): string {
   return flags & FrameFlag.replyWanted ? `${said}; and you?` : said;
 }
 
-function describeLoose({ looseSeq, fragment, fragments, payloads }: Frame): string {
+function describeBestEffort({ looseSeq, fragment, fragments, payloads }: Frame): string {
   const part = fragments === 1 ? "" : ` fragment ${fragment + 1} of ${fragments}`;
   return `message ${looseSeq}${part} ${describePayload(payloads[0]!)}`;
 }
@@ -82,9 +82,9 @@ function describeData(frame: Frame, order: Order): string {
   }
   if (frame.flags & FrameFlag.done) parts.push("finished");
   if (frame.flags & FrameFlag.replyWanted) parts.push("answer wanted");
-  const knowledge = parts.join(", ");
-  if (frame.times.length === 0) return knowledge;
-  return `${frame.times.map((_, i) => describeSegment(frame, i, order)).join(", ")} | ${knowledge}`;
+  const acks = parts.join(", ");
+  if (frame.times.length === 0) return acks;
+  return `${frame.times.map((_, i) => describeSegment(frame, i, order)).join(", ")} | ${acks}`;
 }
 
 function describeRange(first: number, last: number): string {

@@ -1,8 +1,4 @@
-/**
- * One process of a scenario, which tells what it does.
- *
- * @module
- */
+/** One process of a scenario, which logs its actions. */
 
 import type { ProcessId } from "../../../src/core/protocol/process.ts";
 import { GROUP_PARTS } from "../../../src/multicast/protocol/group_process.ts";
@@ -21,20 +17,20 @@ export class Member extends RecordedMember {
   readonly log: string[] = [];
   health: Health = "up";
   readonly #world: World;
-  readonly #knowledge: Knowledge;
+  readonly #ackMatrix: Knowledge;
   readonly #ordering: Ordering;
   #receivedCount = 0;
 
   constructor(world: World, self: ProcessId, settings: GroupSettings) {
     // The real parts; a scenario's `status` looks at two of them.
-    let [knowledge, ordering]: [Knowledge?, Ordering?] = [];
+    let [ackMatrix, ordering]: [Knowledge?, Ordering?] = [];
     super(world, self, settings, {
       ...GROUP_PARTS,
-      makeKnowledge: (...args) => knowledge = GROUP_PARTS.makeKnowledge(...args),
+      makeKnowledge: (...args) => ackMatrix = GROUP_PARTS.makeKnowledge(...args),
       makeOrdering: (...args) => ordering = GROUP_PARTS.makeOrdering(...args),
     });
     this.#world = world;
-    this.#knowledge = knowledge!;
+    this.#ackMatrix = ackMatrix!;
     this.#ordering = ordering!;
   }
 
@@ -45,7 +41,7 @@ export class Member extends RecordedMember {
     const parts: string[] = [health === "paused" ? `${process.state} (paused)` : process.state];
     const time = this.#ordering.time;
     if (!Number.isNaN(time)) parts.push(`clock ${time}`);
-    parts.push(`has [${this.#knowledge.own.join(" ")}]`);
+    parts.push(`has [${this.#ackMatrix.own.join(" ")}]`);
     const heldBack = process.multicastCount + this.#receivedCount - process.deliveredCount;
     if (heldBack > 0) parts.push(`holds back ${heldBack}`);
     if (process.waitingFor.length > 0) parts.push(`waits for ${process.waitingFor.join(", ")}`);

@@ -1,20 +1,18 @@
 /**
- * Runs scenarios and compares what they print with what is written down.
+ * Runs scenarios and compares their output with the recorded one.
  *
- * A scenario is a text file: comments, and blocks of a command, a line of dashes and its output. The
- * commands are explained in commands.ts. After a change that is meant,
+ * A scenario is a text file with comments, and blocks of a command, a line of dashes and its
+ * output. The commands are explained in commands.ts. After an intended change,
  *
  * ```sh
  * deno test -A tests/multicast/scenarios -- --update     # or MPCOMM_UPDATE=1 deno test -A tests/multicast/scenarios
  * ```
  *
- * writes the outputs anew; say in the commit why they changed. A new scenario is written without
- * outputs and gets them so.
+ * rewrites the outputs; explain in the commit why they changed. A new scenario is written without
+ * outputs, and gets them the same way.
  *
- * Whatever is written down, no scenario passes in which something that its order promises is
- * violated, a stop marker overtakes messages, or a payload is not delivered as it was multicast.
- *
- * @module
+ * Whatever the recorded output says, a scenario fails if a promised property is violated, a stop
+ * marker overtakes messages, or a payload is corrupted.
  */
 
 import { diff } from "node:util";

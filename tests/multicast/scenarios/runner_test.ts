@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { play } from "./runner.ts";
 import { formatTranscript, parseTranscript } from "./transcript.ts";
 
-const STORY = `# Two processes
+const SCENARIO = `# Two processes
 
 group 2 lamport
 ----
@@ -14,27 +14,27 @@ all are ready after 30 ms
 `;
 
 Deno.test("a scenario that goes as it is written down differs nowhere and is written the same", () => {
-  assert.deepEqual(play("s.txt", STORY), { text: STORY, difference: "" });
+  assert.deepEqual(play("s.txt", SCENARIO), { text: SCENARIO, difference: "" });
 });
 
 Deno.test("an output that has changed is shown beside the one that is written down", () => {
-  const { difference } = play("s.txt", STORY.replace("after 30 ms", "after 31 ms"));
+  const { difference } = play("s.txt", SCENARIO.replace("after 30 ms", "after 31 ms"));
   assert.equal(
     difference,
     "s.txt:7: ready\n- all are ready after 31 ms\n+ all are ready after 30 ms",
   );
 });
 
-Deno.test("an update writes outputs anew and leaves comments and commands alone", () => {
+Deno.test("an update rewrites outputs and leaves comments and commands alone", () => {
   const bare = "# Two processes\n\n\ngroup 2 lamport\n\n# Go.\nready\n----\nwrong\nlines\n";
   const { text, difference } = play("s.txt", bare);
-  assert.equal(text, STORY.replace("ready\n----", "# Go.\nready\n----"));
+  assert.equal(text, SCENARIO.replace("ready\n----", "# Go.\nready\n----"));
   assert.notEqual(difference, "");
   assert.equal(play("s.txt", text).difference, "");
 });
 
 Deno.test("an output that is not written down yet is a difference, even where nothing happens", () => {
-  const { difference } = play("s.txt", `${STORY}\nrun 1s\n----\n\ntick 1ms\n----\n`);
+  const { difference } = play("s.txt", `${SCENARIO}\nrun 1s\n----\n\ntick 1ms\n----\n`);
   assert.match(difference, /s\.txt:11: run 1s\n\+ 0 datagrams in 0 ms/);
   assert.match(difference, /s\.txt:14: tick 1ms\n\+ nothing happens/);
 });
@@ -63,16 +63,16 @@ const WRONG: [command: string, message: RegExp][] = [
 
 for (const [command, message] of WRONG) {
   Deno.test(`a scenario that says ${command} fails, and the line is named`, () => {
-    assert.throws(() => play("s.txt", `${STORY}\n${command}\n----\n`), message);
+    assert.throws(() => play("s.txt", `${SCENARIO}\n${command}\n----\n`), message);
   });
 }
 
 Deno.test("what crashed, is paused, has arrived or has no such field can't be acted on", () => {
-  const story = `${STORY}\nmulticast 0 "a"\n\n`;
-  assert.throws(() => play("s.txt", `${story}crash 1\n\nstop 1\n`), /Process 1 has crashed/);
-  assert.throws(() => play("s.txt", `${story}pause 1\n\nreceive 1\n`), /Process 1 is paused/);
-  assert.throws(() => play("s.txt", `${story}receive 1 1\n`), /A datagram is named twice/);
-  assert.throws(() => play("s.txt", `${story}forge 1 soul=1\n`), /There is no field soul/);
+  const scenario = `${SCENARIO}\nmulticast 0 "a"\n\n`;
+  assert.throws(() => play("s.txt", `${scenario}crash 1\n\nstop 1\n`), /Process 1 has crashed/);
+  assert.throws(() => play("s.txt", `${scenario}pause 1\n\nreceive 1\n`), /Process 1 is paused/);
+  assert.throws(() => play("s.txt", `${scenario}receive 1 1\n`), /A datagram is named twice/);
+  assert.throws(() => play("s.txt", `${scenario}forge 1 soul=1\n`), /There is no field soul/);
 });
 
 Deno.test("a file that is no scenario is refused with its line", () => {
@@ -88,7 +88,7 @@ Deno.test("what is parsed is written the same", () => {
 
 Deno.test("what an order promises can't be written down as violated", () => {
   // The forged segment comes first and takes the real one's place at process 1 only.
-  const story = `${STORY}
+  const scenario = `${SCENARIO}
 multicast 0 "a"
 
 multicast 1 "b"
@@ -99,5 +99,5 @@ receive 3
 
 run 1s
 `;
-  assert.throws(() => play("s.txt", story), /s\.txt:19: total was violated: /);
+  assert.throws(() => play("s.txt", scenario), /s\.txt:19: total was violated: /);
 });

@@ -1,16 +1,14 @@
 /**
- * The text of a scenario: comments, commands, and what each command is to print.
+ * The text of a scenario: comments, commands, and each command's expected output.
  *
  * ```ts
  * import { formatTranscript, parseTranscript } from "./transcript.ts";
  *
- * const text = "# A story\n\nmulticast 0 \"a\"\n----\n0 multicasts\n";
+ * const text = "# A title\n\nmulticast 0 \"a\"\n----\n0 multicasts\n";
  * const blocks = parseTranscript(text);
  * console.assert(blocks[1]!.command === 'multicast 0 "a"' && blocks[1]!.line === 3);
  * console.assert(formatTranscript(blocks) === text);
  * ```
- *
- * @module
  */
 
 /** The line between a command and its output. */

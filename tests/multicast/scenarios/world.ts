@@ -1,10 +1,8 @@
 /**
- * The world of a scenario: a group in virtual time, and a network that does what it is told.
+ * The world of a scenario: a group in virtual time, on a network that the commands control.
  *
- * A datagram that was sent is under way until a command lets it arrive or be lost. Virtual time
- * passes only by `tick` and `run`.
- *
- * @module
+ * A datagram stays in flight until a command delivers or drops it. Virtual time passes only in
+ * `tick` and `run`.
  */
 
 import type { Run } from "../../../src/core/history/run.ts";
@@ -17,7 +15,7 @@ import { Member } from "./member.ts";
 /** How long a datagram takes while `run` lets them all arrive. */
 const DELAY_MS = 10;
 
-/** What is told of a datagram that was not taken in. */
+/** The reasons printed for a dropped datagram. */
 const REFUSALS = {
   frame: "",
   malformed: " and is dropped: malformed",
@@ -36,7 +34,7 @@ export interface Datagram {
   held: boolean;
 }
 
-/** Something that happened. An action is worth telling in any summary, a detail is not. */
+/** An event. Summaries include actions, but not details. */
 export interface Note {
   readonly at: Millis;
   readonly weight: "action" | "detail";

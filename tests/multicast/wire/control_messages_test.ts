@@ -169,6 +169,6 @@ Deno.test("the largest group's start fits into a frame", () => {
   };
   assert.ok(encodeFrame(wide).length <= MAX_FRAME_BYTES);
   assert.deepEqual(decodeControlReply(travel(wide)), wide);
-  const everybody = { ...progress, waitingFor: [...Array(MAX_GROUP_SIZE).keys()] };
-  assert.deepEqual(decodeControlReply(travel(everybody)), everybody);
+  const allMembers = { ...progress, waitingFor: [...Array(MAX_GROUP_SIZE).keys()] };
+  assert.deepEqual(decodeControlReply(travel(allMembers)), allMembers);
 });

@@ -80,7 +80,6 @@ export function helloFrame(at: number, echo: number, flags = 0, from: ProcessId 
   return frame;
 }
 
-/** A loose frame. */
 export function looseFrame(
   looseSeq: number,
   payload: Uint8Array,

@@ -24,7 +24,7 @@ import {
 import { effort } from "../../effort.ts";
 
 const HELLO = documentedArray(helloFrame(12.5, 3.25, 3));
-const LOOSE = documentedArray(looseFrame(300, text("loose"), 1, 3));
+const BEST_EFFORT = documentedArray(looseFrame(300, text("loose"), 1, 3));
 const DATA = documentedArray(dataFrame({
   flags: 1,
   clock: 300,
@@ -35,7 +35,7 @@ const DATA = documentedArray(dataFrame({
   segments: [[100, 1, text("frag")], [200, 0, text("ments")], [300, 2, stopPayload(7)]],
 }));
 const PARITY = [1, 5, RUN, 1, 0, 300, 70_000, [3, 300], 2, text("parity")];
-const VALID = { HELLO, LOOSE, DATA, PARITY };
+const VALID = { HELLO, LOOSE: BEST_EFFORT, DATA, PARITY };
 
 /** The array with some elements replaced. */
 function forged(array: readonly Value[], changes: Record<number, Value>): Value[] {
@@ -117,7 +117,7 @@ Deno.test("random bytes never throw, whatever begins them", () => {
   );
 });
 
-Deno.test("a datagram of another run is told apart, whatever it says besides", () => {
+Deno.test("a datagram of another run is recognised, whatever else it contains", () => {
   for (const array of Object.values(VALID)) {
     const others = [0, 1, RUN - 1, RUN + 1, RUN % 2 ** 32, Number.MAX_SAFE_INTEGER];
     for (const run of others) {
@@ -140,10 +140,10 @@ const FORGED: Record<string, Value> = {
   "kind 257": forged(DATA, { 1: 257 }),
   "the kind of a hello, the fields of data": forged(DATA, { 1: 0 }),
   "the kind of data, the fields of a hello": forged(HELLO, { 1: 1 }),
-  "the kind of data, the fields of a loose one": forged(LOOSE, { 1: 1 }),
+  "the kind of a data frame with the fields of a best-effort one": forged(BEST_EFFORT, { 1: 1 }),
   "the reader's own number": forged(DATA, { 3: 0 }),
   "the reader's own number in a hello": forged(HELLO, { 3: 0 }),
-  "the reader's own number in a loose one": forged(LOOSE, { 3: 0 }),
+  "the reader's own number in a best-effort frame": forged(BEST_EFFORT, { 3: 0 }),
   "a sender outside the group": forged(DATA, { 3: 3 }),
   "a sender far outside the group": forged(HELLO, { 3: 2 ** 32 }),
   "an unknown flag": forged(DATA, { 4: 4 }),
@@ -189,16 +189,16 @@ const FORGED: Record<string, Value> = {
   "an echo of -Infinity": forged(HELLO, { 6: new Float(-Infinity) }),
   "a hello with an integer for a time": forged(HELLO, { 5: 12 }),
   "a hello with a float 32": forged(HELLO, { 5: new Raw("ca41480000") }),
-  "a loose message 0": forged(LOOSE, { 5: 0 }),
-  "a loose message 2^32": forged(LOOSE, { 5: MAX_SEQ + 1 }),
-  "fragment 3 of 3": forged(LOOSE, { 6: 3 }),
-  "a fragment of none": forged(LOOSE, { 6: 0, 7: 0 }),
-  "more fragments than a message may have": forged(LOOSE, { 7: MAX_FRAGMENTS + 1 }),
-  "a fragment beyond those that a message may have": forged(LOOSE, {
+  "a best-effort message 0": forged(BEST_EFFORT, { 5: 0 }),
+  "a best-effort message 2^32": forged(BEST_EFFORT, { 5: MAX_SEQ + 1 }),
+  "fragment 3 of 3": forged(BEST_EFFORT, { 6: 3 }),
+  "a fragment of none": forged(BEST_EFFORT, { 6: 0, 7: 0 }),
+  "more fragments than a message may have": forged(BEST_EFFORT, { 7: MAX_FRAGMENTS + 1 }),
+  "a fragment beyond those that a message may have": forged(BEST_EFFORT, {
     6: MAX_FRAGMENTS,
     7: MAX_FRAGMENTS + 1,
   }),
-  "a loose message that is a text": forged(LOOSE, { 8: new Raw("a161") }),
+  "a best-effort message that is a text": forged(BEST_EFFORT, { 8: new Raw("a161") }),
 };
 
 for (const [name, value] of Object.entries(FORGED)) {
@@ -289,7 +289,7 @@ Deno.test("an array that says another number of elements than it has is malforme
 
 Deno.test("an extension is no binary, even with a length in front", () => {
   for (const head of ["c701", "c70000000000000001", "c80001", "c900000001", "d4"]) {
-    const bytes = writeMsgpack(forged(LOOSE, { 8: new Raw(`${head}61`) }));
+    const bytes = writeMsgpack(forged(BEST_EFFORT, { 8: new Raw(`${head}61`) }));
     assert.equal(read(bytes)[0], "malformed", head);
   }
 });
@@ -302,7 +302,7 @@ Deno.test("a length that can't be true is malformed at once", () => {
     `dd0000000b${start(DATA, 8)}ddfffffffe`,
     `dd0000000b${start(DATA, 10)}ddffffffff`,
     `dd0000000b${start(DATA, 10)}ddffffffff0100c6ffffffff`,
-    `dd00000009${start(LOOSE, 8)}c6ffffffff`,
+    `dd00000009${start(BEST_EFFORT, 8)}c6ffffffff`,
     "ddffffffff",
   ];
   for (const digits of lies) {

@@ -59,9 +59,9 @@ const FRAMES: Record<string, Frame> = {
   "as many positions as there may be": dataFrame({
     segments: [[0, 3, writePositions(Array.from({ length: MAX_POSITIONS }, () => [2, MAX_SEQ]))]],
   }),
-  "a loose message": looseFrame(17, text("loose")),
-  "a loose fragment": looseFrame(17, text("loose"), 2, 5),
-  "a loose message without a byte": looseFrame(1, new Uint8Array(0)),
+  "a best-effort message": looseFrame(17, text("loose")),
+  "a best-effort fragment": looseFrame(17, text("loose"), 2, 5),
+  "an empty best-effort message": looseFrame(1, new Uint8Array(0)),
   "the highest numbers": dataFrame({
     clock: MAX_TIME,
     sent: MAX_SEQ,
@@ -70,7 +70,12 @@ const FRAMES: Record<string, Frame> = {
     firstSeq: MAX_SEQ,
     segments: [[MAX_TIME, 2, stopPayload(MAX_SEQ)]],
   }),
-  "the highest loose number": looseFrame(MAX_SEQ, text("!"), MAX_FRAGMENTS - 1, MAX_FRAGMENTS),
+  "the highest best-effort number": looseFrame(
+    MAX_SEQ,
+    text("!"),
+    MAX_FRAGMENTS - 1,
+    MAX_FRAGMENTS,
+  ),
   "as many gaps as there may be": dataFrame({
     gaps: Array.from({ length: 2 * MAX_GAPS }, (_, i) => MAX_SEQ - 1000 + i),
   }),
@@ -173,8 +178,8 @@ Deno.test("a fragment of the largest size leaves room for the largest header", (
       assert.ok(datagram.length <= 1400, `${datagram.length} bytes in a group of ${size}`);
     }
     const fragment = new Uint8Array(fragmentBytes);
-    const loose = looseFrame(MAX_SEQ, fragment, MAX_FRAGMENTS - 1, MAX_FRAGMENTS);
-    assert.ok(datagramsOf(loose, 1400, 2 ** 53 - 1)[0]!.length <= 1400);
+    const bestEffort = looseFrame(MAX_SEQ, fragment, MAX_FRAGMENTS - 1, MAX_FRAGMENTS);
+    assert.ok(datagramsOf(bestEffort, 1400, 2 ** 53 - 1)[0]!.length <= 1400);
   }
 });
 
@@ -255,7 +260,7 @@ Deno.test("the largest group fits", () => {
   assert.deepEqual(fieldsOf(copy), fieldsOf(frame));
 });
 
-Deno.test("a datagram's first byte tells its kind", () => {
+Deno.test("a datagram's first byte determines its kind", () => {
   const elements: Record<string, number> = {};
   for (const [name, kind] of Object.entries(FrameKind)) {
     const frame = Object.values(FRAMES).find((frame) => frame.kind === kind);

@@ -18,7 +18,7 @@ Deno.test("whatever is missing is made again from as many parities", () => {
         }
         const restored = restore(data.map((block, i) => missing.has(i) ? null : block), parities);
         const expected = data.filter((_, i) => missing.has(i));
-        const { length } = [...parities.values()][0]!;
+        const length = [...parities.values()][0]!.length;
         for (const [i, block] of expected.entries()) {
           const filled = new Uint8Array(length);
           filled.set(block);

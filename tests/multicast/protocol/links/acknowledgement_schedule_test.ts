@@ -34,7 +34,7 @@ Deno.test("what no delivery waits for is put off as long, whatever comes, and go
   assert.ok(schedule.isForOrigins);
   schedule.hurry();
   assert.equal(schedule.deadline, -Infinity);
-  assert.ok(!schedule.isForOrigins, "what is urgent is for everybody");
+  assert.ok(!schedule.isForOrigins, "an urgent acknowledgement goes to all members");
 });
 
 Deno.test("what leaves after a pause asks, what follows it doesn't", () => {

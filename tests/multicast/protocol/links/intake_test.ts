@@ -4,10 +4,12 @@ import { Intake } from "../../../../src/multicast/protocol/links/intake.ts";
 
 const SELF = 0;
 
-/** A process in whose receive buffer datagrams wait for `waitMs`, and who sends how much to it in a
- * millisecond. Returns the limits that it told the others, in bytes a millisecond. */
+/**
+ * Simulates a process whose receive buffer delays datagrams by `waitMs`, with the given senders'
+ * bytes per millisecond. Returns the limits that it advertised, in bytes per millisecond.
+ */
 function play(waitMs: number, rates: readonly number[], ms = 2000): number[] {
-  const told: number[] = [];
+  const advertised: number[] = [];
   let answerAt = Infinity;
   let now = 0;
   const intake = new Intake(SELF, rates.length, {
@@ -17,7 +19,7 @@ function play(waitMs: number, rates: readonly number[], ms = 2000): number[] {
     },
     multicast({ kind, bytesPerSecond }: Frame) {
       assert.equal(kind, FrameKind.pace);
-      told.push(bytesPerSecond / 1000);
+      advertised.push(bytesPerSecond / 1000);
     },
   });
   for (; now < ms; now++) {
@@ -30,13 +32,13 @@ function play(waitMs: number, rates: readonly number[], ms = 2000): number[] {
     }
     intake.tick(now);
   }
-  return told;
+  return advertised;
 }
 
-Deno.test("a busy process limits whoever sends more than one and a half times the average", () => {
-  const told = play(20, [0, 8000, 1000, 3000]);
-  assert.ok(told.length > 10);
-  assert.ok(Math.abs(told.at(-1)! - 1.5 * 4000) < 200, `${told.at(-1)}`);
+Deno.test("a busy process limits senders to one and a half times the average rate", () => {
+  const advertised = play(20, [0, 8000, 1000, 3000]);
+  assert.ok(advertised.length > 10);
+  assert.ok(Math.abs(advertised.at(-1)! - 1.5 * 4000) < 200, `${advertised.at(-1)}`);
 });
 
 Deno.test("it doesn't count those who hardly send, and never limits a single sender", () => {

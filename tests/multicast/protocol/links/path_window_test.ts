@@ -3,7 +3,7 @@ import { PathWindow } from "../../../../src/multicast/protocol/links/path_window
 
 const SHARE = 50_000;
 
-/** A path with a rate, a queue without an end, and perhaps somebody else's bytes in it. */
+/** A path with a fixed rate, an unbounded queue, and optionally competing traffic. */
 class Path {
   readonly window = new PathWindow(SHARE, true);
   now = 0;
@@ -85,7 +85,7 @@ Deno.test("if a path has become faster or slower, the window follows", () => {
   }
 });
 
-Deno.test("what is over in a few round trips tells nothing about the path", () => {
+Deno.test("a transfer of a few round trips says nothing about the path", () => {
   const path = new Path(80, 5000);
   path.run(400);
   assert.equal(path.window.limitedBy, "start");
@@ -162,7 +162,7 @@ Deno.test("a queue that others keep full isn't left to them", () => {
   assert.ok(path.window.bytes > alone, `${path.window.bytes} of ${alone}`);
 });
 
-Deno.test("after a long silence the window begins anew, and is soon as large as before", () => {
+Deno.test("after a long silence the window restarts, and is soon as large as before", () => {
   const path = new Path(80, 5000);
   path.run(3000);
   const before = path.window.bytes;

@@ -15,14 +15,17 @@ function come(report: LossReport, kind: number = FrameKind.data, isMissing = tru
   report.add(frame, { lacks: () => isMissing });
 }
 
-/** What a process tells process 1, of whose datagrams every `nth` is lost: when, and which share. */
+/**
+ * Returns the times and the loss rates of a process's reports to process 1, of whose datagrams
+ * every `nth` is lost.
+ */
 function reports(nth: number, roundTripMs = FAR_MS): [number, number][] {
-  const told: [number, number][] = [];
+  const sentReports: [number, number][] = [];
   let now = 0;
   const report = new LossReport(0, 2, {
     send(to: number, { kind, lostRate }: Frame) {
       assert.deepEqual([to, kind], [1, FrameKind.lost]);
-      told.push([now, lostRate]);
+      sentReports.push([now, lostRate]);
     },
     multicast: () => assert.fail(),
   });
@@ -31,13 +34,13 @@ function reports(nth: number, roundTripMs = FAR_MS): [number, number][] {
     else come(report);
     report.tick(1, roundTripMs, now);
   }
-  return told;
+  return sentReports;
 }
 
-Deno.test("a process soon tells another one how much of its datagrams is lost", () => {
-  const told = reports(100);
-  assert.deepEqual(told.map(([at]) => at), [99, 599, 1099, 1599, 2099, 2599]);
-  for (const [, rate] of told) assert.ok(rate > 0.005 && rate < 0.011, `${rate}`);
+Deno.test("a receiver soon reports its loss rate to the sender", () => {
+  const sentReports = reports(100);
+  assert.deepEqual(sentReports.map(([at]) => at), [99, 599, 1099, 1599, 2099, 2599]);
+  for (const [, rate] of sentReports) assert.ok(rate > 0.005 && rate < 0.011, `${rate}`);
 });
 
 Deno.test("it says nothing if nothing is lost, or repairs take no time", () => {
@@ -52,7 +55,7 @@ Deno.test("the more is lost, the more parities go with a row; but never more tha
 });
 
 /** When parities leave, and which, if a datagram leaves every `everyMs`. */
-function parities(everyMs: number, { lastsMs = 200, toldAt = 0 } = {}): string[] {
+function parities(everyMs: number, { lastsMs = 200, toldAt: reportedAt = 0 } = {}): string[] {
   const left: string[] = [];
   let now = 0;
   const protection = new Protection(0, 3, {
@@ -60,10 +63,10 @@ function parities(everyMs: number, { lastsMs = 200, toldAt = 0 } = {}): string[]
     multicast: () => assert.fail(),
   });
   for (; now < lastsMs; now++) {
-    if (now === toldAt) protection.hear(2, 0.01, now);
+    if (now === reportedAt) protection.hear(2, 0.01, now);
     if (now % everyMs === 0) {
       const row = protection.cover(0.9, FAR_MS, now);
-      assert.equal(row > 0, now >= toldAt && now < toldAt + 2000);
+      assert.equal(row > 0, now >= reportedAt && now < reportedAt + 2000);
     }
     if (now >= protection.deadline) protection.tick(0, now);
   }
@@ -75,7 +78,10 @@ Deno.test("the parities of a row leave among the datagrams of the next, to those
   assert.deepEqual(parities(5, { lastsMs: 45 }), ["0 to 2 at 20", "1 to 2 at 30"]);
   // Twenty make a row before that time is over.
   assert.deepEqual(parities(1, { lastsMs: 36 }), [
-    ...["0 to 2 at 19", "1 to 2 at 24", "2 to 2 at 29", "3 to 2 at 34"],
+    "0 to 2 at 19",
+    "1 to 2 at 24",
+    "2 to 2 at 29",
+    "3 to 2 at 34",
   ]);
 });
 
@@ -84,18 +90,18 @@ Deno.test("none leave if nobody has lost anything for long", () => {
   assert.match(parities(5, { lastsMs: 4000 }).at(-1)!, / at 19\d\d$/);
 });
 
-Deno.test("one loss isn't told for ever, nor anything once nothing comes any more", () => {
-  let told = 0;
-  const report = new LossReport(0, 2, { send: () => told++, multicast: () => assert.fail() });
+Deno.test("one loss isn't reported forever, and reports stop when the traffic does", () => {
+  let reports = 0;
+  const report = new LossReport(0, 2, { send: () => reports++, multicast: () => assert.fail() });
   for (let i = 0; i < 100; i++) come(report);
   report.lose(1, 1);
   for (let now = 0; now < 60_000; now += 100) report.tick(1, FAR_MS, now);
-  assert.equal(told, 1);
+  assert.equal(reports, 1);
   for (let now = 60_000; now < 600_000; now += 100) {
     come(report);
     report.tick(1, FAR_MS, now);
   }
-  assert.ok(told < 50, `${told}`);
+  assert.ok(reports < 50, `${reports}`);
 });
 
 Deno.test("whatever leaves at once gets no more parities than a row has datagrams, and not at once", () => {
@@ -113,10 +119,10 @@ Deno.test("whatever leaves at once gets no more parities than a row has datagram
 });
 
 Deno.test("what is only late isn't lost", () => {
-  const told: number[] = [];
+  const reports: number[] = [];
   let now = 0;
   const report = new LossReport(0, 2, {
-    send: () => told.push(now),
+    send: () => reports.push(now),
     multicast: () => assert.fail(),
   });
   // Every tenth comes twice: made up for by a parity, and 20 ms later, when it was thought to be lost.
@@ -127,5 +133,5 @@ Deno.test("what is only late isn't lost", () => {
     if (now % 10 === 0 && now >= 20) come(report, FrameKind.data, false);
     report.tick(1, FAR_MS, now);
   }
-  assert.ok(told.length > 0 && told.at(-1)! < 6000, `${told}`);
+  assert.ok(reports.length > 0 && reports.at(-1)! < 6000, `${reports}`);
 });

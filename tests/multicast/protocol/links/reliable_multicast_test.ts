@@ -197,7 +197,8 @@ Deno.test("acknowledgements don't go on waiting because the first hello was answ
 Deno.test("no frame speaks of a segment that waits for the window", () => {
   const link = new Link();
   for (let i = 0; i < 20; i++) link.multicast(16_000);
-  let [now, acknowledged] = [0, 0];
+  let now = 0;
+  let acknowledged = 0;
   while (acknowledged < 20) {
     link.tick(now);
     link.receive(now, 1, 1); // It comes again and again: there are answers without segments too.
@@ -269,7 +270,7 @@ Deno.test("a member that acknowledges nothing is sent the first it lacks, ever m
   assert.deepEqual(pauses, [200, 400, 800, 1000, 1000, 1000]);
   for (const { firstSeq, times, flags } of link.sent.slice(1)) {
     assert.deepEqual([firstSeq, flags], [1, FrameFlag.replyWanted]);
-    assert.ok(times.length <= 2, "an answer will tell what else is missing");
+    assert.ok(times.length <= 2, "the reply will report the other gaps");
   }
 });
 

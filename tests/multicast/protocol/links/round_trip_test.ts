@@ -35,7 +35,7 @@ Deno.test("a measurement below a quarter of the mean is taken whole, as if it we
   assert.equal(averaged.smoothedMs, 0.875 * 80 + 0.125 * 20);
 });
 
-Deno.test("a round trip of seconds, measured while a process stood still, is forgotten at once", () => {
+Deno.test("a round trip of seconds, measured while a process was paused, is discarded immediately", () => {
   const roundTrip = measured(8000, 8000, 8000, 1, 1);
   assert.ok(roundTrip.timeoutMs() < 4, `${roundTrip.timeoutMs()} ms`);
 });
@@ -45,10 +45,12 @@ Deno.test("else the estimate is the textbook formula, in any sequence", () => {
     samples,
   ) => {
     const roundTrip = measured(...samples);
-    let [mean, deviation] = [samples[0]!, samples[0]! / 2];
+    let mean = samples[0]!;
+    let deviation = samples[0]! / 2;
     for (const ms of samples.slice(1)) {
       if (ms < mean / 4) {
-        [mean, deviation] = [ms, ms / 2];
+        mean = ms;
+        deviation = ms / 2;
         continue;
       }
       deviation = 0.75 * deviation + 0.25 * Math.abs(mean - ms);

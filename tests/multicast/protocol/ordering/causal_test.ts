@@ -166,7 +166,7 @@ Deno.test("SK: the entries alone travel that have grown since the last message",
   assert.deepEqual(process.said, [[[1, 1], [2, 1]], "c", [[2, 3]], "f"]);
 });
 
-Deno.test("SK: what a process has said of itself counts for everybody, and is never said", () => {
+Deno.test("SK: a process's own entry is implied by its stream, and is never sent", () => {
   const process = new LoneProcess("causal", 0, 2);
   process.multicast("a");
   process.receive(1, [[0, 1]], "b");

@@ -41,7 +41,7 @@ for (const order of RELIABLE) {
     runAndJudge({ size: 4, order, fate }, { messages: 10, payload }, order);
   });
 
-  Deno.test(`${order}: a burst far beyond the window is delivered, by everybody`, () => {
+  Deno.test(`${order}: a burst far beyond the window is delivered by all processes`, () => {
     const group = runAndJudge({ size: 3, order, fate: PERFECT }, {
       messages: 3000,
       intervalMs: [0, 0],
@@ -55,7 +55,7 @@ for (const order of RELIABLE) {
     last!.paused = true;
     for (const { process } of [first!, second!]) process.multicast(new Uint8Array(5), group.now);
     group.runUntil(() => false, 5000);
-    // Only Lamport's order waits for everybody.
+    // Only Lamport's order waits for all members.
     const count = order === "lamport" ? 0 : 2;
     assert.deepEqual(deliveries(group).map(({ length }) => length), [count, count, 0]);
     assert.deepEqual(first!.process.waitingFor, order === "lamport" ? [2] : []);
@@ -88,7 +88,7 @@ Deno.test("sequencer: it hears its own stop marker and goes on to say the places
   assert.deepEqual(deliveries(group).map(({ length }) => length), [5, 5]);
 });
 
-Deno.test("causal: whoever lacks a cause says who must send it, and others' messages go on", () => {
+Deno.test("causal: a process that is missing a cause reports its sender, and delivers other messages", () => {
   // What 0 sends to 2 takes long.
   const fate: Fate = (from, to) => [from === 0 && to === 2 ? 2000 : 1];
   const group = new VirtualGroup({ size: 4, order: "causal", fate });

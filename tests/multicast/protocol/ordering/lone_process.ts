@@ -42,8 +42,8 @@ export class LoneProcess implements SegmentSink {
 
   /** @param limit So many segments of one process are held back at most. */
   constructor(order: Order, self: ProcessId, size: number, limit = 64) {
-    const knowledge = new Knowledge(self, size);
-    const link = new RecordingLink(self, size, knowledge, SILENT);
+    const ackMatrix = new Knowledge(self, size);
+    const link = new RecordingLink(self, size, ackMatrix, SILENT);
     link.said = this.said;
     this.#self = self;
     this.#come = new Array(size).fill(0);
@@ -54,7 +54,7 @@ export class LoneProcess implements SegmentSink {
       positionLimit: MAX_POSITIONS,
       isLasting: false,
       time: 0,
-      knowledge,
+      knowledge: ackMatrix,
       link,
       sink: this,
     });

@@ -1,13 +1,11 @@
 /**
- * One test for each claim of the papers that the order of a fixed sequencer rests on.
+ * One test for each claim of the papers that the fixed sequencer is based on.
  *
- * - BSS: Kenneth Birman, André Schiper, Pat Stephenson: Lightweight Causal and Atomic Group Multicast.
- *   ACM Transactions on Computer Systems 9(3), August 1991, section 6.2.
+ * - BSS: Kenneth Birman, André Schiper, Pat Stephenson: Lightweight Causal and Atomic Group
+ *   Multicast. ACM Transactions on Computer Systems 9(3), August 1991, section 6.2.
  * - BB: M. Frans Kaashoek, Andrew Tanenbaum, Susan Flynn Hummel, Henri Bal: An Efficient Reliable
- *   Broadcast Protocol. Operating Systems Review 23(4), October 1989: everybody broadcasts its messages
- *   itself, and the sequencer broadcasts what place they have.
- *
- * @module
+ *   Broadcast Protocol. Operating Systems Review 23(4), October 1989: each process broadcasts its
+ *   own messages, and the sequencer broadcasts their positions.
  */
 
 import assert from "node:assert/strict";
@@ -105,8 +103,9 @@ Deno.test("BSS 6.2: of more processes than a segment has room for, it speaks in 
   assert.deepEqual(process.delivered, sequencer.delivered);
 });
 
-Deno.test("everybody delivers what the sequencer does, in its order, whatever comes when", () => {
-  const [SIZE, SELF] = [4, 2];
+Deno.test("all processes deliver in the sequencer's order, whatever the order of arrival", () => {
+  const SIZE = 4;
+  const SELF = 2;
   const event = fc.tuple(fc.nat(SIZE - 1), fc.boolean());
   fc.assert(fc.property(
     fc.array(event, { maxLength: 40 }),

@@ -2,18 +2,19 @@ import assert from "node:assert/strict";
 import { Gathering } from "../../../../src/multicast/protocol/standing/gathering.ts";
 
 /** A process that asks to be let in. */
-function stranger(id: number) {
+function joiner(id: number) {
   return { id, name: `p${id}`, host: "10.0.0.1", port: id, life: 0 };
 }
 
-Deno.test("whoever asks without end isn't remembered without end, unlike those who go on asking", () => {
-  const gathering = new Gathering({ isStatic: false, isCareful: true }, 0);
-  const [gone, here] = [stranger(1), stranger(2)];
-  gathering.note(gone, 5);
+Deno.test("the last views of joiners are bounded, and those that keep requesting stay tracked", () => {
+  const bootstrap = new Gathering({ isStatic: false, isCareful: true }, 0);
+  const gone = joiner(1);
+  const here = joiner(2);
+  bootstrap.note(gone, 5);
   for (let id = 3; id < 5000; id++) {
-    gathering.note(here, 5);
-    gathering.note(stranger(id), 1);
+    bootstrap.note(here, 5);
+    bootstrap.note(joiner(id), 1);
   }
-  assert.ok(gathering.isOutdated(4, [here]));
-  assert.ok(!gathering.isOutdated(4, [gone]));
+  assert.ok(bootstrap.isOutdated(4, [here]));
+  assert.ok(!bootstrap.isOutdated(4, [gone]));
 });

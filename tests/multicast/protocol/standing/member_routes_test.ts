@@ -34,8 +34,8 @@ Deno.test("a joiner behind a host name gets a copy at its source, which doesn't 
 
 Deno.test("a second group behind the same host names is answered at its source", () => {
   const routes = new MemberRoutes([OLD]);
-  const news = { type: "inside", members: [NEW] } as const;
-  routes.note({ group: 2, view: 0, from: NEW, news }, source("192.0.2.2"), VIEW);
+  const body = { type: "inside", members: [NEW] } as const;
+  routes.note({ group: 2, view: 0, from: NEW, news: body }, source("192.0.2.2"), VIEW);
   assert.equal(routes.copyOf(INSIDE, NEW, VIEW)?.message, INSIDE);
 });
 

@@ -1,7 +1,6 @@
 /**
- * Standing groups in virtual time: real protocol, real codecs, a network that does what the test says.
- *
- * @module
+ * Named groups in virtual time, with the real protocol and codecs, on a network that the test
+ * controls.
  */
 
 import { DueQueue } from "../../../../src/core/protocol/due_queue.ts";
@@ -112,7 +111,7 @@ export class VirtualStanding<Process extends VirtualProcess<StandingGroup>> {
   readonly #isCut: (from: number, to: number) => boolean;
   #turnsAtOnce = 0;
   #fate: Fate;
-  readonly #hasLifelines: boolean;
+  readonly #hasLivenessConnections: boolean;
   readonly #arrivals = new DueQueue<{ readonly to: number; readonly bytes: Uint8Array }>();
   #ids: Random;
   /** The static list, or the manager's. */
@@ -123,15 +122,20 @@ export class VirtualStanding<Process extends VirtualProcess<StandingGroup>> {
     options: VirtualStandingOptions,
     make: (world: VirtualStanding<Process>, self: Member) => Process,
   ) {
-    const { kind = "static", seed = 1, fate = () => [1], names = [], hasLifelines = true } =
-      options;
+    const {
+      kind = "static",
+      seed = 1,
+      fate = () => [1],
+      names = [],
+      hasLifelines: hasLivenessConnections = true,
+    } = options;
     this.#make = make;
     this.#isCut = options.isCut ?? (() => false);
     this.order = options.order ?? "lamport";
     this.kind = kind;
     this.seed = seed;
     this.#fate = fate;
-    this.#hasLifelines = hasLifelines;
+    this.#hasLivenessConnections = hasLivenessConnections;
     this.#ids = new Random([seed, 7]);
     this.#contacts = names.map((name) => this.#contact(name));
   }
@@ -240,11 +244,11 @@ export class VirtualStanding<Process extends VirtualProcess<StandingGroup>> {
       const isVacant = (port: number) =>
         !this.#isCut(self.port, port) &&
         this.processes.every((other) => other.self.port !== port || isGone(other));
-      for (const dead of this.#hasLifelines ? this.processes.filter(isGone) : []) {
+      for (const dead of this.#hasLivenessConnections ? this.processes.filter(isGone) : []) {
         const member = group.members.find(({ id }) => id === dead.self.id);
-        const news = `${self.id} ${dead.self.id} ${member?.life}`;
-        if (member === undefined || this.#shown.has(news) || !isVacant(dead.self.port)) continue;
-        this.#shown.add(news);
+        const key = `${self.id} ${dead.self.id} ${member?.life}`;
+        if (member === undefined || this.#shown.has(key) || !isVacant(dead.self.port)) continue;
+        this.#shown.add(key);
         group.end(member);
       }
     }

@@ -6,7 +6,7 @@ function member(id: number, life = 0): Member {
   return { id, life, name: `p${id}`, host: "host", port: 1000 + id };
 }
 
-Deno.test("a process whose former life alone has ended is said to have been silent", () => {
+Deno.test("a rejoining process is reported as silent, although its former incarnation has ended", () => {
   const members = [0, 1, 2, 3, 4].map((id) => member(id));
   const view: View = { group: 1, number: 1, members, newcomers: [] };
   const next = {

@@ -13,18 +13,18 @@ function withoutFrames(from: Peer, to: Peer): Fate {
   return (sender, receiver, message) => message !== null || sender !== from || receiver !== to;
 }
 
-/** A group of two, and somebody who has joined but waits for a large state. */
-function beginWithNewcomer(order: Order): { world: World; peers: [Peer, Peer, Peer] } {
+/** A group of two, and a joiner that is waiting for a large state. */
+function startWithJoiner(order: Order): { world: World; peers: [Peer, Peer, Peer] } {
   const world = World.begin(2, 400, order);
   const [first, second] = world.peers as [Peer, Peer];
   first.save = () => new TextEncoder().encode(first.log.join(" ").padEnd(1_000_000));
-  const newcomer = world.add();
-  newcomer.group.join([first.self, second.self]);
-  assert.ok(world.until(() => first.members.includes(newcomer.id) && first.group.ready));
-  return { world, peers: [first, second, newcomer] };
+  const joiner = world.add();
+  joiner.group.join([first.self, second.self]);
+  assert.ok(world.until(() => first.members.includes(joiner.id) && first.group.ready));
+  return { world, peers: [first, second, joiner] };
 }
 
-/** Kills a process, and everybody knows it. */
+/** Kills a process, and gives all others proof of it. */
 function end(world: World, peer: Peer): void {
   world.kill(peer.id);
   for (const { group } of world.alive) group.end(peer.self);
@@ -38,11 +38,11 @@ function checkDead({ peers, alive }: World): void {
   }
 }
 
-Deno.test("a newcomer that lacks a message still comes, if its view ends before it has the state", () => {
-  const { world, peers: [first, second, newcomer] } = beginWithNewcomer("lamport");
-  world.passes = withoutFrames(first, newcomer);
+Deno.test("a joiner that is missing a message still joins, if its view ends before it has the state", () => {
+  const { world, peers: [first, second, joiner] } = startWithJoiner("lamport");
+  world.passes = withoutFrames(first, joiner);
   world.pass(8);
-  assert.equal(newcomer.restored, -1, "its state is still on the way");
+  assert.equal(joiner.restored, -1, "its state is still on the way");
   end(world, second);
   world.pass(20);
   world.passes = () => true;
@@ -50,17 +50,17 @@ Deno.test("a newcomer that lacks a message still comes, if its view ends before 
   checkDead(world);
 });
 
-Deno.test("sequencer: what the dead delivered isn't lost if only a newcomer has it", () => {
-  const { world, peers: [first, second, newcomer] } = beginWithNewcomer("sequencer");
+Deno.test("sequencer: a dead member's deliveries aren't lost if only a joiner has them", () => {
+  const { world, peers: [first, second, joiner] } = startWithJoiner("sequencer");
   world.passes = withoutFrames(first, second);
   world.pass(8);
-  assert.equal(newcomer.restored, -1, "its state is still on the way");
+  assert.equal(joiner.restored, -1, "its state is still on the way");
   end(world, first);
   assert.ok(world.until(() => world.isSettled));
   checkDead(world);
 });
 
-Deno.test("sequencer: what the dead delivered isn't lost if only somebody who leaves has it", () => {
+Deno.test("sequencer: a dead member's deliveries aren't lost if only a leaving member has them", () => {
   const world = World.begin(3, 400, "sequencer");
   const [first, second, third] = world.peers as [Peer, Peer, Peer];
   third.left = 0;
@@ -103,13 +103,13 @@ Deno.test("most leave at once, and what they have decided gets lost: the last on
   assert.ok(world.until(() => first.group.left && second.group.left));
 });
 
-Deno.test("a request from an earlier life comes late: nothing changes", () => {
+Deno.test("a late request from an earlier incarnation changes nothing", () => {
   const world = World.begin(3, 0);
   const [first, second, third] = world.peers as [Peer, Peer, Peer];
   world.at(100, () => third.pausedUntil = 3000);
   assert.ok(world.until(() => first.members.length === 2));
   assert.ok(world.until(() => world.isSettled));
-  const { length } = first.told;
+  const length = first.told.length;
   const from = { ...third.self, life: 0 };
   for (const { group } of [first, second]) {
     group.receive({ group: 77, view: 0, from, news: { type: "join", heard: [0, 1] } }, world.now);
@@ -142,7 +142,7 @@ Deno.test("the only one with the state waits for those who come: they still get 
   assert.ok(world.until(() => world.isSettled));
 });
 
-Deno.test("whoever was cut off until all that it was last with were gone finds the group", () => {
+Deno.test("a member that was cut off until all members of its last view were gone finds the group", () => {
   const world = World.begin(4, 0);
   const [lost, first, second, last] = world.peers;
   const cutOff = (...ids: number[]) =>

@@ -29,8 +29,8 @@ Deno.test("who leaves as soon as it has come isn't let in again", () => {
   third.group.leave();
   assert.ok(world.until(() => third.group.left));
   world.pass(1000);
-  const views = world.peers[0]!.told.flatMap((news) =>
-    news.type === "view" ? [news.members.length] : []
+  const views = world.peers[0]!.told.flatMap((body) =>
+    body.type === "view" ? [body.members.length] : []
   );
   assert.deepEqual(views, [2, 3, 2]);
 });

@@ -9,10 +9,10 @@ import { ORDERS } from "../../../../src/core/protocol/process.ts";
 import { World } from "./members_world.ts";
 
 /** The orders in which a group can outlive its members. */
-const LASTING = ORDERS.filter((order) => order !== "none");
+const VIEW_SYNC_ORDERS = ORDERS.filter((order) => order !== "none");
 const TOTAL = ["lamport", "sequencer"];
 
-/** Everybody who lives has the same log, and the dead had no other. */
+/** All live members have the same log, and the dead members' logs agree with it. */
 function checkLogs(world: World): void {
   const [first, ...others] = world.alive;
   assert.equal(new Set(first!.log).size, first!.log.length, "nothing twice");
@@ -26,7 +26,7 @@ function checkLogs(world: World): void {
   }
 }
 
-for (const order of LASTING) {
+for (const order of VIEW_SYNC_ORDERS) {
   Deno.test(`${order}: killed at full rate, each message once`, () => {
     const world = World.begin(5, 200, order);
     world.at(100, () => world.kill(2));
@@ -44,10 +44,15 @@ for (const order of LASTING) {
     for (const peer of world.peers) peer.intervalMs = 30;
     world.at(300, () => world.passes = (from, to) => (from.id < 2) === (to.id < 2));
     assert.ok(world.until(() => world.peers[3]!.members.length === 3));
-    const [minority, majority] = [world.peers[0]!, world.peers[3]!];
+    const minority = world.peers[0]!;
+    const majority = world.peers[3]!;
     assert.ok(world.until(() => minority.told.at(-1)!.type === "halted"));
-    const halted = minority.told.at(-1)!;
-    assert.deepEqual(halted.type === "halted" && halted.from.map(({ id }) => id), [2, 3, 4]);
+    const lastEvent = minority.told.at(-1)!;
+    assert.deepEqual(lastEvent.type === "halted" && lastEvent.from.map(({ id }) => id), [
+      2,
+      3,
+      4,
+    ]);
     assert.deepEqual([minority, majority].map(({ group }) => group.isCutOff), [true, false]);
     const before = majority.log.length;
     assert.ok(world.until(() => majority.log.length > before));
@@ -61,7 +66,7 @@ for (const order of LASTING) {
     assert.ok(world.peers.every(({ group }) => !group.isCutOff));
   });
 
-  Deno.test(`${order}: whoever joins gets the state of its view's boundary`, () => {
+  Deno.test(`${order}: a joiner gets the state at the start of its view`, () => {
     const world = World.begin(3, 300, order);
     world.at(200, () => world.kill(2));
     world.at(300, () => world.restart(2, 100));
@@ -91,18 +96,18 @@ Deno.test("a coordinator is killed between stopping the others and deciding: ano
 Deno.test("a coordinator is killed when one member has begun the next view: all begin the same", () => {
   const world = World.begin(5, 300);
   world.at(200, () => world.kill(4));
-  let told = 0;
+  let events = 0;
   world.passes = (from, _to, message) => {
     if (message?.news.type !== "decided" || from.id !== 0) return from.isAlive;
-    if (told++ === 0) return true;
+    if (events++ === 0) return true;
     world.kill(0);
     return false;
   };
   assert.ok(world.until(() => !world.peers[0]!.isAlive));
   assert.ok(world.until(() => world.isSettled));
   checkLogs(world);
-  const second = world.alive.map(({ told }) =>
-    told.find((n) => n.type === "view" && n.number === 2)
+  const second = world.alive.map(({ told: events }) =>
+    events.find((n) => n.type === "view" && n.number === 2)
   );
   for (const view of second) {
     assert.ok(view === undefined || (view.type === "view" && view.members.length === 4));
@@ -121,9 +126,9 @@ Deno.test("two join during each other's state transfer: both get the state of th
   world.peers[4]!.group.join(world.peers.slice(0, 3).map(({ self }) => self));
   assert.ok(world.until(() => world.isSettled));
   checkLogs(world);
-  for (const { told, restored, log } of world.peers.slice(3)) {
+  for (const { told: events, restored, log } of world.peers.slice(3)) {
     assert.ok(restored > 0 && restored < log.length);
-    assert.equal(told[0]!.type, "view");
+    assert.equal(events[0]!.type, "view");
   }
 });
 
@@ -141,8 +146,8 @@ Deno.test("all cores are busy for a minute: nobody is excluded", () => {
   };
   world.at(0, busy);
   world.pass(60_000);
-  for (const { told, members } of world.peers) {
-    assert.deepEqual([told.length, members.length], [1, 5]);
+  for (const { told: events, members } of world.peers) {
+    assert.deepEqual([events.length, members.length], [1, 5]);
   }
 });
 
@@ -177,7 +182,7 @@ Deno.test("a slow member restarts again and again: the others deliver on", () =>
   let since = 0;
   let count = 0;
   world.until(() => {
-    const { length } = world.peers[0]!.log;
+    const length = world.peers[0]!.log.length;
     if (length > count) {
       [longest, since, count] = [Math.max(longest, world.now - since), world.now, length];
     }
@@ -217,9 +222,10 @@ Deno.test("two who can't hear each other miss a third one: one of them soon lets
 Deno.test("of two members, one stops when the other is silent, and goes on when it has ended", () => {
   const world = World.begin(2, 500);
   world.at(100, () => world.kill(1));
-  const [one, other] = [world.peers[0]!, world.peers[1]!];
+  const one = world.peers[0]!;
+  const other = world.peers[1]!;
   assert.ok(world.until(() => one.told.at(-1)!.type === "halted"));
-  const { length } = one.log;
+  const length = one.log.length;
   world.pass(5000);
   assert.equal(one.log.length, length);
   one.group.end(other.self);
@@ -227,26 +233,26 @@ Deno.test("of two members, one stops when the other is silent, and goes on when 
   assert.deepEqual(one.members, [0]);
 });
 
-Deno.test("a process that stood still wakes up outside, delivers nothing there, and comes back", () => {
+Deno.test("a paused process wakes up excluded, delivers nothing meanwhile, and rejoins", () => {
   const world = World.begin(3, 1000);
   world.at(200, () => world.peers[1]!.pausedUntil = 5000);
   assert.ok(world.until(() => world.peers[0]!.members.length === 2));
-  const { length } = world.peers[1]!.log;
+  const length = world.peers[1]!.log.length;
   assert.ok(world.until(() => world.peers[1]!.told.at(-1)!.type === "outside"));
   assert.equal(world.peers[1]!.log.length, length);
   assert.ok(world.until(() => world.isSettled, 60_000));
   checkLogs(world);
 });
 
-Deno.test("whoever leaves is gone at once, and all its messages are delivered", () => {
+Deno.test("a leaving member is removed immediately, and all its messages are delivered", () => {
   const world = World.begin(4, 50);
   assert.ok(world.until(() => world.isSettled));
-  const { group, told } = world.peers[0]!;
+  const { group, told: events } = world.peers[0]!;
   const since = world.now;
   group.leave();
   assert.ok(world.until(() => group.left));
   assert.ok(world.until(() => world.peers[1]!.members.length === 3));
   assert.ok(world.now - since < 100);
   const view = world.peers[1]!.told.at(-1)!;
-  assert.ok(view.type === "view" && view.left[0]!.why === "left" && told.length === 1);
+  assert.ok(view.type === "view" && view.left[0]!.why === "left" && events.length === 1);
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { MemberWatch } from "../../../../src/multicast/protocol/views/member_watch.ts";
 
-Deno.test("whoever has slept for an hour misses the dead as soon as anybody else", () => {
+Deno.test("after an hour's pause, a member suspects a dead one as soon as any other would", () => {
   const watch = new MemberWatch(0, [0, 0], 1000, () => {}, 0);
   for (let now = 0; now <= 500; now += 100) {
     watch.hear(1, now);
@@ -16,7 +16,7 @@ Deno.test("whoever has slept for an hour misses the dead as soon as anybody else
   assert.ok(watch.isUnheard(1));
 });
 
-Deno.test("whoever has slept doesn't miss others before they can be heard", () => {
+Deno.test("after a pause, a member doesn't suspect others before they can be heard", () => {
   const watch = new MemberWatch(0, [0, 0], 1000, () => {}, 0);
   watch.hear(1, 0);
   watch.tick(0);
@@ -27,13 +27,13 @@ Deno.test("whoever has slept doesn't miss others before they can be heard", () =
   assert.ok(!watch.isUnheard(1));
 });
 
-Deno.test("a member that suspects everybody and hears nobody is excluded by those who hear it", () => {
+Deno.test("a member that suspects all others and hears none is excluded by those that hear it", () => {
   const hearer = new MemberWatch(1, [0, 0, 0], 1000, () => {}, 0);
   let now = 0;
-  const deaf = new MemberWatch(0, [0, 0, 0], 1000, (to, news) => {
+  const deaf = new MemberWatch(0, [0, 0, 0], 1000, (to, body) => {
     if (to !== 1) return;
     hearer.hear(0, now);
-    if (news.type === "missed") hearer.learn(0, news.silent, news.ended, now);
+    if (body.type === "missed") hearer.learn(0, body.silent, body.ended, now);
   }, 0);
   deaf.suspect(1, now);
   deaf.suspect(2, now);

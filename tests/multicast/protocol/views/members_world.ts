@@ -28,7 +28,7 @@ import {
   isViewDatagram,
 } from "../../../../src/multicast/wire/view_messages.ts";
 
-/** A process, the application on it, and what it has been told. */
+/** A process, its application, and the events that it has reported. */
 export class Peer implements LastingOutbox {
   readonly #world: World;
   readonly #runs = new Map<number, { reader: DatagramReader; frame: Frame }>();
@@ -39,7 +39,7 @@ export class Peer implements LastingOutbox {
   restored = -1;
   readonly told: (GroupNews & { readonly at: Millis })[] = [];
   isAlive = true;
-  /** Until when it stands still. */
+  /** The end of its pause. */
   pausedUntil: Millis = -Infinity;
   /** How many messages it has yet to multicast, and how long it pauses between two. */
   left = 0;
@@ -80,7 +80,7 @@ export class Peer implements LastingOutbox {
   }
 
   open(run: number, members: readonly Member[], self: number): FrameOutbox {
-    const { length: size } = members;
+    const size = members.length;
     const reader = new DatagramReader(run, self, size, highestSegmentKind("causal"));
     this.#runs.set(run, { reader, frame: new Frame(size) });
     const writer = new DatagramWriter(run, 300);
@@ -123,8 +123,8 @@ export class Peer implements LastingOutbox {
     this.log = [...this.log, ...log.filter((name) => !had.has(name))];
   }
 
-  news(news: GroupNews): void {
-    this.told.push({ ...news, at: this.#world.now });
+  news(event: GroupNews): void {
+    this.told.push({ ...event, at: this.#world.now });
   }
 }
 

@@ -72,7 +72,7 @@ for (const delayMs of [300, 900]) {
     for (const peer of world.peers) peer.intervalMs = 100;
     world.delayOf = () => delayMs;
     assert.ok(world.until(() => world.isSettled, 60_000));
-    assert.deepEqual(world.peers.map(({ told }) => told.length), [1, 1, 1]);
+    assert.deepEqual(world.peers.map(({ told: events }) => events.length), [1, 1, 1]);
     world.kill(1);
     assert.ok(world.until(() => world.peers[0]!.members.length === 2, 10_000 + 10 * delayMs));
     const peer = world.restart(1, 3);

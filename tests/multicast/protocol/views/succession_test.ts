@@ -33,14 +33,14 @@ function agree(random: Random): number[] {
   const acceptors = new Map<number, Set<ProcessId>>();
   /** Whom each member can't hear at the moment: always a minority. */
   const unheard: ProcessId[][] = members.map(() => []);
-  const successions = members.map((_, self) => {
+  const viewChanges = members.map((_, self) => {
     const context: ConstructorParameters<typeof Succession>[2] = {
       freeze: () => ({ held: cut, time: 0, unheard: [], hasState: true }),
-      tell: (to, news) => {
-        messages.push({ from: self, to, news });
-        if (news.type === "propose") proposals.set(news.ballot, news.successor.time);
-        if (news.type === "propose" || news.type === "accept") {
-          acceptors.set(news.ballot, new Set([...acceptors.get(news.ballot) ?? [], self]));
+      tell: (to, body) => {
+        messages.push({ from: self, to, news: body });
+        if (body.type === "propose") proposals.set(body.ballot, body.successor.time);
+        if (body.type === "propose" || body.type === "accept") {
+          acceptors.set(body.ballot, new Set([...acceptors.get(body.ballot) ?? [], self]));
         }
       },
       // Each proposal differs from all others.
@@ -52,8 +52,10 @@ function agree(random: Random): number[] {
     const absences = { hasEnded: () => false, isDead: () => false, isUnheard, signMs: 0 };
     return new Succession(view, self, context, absences);
   });
-  const [changeRate, lossRate] = [random.between(0.05, 0.5), random.between(0, 0.3)];
-  const [repeatRate, lateRate] = [random.between(0, 0.5), random.between(0, 0.6)];
+  const changeRate = random.between(0.05, 0.5);
+  const lossRate = random.between(0, 0.3);
+  const repeatRate = random.between(0, 0.5);
+  const lateRate = random.between(0, 0.6);
   let coordinator = 0;
   for (let now = 0; now < 150 * 20; now += 20) {
     if (random.chance(changeRate)) {
@@ -62,29 +64,29 @@ function agree(random: Random): number[] {
         p !== coordinator && random.chance(0.5)
       );
       unheard[coordinator] = others.slice(0, (size - 1) / 2);
-      if (random.chance(0.7)) successions[coordinator]!.begin();
+      if (random.chance(0.7)) viewChanges[coordinator]!.begin();
     }
-    successions[random.chance(0.8) ? coordinator : random.below(size)]!.tick(now);
+    viewChanges[random.chance(0.8) ? coordinator : random.below(size)]!.tick(now);
     for (let i = random.below(size + 2); i > 0 && messages.length > 0; i--) {
-      const { length } = messages;
+      const length = messages.length;
       const at = random.chance(lateRate)
         ? random.below(length)
         : messages.findLastIndex(({ from, to }) => from === coordinator || to === coordinator);
       if (at === -1) continue;
-      const { from, to, news } = messages[at]!;
+      const { from, to, news: body } = messages[at]!;
       if (!random.chance(repeatRate)) messages.splice(at, 1);
-      if (!random.chance(lossRate)) successions[to]!.receive(from, news);
+      if (!random.chance(lossRate)) viewChanges[to]!.receive(from, body);
     }
   }
   const accepted = [...acceptors].flatMap(([ballot, { size: count }]) =>
     2 * count > size ? [proposals.get(ballot)!] : []
   );
-  const decided = successions.flatMap(({ decided }) => decided === null ? [] : [decided.time]);
+  const decided = viewChanges.flatMap(({ decided }) => decided === null ? [] : [decided.time]);
   for (const time of decided) assert.ok(accepted.includes(time), "most have accepted it");
   return decided;
 }
 
-Deno.test("whoever tries to end a view, and whatever gets lost, only one thing is decided", () => {
+Deno.test("only one successor is decided, whichever members coordinate and whatever is lost", () => {
   let competitions = 0;
   for (let seed = 0; seed < 10_000; seed++) {
     const decided = agree(new Random([seed, 1]));

@@ -9,7 +9,7 @@ import { Random } from "../../../../src/core/protocol/random.ts";
 import { effort } from "../../../effort.ts";
 import { World } from "./members_world.ts";
 
-Deno.test("whoever dies, and however many: who is left goes on, with all that the dead delivered", () => {
+Deno.test("whichever members die, the survivors continue with all that the dead delivered", () => {
   for (let seed = 1; seed <= effort(100); seed++) {
     const random = new Random(seed);
     const size = random.between(2, 6);
