@@ -19,11 +19,6 @@ export interface PaceViolation {
   readonly sightings: Sighting[];
 }
 
-/** Returns the sentence of {@linkcode checkPace}. */
-export function findLate(run: Run, bounds: PaceBounds, isReliable: boolean): string | null {
-  return checkPace(run, bounds, isReliable)?.sentence ?? null;
-}
-
 /** Returns the first violation of the bounds, or null.
  *
  * @param isReliable Whether every message has to be delivered. */

@@ -19,7 +19,7 @@ function faulty(
   };
 }
 
-/** A network that is cut between those of the ports and all others. */
+/** A network that is partitioned between these ports and all others. */
 function cut(...ports: number[]): Fate {
   return (from, to) => ports.includes(from) === ports.includes(to) ? [1] : [];
 }
@@ -29,7 +29,7 @@ function haveLine(chatters: readonly Chatter[], line: string): boolean {
   return chatters.every(({ lines }) => lines.includes(line));
 }
 
-Deno.test("a static chat begins when all are there, and says for whom it waits", () => {
+Deno.test("a static chat starts when all members are running, and reports whom it waits for", () => {
   const chat = new VirtualChat({ names: ["a", "b", "c"] });
   const [c] = startAll(chat, "c");
   c.say("anybody there?");
@@ -64,7 +64,7 @@ Deno.test("all see all lines in the same order", () => {
   assert.deepEqual(all[2].lines, all[0].lines);
 });
 
-Deno.test("who leaves has delivered its last line, and so have all who stay", () => {
+Deno.test("a leaving member's last line is delivered by itself and by all others", () => {
   const chat = new VirtualChat({ names: ["a", "b", "c"], fate: faulty(4, { delayMs: [1, 50] }) });
   const [a, b, c] = gather(chat, "a", "b", "c");
   a.say("still here");
@@ -87,12 +87,12 @@ Deno.test("who leaves has delivered its last line, and so have all who stay", ()
   assert.deepEqual(who.map(({ path }) => (path?.roundTripMs ?? 0) > 0), [false, true, false]);
 });
 
-Deno.test("who comes sees the last lines, as earlier ones", () => {
+Deno.test("a joiner sees the last lines, marked as earlier", () => {
   const chat = new VirtualChat({ names: ["a", "b", "c"] });
   const [a, b, c] = gather(chat, "a", "b", "c");
   for (let i = 1; i <= 40; i++) a.say(`${i}`);
   assert.ok(chat.runUntil(() => haveLine([a, b, c], "a:40:40")));
-  a.group.leave(); // The first of the list, who began the chat.
+  a.group.leave(); // The first of the list, which created the chat.
   assert.ok(chat.runUntil(() => a.group.left && isView([b, c], "b", "c")));
   const again = chat.start("a");
   assert.ok(chat.runUntil(() => isView([again, b, c], "a", "b", "c")));
@@ -103,7 +103,7 @@ Deno.test("who comes sees the last lines, as earlier ones", () => {
   assert.deepEqual(earlier, Array.from({ length: 30 }, (_, i) => `${i + 11}`));
 });
 
-Deno.test("a member that another one can't hear is let go once, until it can", () => {
+Deno.test("a member that another can't reach is excluded once, until the path works again", () => {
   for (const [from, to] of [[1, 2], [1, 3], [2, 1], [2, 3], [3, 1], [3, 2]]) {
     const chat = new VirtualChat({ names: ["a", "b", "c"] });
     const all = gather(chat, "a", "b", "c");
@@ -134,7 +134,7 @@ Deno.test("all leave at the same moment", () => {
   }
 });
 
-Deno.test("who leaves alone leaves at once, unless others may still be found to hear it", () => {
+Deno.test("a lone member leaves immediately, unless others may still be found", () => {
   const chat = new VirtualChat({ kind: "open" });
   const leaves = (chatter: Chatter, withinMs: number) => {
     chatter.group.leave();
@@ -155,7 +155,7 @@ Deno.test("who leaves alone leaves at once, unless others may still be found to 
   assert.ok(d.told.some((event) => event.type === "earlier" && event.text === "is anybody here?"));
 });
 
-Deno.test("a line that was delivered to its sender alone is unseen, until others come", () => {
+Deno.test("a line delivered only to its sender is unseen until others join", () => {
   const chat = new VirtualChat({ names: ["a", "b"] });
   const [a, b] = gather(chat, "a", "b");
   a.say("hello");
@@ -169,7 +169,7 @@ Deno.test("a line that was delivered to its sender alone is unseen, until others
   assert.equal(a.group.unseen, 0);
 });
 
-Deno.test("who begins a chat although others are registered says who doesn't answer", () => {
+Deno.test("a process that creates a chat although others are registered reports the silent ones", () => {
   const chat = new VirtualChat({ kind: "open" });
   chat.start("a").isStopped = true;
   const [b] = startAll(chat, "b");
@@ -182,7 +182,7 @@ Deno.test("who begins a chat although others are registered says who doesn't ans
   assert.ok(!c.told.some(({ type }) => type === "unanswered"));
 });
 
-Deno.test("an open chat begins with one, and others come while it goes on", () => {
+Deno.test("an open chat starts with one member, and others join later", () => {
   const chat = new VirtualChat({ kind: "open", fate: faulty(1, { delayMs: [1, 30] }) });
   const a = chat.start("a");
   assert.ok(chat.runUntil(() => isView([a], "a"), 10));
@@ -200,20 +200,20 @@ Deno.test("an open chat begins with one, and others come while it goes on", () =
   assert.deepEqual(b.lines, a.lines.slice(-b.lines.length));
 });
 
-Deno.test("two who start at the same moment begin one open chat", () => {
+Deno.test("two processes that start at the same moment form one open chat", () => {
   const chat = new VirtualChat({ kind: "open" });
   const all = startAll(chat, "a", "b", "c");
   assert.ok(chat.runUntil(() => isView(all, "a", "b", "c"), 3000));
 });
 
-Deno.test("a registered process that is no chat doesn't keep an open chat from beginning", () => {
+Deno.test("a registered process that isn't a chat doesn't keep an open chat from starting", () => {
   const chat = new VirtualChat({ kind: "open" });
   chat.start("peer").isDead = true; // It answers nothing.
   const all = startAll(chat, "a", "b");
   assert.ok(chat.runUntil(() => isView(all, "a", "b"), 3000));
 });
 
-Deno.test("of two chats that a race has begun, the one who is alone joins the other", () => {
+Deno.test("if a race creates two chats, the lone member joins the other one", () => {
   const chat = new VirtualChat({ kind: "open", fate: () => [] });
   const [a, b, c] = startAll(chat, "a", "b", "c");
   assert.ok(chat.runUntil(() => [a, b, c].every((each) => isView([each], each.name)), 10_000));
@@ -230,7 +230,7 @@ Deno.test("of two chats that a race has begun, the one who is alone joins the ot
   assert.deepEqual(together(c), together(a));
 });
 
-Deno.test("who is killed is announced at once, the others go on, and it comes back", () => {
+Deno.test("a killed member is announced immediately, the others continue, and it rejoins", () => {
   for (const kind of ["static", "open"] as const) {
     for (const others of [["b"], ["b", "c"], ["b", "c", "d", "e"]]) {
       const names = ["a", ...others];
@@ -269,7 +269,7 @@ Deno.test("without proof of its death, a killed member is excluded by the majori
   assert.ok(a.told.some((event) => event.type === "heard" && event.name === "c"));
 });
 
-Deno.test("a chat of two waits for one that is silent, and goes on when it is started again", () => {
+Deno.test("a chat of two waits for a silent member, and continues when it is restarted", () => {
   const chat = new VirtualChat({ names: ["a", "b"], hasLifelines: false });
   const [a, b] = gather(chat, "a", "b");
   chat.kill(b);
@@ -283,7 +283,7 @@ Deno.test("a chat of two waits for one that is silent, and goes on when it is st
   assert.deepEqual(a.latest("blocked"), []);
 });
 
-Deno.test("those who are left after most have been killed at once go on", () => {
+Deno.test("the survivors continue after a majority is killed at once", () => {
   for (const kind of ["static", "open"] as const) {
     const names = ["a", "b", "c", "d", "e"];
     const chat = new VirtualChat({ kind, names: kind === "static" ? names : [] });
@@ -303,7 +303,7 @@ Deno.test("those who are left after most have been killed at once go on", () => 
   }
 });
 
-Deno.test("most are killed and started again at once, and see the last lines of who is left", () => {
+Deno.test("a majority that is killed and restarted sees the survivors' last lines", () => {
   for (const kind of ["static", "open"] as const) {
     for (const left of ["a", "b", "c"]) {
       const names = ["a", "b", "c"];
@@ -350,7 +350,7 @@ Deno.test("a member that is cut off is notified, keeps typing, and misses nothin
   }
 });
 
-Deno.test("who is stopped for long comes back and has missed nothing", () => {
+Deno.test("a member that was paused for long rejoins and misses nothing", () => {
   const chat = new VirtualChat({ names: ["a", "b", "c"] });
   const all = gather(chat, "a", "b", "c");
   const [a, b, c] = all;
@@ -366,7 +366,7 @@ Deno.test("who is stopped for long comes back and has missed nothing", () => {
   assert.equal(c.group.underWay, 0);
 });
 
-Deno.test("who leaves while it is cut off waits a little, and says what was lost", () => {
+Deno.test("a member that leaves while cut off waits briefly, and reports what was lost", () => {
   const chat = new VirtualChat({ names: ["a", "b", "c"] });
   const [a, b, c] = gather(chat, "a", "b", "c");
   chat.setFate(cut(a.self.port));
@@ -394,7 +394,7 @@ Deno.test("a second process with a live member's name is notified that the name 
   }
 });
 
-Deno.test("of two who come with the same name at the same moment, one is refused", () => {
+Deno.test("of two joiners with the same name at the same moment, one is refused", () => {
   const chat = new VirtualChat({ kind: "open" });
   const [a] = gather(chat, "a");
   const twins = [77, 78].map((port) =>

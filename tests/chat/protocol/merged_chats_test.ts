@@ -1,13 +1,9 @@
-/**
- * Two chats that begin apart and become one.
- *
- * @module
- */
+/** Two chats that start separately and merge. */
 
 import assert from "node:assert/strict";
 import { type Chatter, gather, isView, VirtualChat } from "./virtual_chat.ts";
 
-/** Whether all of these have delivered all that each of them has said. */
+/** Whether all of these have delivered all lines that any of them has sent. */
 function haveAll(chatters: readonly Chatter[]): boolean {
   return chatters.every(({ lines }) =>
     chatters.every(({ said }) => said.every((line) => lines.includes(line)))
@@ -24,7 +20,7 @@ function assertOnce(chatters: readonly Chatter[]): void {
 }
 
 Deno.test("a member that was paused while a joiner created a chat exchanges lines with it", () => {
-  for (let seed = 1; seed <= 10; seed++) { // Either chat may be given up.
+  for (let seed = 1; seed <= 10; seed++) { // Either chat may yield.
     const chat = new VirtualChat({ kind: "open", seed });
     const [a] = gather(chat, "a");
     a.say("the meeting is at 5");
@@ -46,7 +42,7 @@ Deno.test("a member that has created a chat alone finds the others and sends its
   for (let seed = 1; seed <= 10; seed++) {
     const chat = new VirtualChat({ kind: "open", seed });
     const [a, b] = gather(chat, "a", "b");
-    chat.forget(); // As a manager does that is restarted.
+    chat.forget(); // As after a manager restart.
     const [script] = gather(chat, "script");
     script.say("backup failed");
     script.group.leave();

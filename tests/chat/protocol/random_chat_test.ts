@@ -1,8 +1,4 @@
-/**
- * Chats in which everything happens at once: processes are killed, stopped, cut off and started again.
- *
- * @module
- */
+/** Random chats whose processes are killed, paused, cut off and restarted. */
 
 import assert from "node:assert/strict";
 import { Random } from "../../../src/core/protocol/random.ts";
@@ -10,7 +6,7 @@ import { effort } from "../../effort.ts";
 import { type Chatter, isView, VirtualChat } from "./virtual_chat.ts";
 
 for (const kind of ["static", "open"] as const) {
-  Deno.test(`whatever happens to its members, a chat comes together again: ${kind}`, () => {
+  Deno.test(`whatever happens to its members, a chat converges again: ${kind}`, () => {
     for (let seed = 1; seed <= effort(20); seed++) runRandom(kind, seed);
   });
 }
@@ -35,7 +31,7 @@ function runRandom(kind: "static" | "open", seed: number): void {
     },
   });
   const latest = new Map(names.map((name) => [name, chat.start(name)]));
-  /** What has been said while others were already in a chat, if only in another one. */
+  /** The lines sent while others were already in a chat, possibly a different one. */
   const heard: { readonly speaker: Chatter; readonly line: string; readonly by: Chatter[] }[] = [];
   const isGone = ({ isDead, group }: Chatter) => isDead || group.left;
   for (let step = 0; step < 80; step++) {
@@ -56,7 +52,7 @@ function runRandom(kind: "static" | "open", seed: number): void {
   }
   cutPort = 0;
   for (const chatter of latest.values()) chatter.isStopped = false;
-  chat.run(10_000); // Who is leaving has gone.
+  chat.run(10_000); // The leaving members have left.
   for (const [name, chatter] of latest) if (isGone(chatter)) latest.set(name, chat.start(name));
   const here = [...latest.values()];
   assert.ok(chat.runUntil(() => isView(here, ...names), 60_000), `${where}: they are together`);
@@ -83,8 +79,7 @@ function endsOf(lines: readonly string[]): readonly string[] {
   return lines.filter((line) => line.endsWith(":the end"));
 }
 
-/** Whether nobody has begun another chat than the first one, where others would have said something
- * else before it. */
+/** Whether only one chat was created. In a second one, other lines could have come first. */
 function isOneChat(chatters: readonly Chatter[], size: number): boolean {
   const views = chatters.flatMap(({ told: events }) =>
     events.filter((event) => event.type === "view")
@@ -92,7 +87,7 @@ function isOneChat(chatters: readonly Chatter[], size: number): boolean {
   return views.every(({ number, members }) => number > 1 || members.length === size);
 }
 
-/** Returns false for who is leaving, and refuses to say anything. */
+/** Returns false for a leaving member, which refuses to send. */
 function trySaying(chatter: Chatter, text: string): boolean {
   try {
     chatter.say(text);

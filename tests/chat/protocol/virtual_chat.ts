@@ -20,9 +20,9 @@ export { LIST } from "../../multicast/protocol/standing/virtual_standing.ts";
 /** One process, from its start to its end. */
 export class Chatter extends VirtualProcess<ChatGroup> {
   readonly told: ChatNews[] = [];
-  /** What it has delivered, as `name:seq:text`. */
+  /** Its deliveries, as `name:seq:text`. */
   readonly lines: string[] = [];
-  /** What it has said, as it is delivered. */
+  /** The lines that it has sent, in the form of deliveries. */
   readonly said: string[] = [];
 
   constructor(chat: VirtualChat, self: Member) {
@@ -90,7 +90,7 @@ export function startAll<Names extends string[]>(
   return names.map((name) => chat.start(name)) as Chatters<Names>;
 }
 
-/** Starts these, and goes on until they are in one view. */
+/** Starts these processes, and runs until they are in one view. */
 export function gather<Names extends string[]>(
   chat: VirtualChat,
   ...names: Names

@@ -1,14 +1,10 @@
-/**
- * Programs in virtual time that do what the test says.
- *
- * @module
- */
+/** Programs in virtual time, controlled by the tests. */
 
 import assert from "node:assert/strict";
 import { areTogether, begin } from "./scenes.ts";
 import { VirtualPrograms } from "./virtual_programs.ts";
 
-Deno.test("nobody waits for a slow program that has crashed and come back", () => {
+Deno.test("a slow program that has crashed and rejoined no longer blocks the group", () => {
   const world = new VirtualPrograms({ names: ["a", "b", "c"] });
   const [a, b, c] = begin(world, "a", "b", "c");
   b.group.fallBehind(true);
@@ -21,7 +17,7 @@ Deno.test("nobody waits for a slow program that has crashed and come back", () =
   assert.ok(world.runUntil(() => [a, again, c].every(({ list }) => list.length === 2)));
 });
 
-Deno.test("a program that leaves while it is behind says everything first", () => {
+Deno.test("a program that leaves while it is behind sends all its messages first", () => {
   const world = new VirtualPrograms({ names: ["a", "b"] });
   const [a, b] = begin(world, "a", "b");
   b.group.fallBehind(true);
@@ -34,7 +30,7 @@ Deno.test("a program that leaves while it is behind says everything first", () =
   assert.deepEqual(a.list, ["the last word"]);
 });
 
-Deno.test("two who were excluded wait for an operator if all others have died", () => {
+Deno.test("two excluded members wait for an operator if all others have died", () => {
   let cutPorts: readonly number[] = [];
   const isCut = (from: number, to: number) => cutPorts.includes(from) !== cutPorts.includes(to);
   const world = new VirtualPrograms({
@@ -101,7 +97,7 @@ Deno.test("a process that one broken path keeps from joining or rejoining report
   }
 });
 
-Deno.test("a member that was given up is in no group, as its figures say", () => {
+Deno.test("an abandoned member's stats show it in no group", () => {
   const world = new VirtualPrograms({ names: ["a", "b"] });
   const [a, b] = begin(world, "a", "b");
   a.say("something");
@@ -126,7 +122,7 @@ Deno.test("a joiner is asked for a snapshot if its log is too long for it to sen
   assert.ok(world.runUntil(() => a.list.at(-1) === "the latest"));
 });
 
-Deno.test("a program whose snapshot can't be understood is asked again, but not at once", () => {
+Deno.test("a program with a malformed snapshot is asked again, but not immediately", () => {
   const world = new VirtualPrograms({ names: ["a"] }, { logBytes: 100 });
   const [a] = begin(world, "a");
   const sayMuch = () => {
@@ -143,7 +139,7 @@ Deno.test("a program whose snapshot can't be understood is asked again, but not 
   assert.equal(a.asked, 2);
 });
 
-Deno.test("what a program has said is sent though it has ended without a snapshot", () => {
+Deno.test("a program's messages are sent although it has exited without a snapshot", () => {
   const world = new VirtualPrograms({ names: ["a", "b"] }, { logBytes: 100 });
   const [a, b] = begin(world, "a", "b");
   while (!a.group.lacksSnapshot) {

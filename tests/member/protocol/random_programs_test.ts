@@ -9,7 +9,7 @@ import { Random } from "../../../src/core/protocol/random.ts";
 import { effort } from "../../effort.ts";
 import { type VirtualProgram, VirtualPrograms } from "./virtual_programs.ts";
 
-/** Where a process outside left its group again and again, and flooded all others. */
+/** Seeds in which a process outside kept abandoning its group, and flooded the others. */
 const FLOODS = [636, 1036];
 
 for (const kind of ["static", "open"] as const) {
@@ -94,7 +94,7 @@ function runRandom(kind: "static" | "open", seed: number): void {
   const startAgain = () => {
     for (const [name, program] of latest) if (isGone(program)) latest.set(name, world.start(name));
   };
-  // An operator gives up the dead that may have delivered more than the survivors.
+  // An operator removes the dead members that may have delivered more than the survivors.
   const removeDead = () => {
     for (const { group, isActive } of latest.values()) {
       const { reason, waitingFor } = group.status(world.now);
@@ -103,7 +103,7 @@ function runRandom(kind: "static" | "open", seed: number): void {
   };
   for (let i = 0; i < 100 && isAnyLeaving(); i++) {
     removeDead();
-    startAgain(); // Without connections, only that proves that the former ones have ended.
+    startAgain(); // Without liveness connections, only that proves that the former processes are dead.
     pass(1000);
   }
   startAgain();
@@ -116,7 +116,7 @@ function runRandom(kind: "static" | "open", seed: number): void {
   }
   assert.ok(haveAll(), `${where}: they come together, and everything that they said takes effect`);
   pass(2000);
-  // On a bad network, what all others have may take longer to the last one.
+  // On a bad network, a message may take longer to reach the last member.
   const isAnyBehind = () => new Set(here.map(({ list }) => list.length)).size > 1;
   for (let i = 0; i < 300 && isAnyBehind(); i++) pass(100);
   const [{ list }] = here as [VirtualProgram];

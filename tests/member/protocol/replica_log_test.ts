@@ -8,7 +8,7 @@ const BEN = { id: 2, name: "ben" };
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** Notes texts of the form `ada 3`: the third message of Ada. */
+/** Appends messages of the form `ada 3`: Ada's third message. */
 function say(log: ReplicaLog, ...texts: readonly string[]): void {
   for (const text of texts) {
     const [name, seq] = text.split(" ") as [string, string];
@@ -25,7 +25,7 @@ function textsOf(messages: readonly Uint8Array[]): string[] {
   return messages.map((message) => decoder.decode(message.subarray(13)));
 }
 
-/** What a process with one log has to do to get the state of another one. */
+/** Returns the steps that bring one log up to another's state. */
 function catchUp(own: ReplicaLog, other: ReplicaLog, self = ADA.id) {
   const { isReset, snapshot, missed, ...rest } = own.restore(other.state, self);
   return {
@@ -91,7 +91,7 @@ Deno.test("a member with a different history is reset, and resends its missing m
   assert.deepEqual(lacking, ["ada 2", "ada 3"]);
 });
 
-Deno.test("the same messages in another order are something else", () => {
+Deno.test("the same messages in another order are a divergence", () => {
   const log = new ReplicaLog(true, true);
   const other = new ReplicaLog(true, true);
   say(log, "ada 1", "ben 1", "ada 2");

@@ -1,8 +1,4 @@
-/**
- * Members that leave and come back keep the group's state, or say what is lost.
- *
- * @module
- */
+/** Members that leave and rejoin keep the group's state, or report what is lost. */
 
 import assert from "node:assert/strict";
 import { areTogether, begin, Partition } from "./scenes.ts";

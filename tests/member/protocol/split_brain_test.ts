@@ -214,7 +214,7 @@ for (const order of ["lamport", "fifo"] as const) {
   });
 }
 
-Deno.test("a side that has given way and isn't admitted stops, and says what it had delivered", () => {
+Deno.test("a side that has yielded and isn't admitted stops, and reports what it had delivered", () => {
   const { world, old, fresh, heal } = twoGroups(["a", "b"], ["c"]);
   old[0]!.say("from a");
   fresh[0]!.say("from c");
@@ -225,7 +225,7 @@ Deno.test("a side that has given way and isn't admitted stops, and says what it 
   assert.match(failureOf(fresh[0]!)!, /didn't admit it.*: message 1 of c$/);
 });
 
-Deno.test("a working group doesn't give way to a larger one that has lost its quorum", () => {
+Deno.test("a working group doesn't yield to a larger one that has lost its quorum", () => {
   const { world, old, fresh, heal } = twoGroups(["a", "b", "c", "d"], ["e"]);
   old[0]!.say("from a");
   fresh[0]!.say("from e");
@@ -238,7 +238,7 @@ Deno.test("a working group doesn't give way to a larger one that has lost its qu
   assert.deepEqual([fresh[0]!.group.left, fresh[0]!.list], [false, ["from e"]]);
 });
 
-Deno.test("nor does it if that one can send but not receive", () => {
+Deno.test("a working group doesn't yield to a larger one that can send but not receive", () => {
   const { world, old, fresh, heal } = twoGroups(["a", "b", "c", "d"], ["e", "f"]);
   old[0]!.say("from a");
   fresh[0]!.say("from e");

@@ -18,15 +18,15 @@ import {
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** What a program has multicast, and when it heard that it had been delivered. */
+/** A message that a program multicast, and when it saw the delivery. */
 export interface Operation {
   readonly text: string;
   readonly start: Millis;
-  /** Infinity if it never heard. */
+  /** Infinity if it never did. */
   end: Millis;
 }
 
-/** What programs are like. */
+/** The programs' options. */
 export interface ProgramSettings {
   logBytes?: number;
   keepsLog?: boolean;
@@ -43,7 +43,7 @@ export class VirtualProgram extends VirtualProcess<ProgramGroup> {
   list: string[] = [];
   readonly operations: Operation[] = [];
   readonly told: StandingNews[] = [];
-  /** How often it got a state from others, and how often it was asked for its own. */
+  /** How often it received a state, and how often it was asked for a snapshot. */
   restored = 0;
   asked = 0;
   isLeaving = false;
@@ -94,7 +94,7 @@ export class VirtualProgram extends VirtualProcess<ProgramGroup> {
     this.group.leave();
   }
 
-  /** Gives the snapshots for which it was asked. */
+  /** Provides the requested snapshots. */
   answer(): void {
     for (const snapshot of this.#snapshots.splice(0)) this.group.snapshot(snapshot);
   }
@@ -113,7 +113,7 @@ export class VirtualProgram extends VirtualProcess<ProgramGroup> {
 
 /** Programs and the network between them. */
 export class VirtualPrograms extends VirtualStanding<VirtualProgram> {
-  /** What the programs are like that start from now on. */
+  /** The options of programs that start from now on. */
   settings: ProgramSettings;
 
   constructor(options: VirtualStandingOptions = {}, settings: ProgramSettings = {}) {

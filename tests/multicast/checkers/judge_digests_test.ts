@@ -32,7 +32,7 @@ const runs = samples.filter(({ run, damaged }) =>
 );
 const REPORTED = ["integrity", "validity", "agreement", "fifo", "causal", "total"] as const;
 
-Deno.test("by digests, each property is judged as by logs or not at all", () => {
+Deno.test("digests give each property the same verdict as logs, or none", () => {
   fc.assert(
     fc.property(runs, (sample) => {
       const { verdicts } = judgeDigests(digestsOf(sample.run));
@@ -54,7 +54,9 @@ Deno.test("by digests, each property is judged as by logs or not at all", () => 
   );
 });
 
-/** How much of what logs show is shown by digests at least, of random runs with faults. */
+/**
+ * The minimum fraction of the logs' verdicts that digests also reach, on random runs with faults.
+ */
 const SHARE: Readonly<Partial<Record<DeliveryProperty, number>>> = {
   integrity: 1,
   validity: 0.9,
@@ -63,7 +65,7 @@ const SHARE: Readonly<Partial<Record<DeliveryProperty, number>>> = {
   total: 0.5,
 };
 
-Deno.test("digests suffice for most of what logs say", () => {
+Deno.test("digests suffice for most verdicts", () => {
   const drawn = fc.sample(runs, { seed: 7, numRuns: 600 }).map(({ run }) => ({
     reference: new ReferenceRun(run),
     verdicts: judgeDigests(digestsOf(run)).verdicts,
@@ -140,7 +142,7 @@ function witnessOf(run: Run, property: Property) {
   return judgeDigests(digestsOf(run)).verdicts[property].witness;
 }
 
-Deno.test("of a clean run in total order all holds but what needs logs, and counts are known", () => {
+Deno.test("in a clean run in total order, all properties that need no logs hold, and the counts are known", () => {
   const judgement = judgeDigests(digestsOf(runOfActions(cleanRun())));
   assert.equal(outcomes(judgement), "hhhhih");
   assert.equal(judgement.verdicts.causal.reason, "no logs were kept");
@@ -206,7 +208,7 @@ for (const position of [0, 17, 38]) {
   }
 }
 
-Deno.test("without logs, what nobody multicast breaks integrity", () => {
+Deno.test("without logs, a message that was never multicast violates integrity", () => {
   assert.equal(outcomesOf(runOf(["m1 d0:1 d1:1", "d0:1 d1:1"])), "vhhhih");
   assert.match(
     witnessOf(runOf(["m1 d0:1 d1:1", "d0:1 d1:1"]), "integrity")!.sentence,
@@ -218,7 +220,7 @@ Deno.test("without logs, what nobody multicast breaks integrity", () => {
   );
 });
 
-Deno.test("without logs, who may have gone on is excused", () => {
+Deno.test("without logs, an incomplete process isn't blamed", () => {
   assert.equal(outcomesOf(runOf(["m1 m2 d0:1", "d0:1"], [0, 1])), "hihhhh");
   assert.equal(outcomesOf(runOf(["m1 m2 d0:1 d0:2", "d0:1"], [1])), "hhihhi");
   // Process 0 ended and lacks what process 1 delivered.
@@ -235,7 +237,7 @@ Deno.test("without logs, a missing digest leaves the properties that depend on i
   assert.match(verdicts.agreement.reason!, /process 2 left no digest/);
   assert.match(verdicts.total.reason!, /process 2 left no digest/);
   assert.deepEqual([measures.messages, measures.lost], [2, 0]);
-  // Whether 2:1 was ever multicast, nobody can say.
+  // It is unknown whether 2:1 was ever multicast.
   const gap = judgeDigests(digestsOf(runOf(["d2:2", "d2:2", null]))).measures;
   assert.deepEqual([gap.messages, gap.lost, gap.duplicated], [null, null, 0]);
 });
@@ -246,7 +248,7 @@ Deno.test("without any digest nothing is known", () => {
   assert.equal(judgement.deliveredPerSecond, null);
 });
 
-Deno.test("without logs, late messages beyond the window make doubtful what they may break", () => {
+Deno.test("without logs, late messages beyond the window make the affected properties inconclusive", () => {
   const multicast = 70_000;
   const counts = (delivered: number, unplaced: number) => ({
     delivered,

@@ -1,8 +1,6 @@
 /**
- * Linearizability as its definition has it: try all orders, but nothing twice. For a few operations on
+ * Linearizability by its definition: tries all orders, with memoization. For a few operations on
  * one key.
- *
- * @module
  */
 
 import type { Operation } from "../../../src/multicast/history/operation.ts";

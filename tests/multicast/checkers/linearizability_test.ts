@@ -21,7 +21,7 @@ import { type Mistake, MISTAKES, simulateStore } from "./simulated_store.ts";
 
 const AMPLE = { left: Infinity };
 
-/** What may be asked of one key. */
+/** The operations on one key. */
 const MIXES: readonly (readonly OperationKind[])[] = [
   ["put", "get"],
   ["put", "get", "delete"],
@@ -80,7 +80,7 @@ Deno.test("the search finds an order where trying all of them does, and only the
   });
 });
 
-Deno.test("the search agrees on the first operations of stores, right and wrong", () => {
+Deno.test("the search agrees on the first operations of correct and faulty stores", () => {
   const first = firstSeed();
   const counts = { right: 0, wrong: 0 };
   for (let i = 0; i < effort(300); i++) {
@@ -97,7 +97,7 @@ Deno.test("the search agrees on the first operations of stores, right and wrong"
   assert.ok(Math.min(counts.right, counts.wrong) > effort(300) / 10, JSON.stringify(counts));
 });
 
-Deno.test("narrower times leave a history its order, or its lack of one", () => {
+Deno.test("narrowing doesn't change whether a history is linearizable", () => {
   tryHistories(effort(2000), (history, isRight) => {
     const steps = stepsOf(history);
     const narrowed = narrow(steps);
@@ -111,7 +111,7 @@ Deno.test("narrower times leave a history its order, or its lack of one", () => 
   });
 });
 
-Deno.test("whatever is plainly wrong has no order", () => {
+Deno.test("a history with a simple conflict isn't linearizable", () => {
   let found = 0;
   tryHistories(effort(5000), (history, isRight) => {
     const steps = stepsOf(history);
@@ -139,7 +139,7 @@ Deno.test("a smallest conflict needs all of its answers, and no others", () => {
   });
 });
 
-Deno.test("a store that is right passes, in spite of its crashes", () => {
+Deno.test("a correct store passes, despite its crashes", () => {
   const first = firstSeed();
   let open = 0;
   for (let i = 0; i < effort(200); i++) {
@@ -272,20 +272,20 @@ Deno.test("an unread write without an answer explains a cas that found another v
   assert.equal(judgeLinearizability([first!, missed]).outcome, "violated");
 });
 
-/** Additions of many different amounts at once, and a sum: a puzzle that nobody solves quickly. */
+/** Concurrent additions of many different amounts, and their sum: a subset-sum problem. */
 function puzzle(sum: number): Operation[] {
   const adds = Array.from({ length: 60 }, (_, i) => `c${i} add ${(i + 9) ** 5 % 999_983 * 2} 1-9`);
   return script(...adds, `r get ${sum} 2-3`);
 }
 
-Deno.test("who gives up says so, and says no more", () => {
+Deno.test("a search that runs out of budget is inconclusive", () => {
   const { outcome, violations, undecidedKeys } = judgeLinearizability(puzzle(10_000_001), {
     effort: 200_000,
   });
   assert.deepEqual([outcome, violations, undecidedKeys], ["inconclusive", [], ["x"]]);
 });
 
-Deno.test("a hard key doesn't keep the others from being judged", () => {
+Deno.test("a hard key doesn't keep the others from being checked", () => {
   const stale = script("c1 put 1 1-2", "c1 put 2 3-4", "c2 get 1 5-6")
     .map((operation) => ({ ...operation, key: "y" }));
   const verdict = judgeLinearizability([...puzzle(10_000_001), ...stale], { effort: 200_000 });

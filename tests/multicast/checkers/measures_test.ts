@@ -41,7 +41,7 @@ Deno.test("a process without a journal is left out of the rounds, one with an em
   assert.deepEqual([empty.compared, empty.roundsOutOfOrder, empty.lost], [3, 2, 2]);
 });
 
-Deno.test("what a log without its end doesn't show is neither lost nor out of order", () => {
+Deno.test("deliveries missing from a truncated log are neither lost nor out of order", () => {
   const run = runOf(["m1 m2 d0:1 d0:2", "d0:1 d0:2", "d0:1"], [2]);
   const { compared, roundsOutOfOrder, lost } = measure(
     new MessageIndex({ ...run, cut: new Set([2]) }),

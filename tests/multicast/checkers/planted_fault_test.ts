@@ -138,7 +138,7 @@ Deno.test("an empty log of a process that came to its end breaks agreement", () 
   assert.ok(broken(runOfActions(actions)).includes("agreement"));
 });
 
-Deno.test("the circle p: 1 2, q: 2 3, r: 3 1 passes every pair and is found", () => {
+Deno.test("the cycle p: 1 2, q: 2 3, r: 3 1 passes every pair and is found", () => {
   const run = runOf(["m1 0:1 1:1", "m1 1:1 2:1", "m1 2:1 0:1"]);
   const { verdicts } = judge(run);
   assert.equal(
@@ -149,7 +149,7 @@ Deno.test("the circle p: 1 2, q: 2 3, r: 3 1 passes every pair and is found", ()
   assertProof(run, verdicts.total.witness!);
 });
 
-Deno.test("a circle is found behind a clean beginning, and in spite of a clean end", () => {
+Deno.test("a cycle is found between a clean beginning and a clean end", () => {
   const run = runOf([
     "m1 m2 3:1 0:1 1:1 0:2 4:1",
     "m1 3:1 1:1 2:1 4:1",
@@ -162,7 +162,7 @@ Deno.test("a circle is found behind a clean beginning, and in spite of a clean e
   assertProof(run, witness);
 });
 
-Deno.test("messages that only wait behind a circle are not part of the witness", () => {
+Deno.test("messages that only wait behind a cycle are not part of the witness", () => {
   const run = runOf(["m1 0:1", "m1 1:1 2:1 0:1", "m1 2:1 3:1", "m1 3:1 1:1"]);
   const { witness } = judge(run).verdicts.total;
   assert.ok(!witness!.messages.includes("0:1") && witness!.messages.length === 6);
@@ -227,7 +227,7 @@ Deno.test("an answer without its question breaks causal order and no FIFO order"
   assert.deepEqual(broken(run), ["agreement", "causal", "prefix"]);
 });
 
-Deno.test("what a sender multicast before counts as its journal says, even against the numbers", () => {
+Deno.test("a sender's journal defines its multicast order, even against the numbers", () => {
   for (const [deliveries, fault] of [["0:1", "but never"], ["0:1 0:2", "before"]]) {
     const { fifo, causal } = judge(runOf(["m2 m1", deliveries!], [0])).verdicts;
     assert.deepEqual([fifo.outcome, causal.outcome], ["violated", "violated"]);
@@ -240,7 +240,7 @@ Deno.test("what a sender multicast before counts as its journal says, even again
   assert.deepEqual([inSequence.fifo.outcome, inSequence.causal.outcome], ["holds", "holds"]);
 });
 
-Deno.test("what was received and still held back is no dependency", () => {
+Deno.test("a message that was received but held back is not a dependency", () => {
   const run = runOf(["m1 0:1 1:1", "r0:1 m1 1:1 0:1", "1:1 0:1"]);
   assert.equal(judge(run).verdicts.causal.outcome, "holds");
 });
@@ -274,7 +274,7 @@ Deno.test("a sender that forgets its own message breaks validity", () => {
   );
 });
 
-Deno.test("a crashed process's delivery binds the others, its silence binds nobody", () => {
+Deno.test("a crashed process's deliveries bind the others, but its missing ones don't", () => {
   const delivered = runOf(["m1 0:1", "", "r0:1"], [0]);
   assert.equal(
     sentence(judge(delivered).verdicts.agreement),
@@ -314,7 +314,7 @@ Deno.test("numbers may start at 0 and skip some, if the sender's log says so", (
   );
 });
 
-Deno.test("where only deliveries are logged, a message that nobody delivered is nobody's fault", () => {
+Deno.test("if only deliveries are logged, a message that no process delivered is no violation", () => {
   assert.equal(judge(runOf(["0:1 0:2", "0:1 0:2"])).verdicts.fifo.outcome, "holds");
   assert.equal(judge(runOf(["0:0 0:1", "0:0 0:1"])).verdicts.fifo.outcome, "holds");
   assert.equal(
@@ -378,7 +378,7 @@ Deno.test("without a clock the clock condition is inconclusive", () => {
   );
 });
 
-Deno.test("one process alone keeps everything; nobody at all proves nothing", () => {
+Deno.test("a single process satisfies every property, and an empty run proves nothing", () => {
   for (const script of ["", "m1@1 d0:1@1 m2@2 d0:2@2"]) {
     const { verdicts } = judge(runOf([script]));
     for (const property of promised("lamport")) assert.equal(verdicts[property].outcome, "holds");

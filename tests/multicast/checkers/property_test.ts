@@ -6,7 +6,7 @@ import { describeSample, samples } from "./random_runs.ts";
 import { assertProof } from "./witness.ts";
 import { effort } from "../../effort.ts";
 
-Deno.test("each property is judged as its definition says, and its witness is a proof", () => {
+Deno.test("each property is checked as its definition says, and its witness is a proof", () => {
   fc.assert(
     fc.property(samples, (sample) => {
       const { run, damaged } = sample;
@@ -32,7 +32,7 @@ Deno.test("each property is judged as its definition says, and its witness is a 
 
 const DRAWN = fc.sample(samples, { seed: 7, numRuns: 600 });
 
-Deno.test("the random runs bring all three outcomes of each property", () => {
+Deno.test("the random runs produce all three outcomes of each property", () => {
   const references = DRAWN.map(({ run, damaged }) => new ReferenceRun(run, damaged));
   for (const property of DELIVERY_PROPERTIES) {
     const outcomes = references.map((reference) => REFERENCE[property](reference));
@@ -43,7 +43,7 @@ Deno.test("the random runs bring all three outcomes of each property", () => {
   }
 });
 
-Deno.test("the random runs bring circles that no pair of processes shows", () => {
+Deno.test("the random runs produce cycles that no pair of processes shows", () => {
   const sizes = DRAWN.map(({ run }) => judge(run).verdicts.total.witness?.processes.length ?? 0);
   assert.ok(sizes.filter((size) => size >= 6).length >= 5);
 });

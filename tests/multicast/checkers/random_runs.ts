@@ -28,7 +28,7 @@ const FAULTS = [
   "mirror",
 ] as const;
 
-/** Something that goes wrong in a run. `process` and `place` pick where. */
+/** A fault in a run. `process` and `place` select where. */
 export interface Fault {
   kind: typeof FAULTS[number];
   process: number;
@@ -40,7 +40,7 @@ const faults: fc.Arbitrary<Fault[]> = fc.array(
   { maxLength: 3 },
 );
 
-/** Makes one thing go wrong; does nothing where there is nothing to break. */
+/** Plants one fault, if the run has anything to break. */
 export function plant(actions: Action[][], { kind, process, place }: Fault): void {
   const own = actions[process % actions.length]!;
   const deliveries = [...own.keys()].filter((i) => own[i]!.kind === "deliver");

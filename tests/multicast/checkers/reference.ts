@@ -1,8 +1,6 @@
 /**
- * The checkers once more, deliberately simple: quadratic and worse, straight from the definitions,
- * with messages as strings. Property tests compare the fast ones to these.
- *
- * @module
+ * Reference checkers, deliberately simple: quadratic or worse, straight from the definitions, with
+ * messages as strings. Property tests compare the fast checkers with these.
  */
 
 import type { LatencyOf, Run } from "../../../src/core/history/run.ts";
@@ -118,7 +116,7 @@ function verdict(violated: boolean, doubtful: boolean): Outcome {
   return violated ? "violated" : doubtful ? "inconclusive" : "holds";
 }
 
-/** What the definition says of what is in the logs, for each property. */
+/** Each property's verdict by its definition, applied to the logs as they are. */
 const DEFINITIONS: Record<DeliveryProperty, (run: ReferenceRun) => Outcome> = {
   integrity(run) {
     const twice = run.present.some((p) => new Set(run.log(p)).size < run.log(p).length);

@@ -13,7 +13,7 @@
 import { Random } from "../../../src/core/protocol/random.ts";
 import type { Operation, OperationKind } from "../../../src/multicast/history/operation.ts";
 
-/** What can be wrong with a store. */
+/** The bugs that a store can have. */
 export const MISTAKES = [
   "stale-replica",
   "answers-before-storing",
@@ -34,7 +34,7 @@ interface Request {
   readonly answer: (found: Partial<Operation>) => void;
 }
 
-/** What the clients noted. */
+/** Returns the operations that the clients recorded. */
 export function simulateStore(seed: number, bug: Mistake | null = null): Operation[] {
   const world = new World(seed, bug);
   return world.run();
@@ -46,7 +46,7 @@ class World {
   readonly #history: Operation[] = [];
   readonly #events: { readonly at: number; readonly act: () => void }[] = [];
   readonly #store = new Map<string, unknown>();
-  /** What the replica has, some time later. */
+  /** The replica's state, which lags behind. */
   readonly #replica = new Map<string, unknown>();
   /** How to take back what was stored last. */
   readonly #undo: (() => void)[] = [];

@@ -25,16 +25,16 @@ export interface ViewHistory {
 
 /** One view of a run, and how it ends. */
 interface Step {
-  /** Who multicasts, by positions among the members. */
+  /** The senders, by their positions among the members. */
   readonly senders: readonly number[];
-  /** What happens to one of the members in the view, and to which. */
+  /** The fault in this view, and the member that it affects. */
   readonly fate: "stays" | "crashes" | "is cut off";
   readonly who: number;
   /** How many messages of the view it still delivers, ... */
   readonly reach: number;
   /** ... and how many it multicasts that nobody receives. */
   readonly unsent: number;
-  /** Who comes with the next view. */
+  /** The joiners of the next view. */
   readonly comes: "nobody" | "a non-member" | "one who was away";
 }
 
@@ -150,7 +150,7 @@ class World {
     const one = comes === "a non-member" ? undefined : this.#away.shift();
     if (one === undefined) return [this.#add()];
     if (!one.isDead) return [one.process];
-    // Its number stays away for good.
+    // Its number is never used again.
     this.#away.push(one);
     const successor = this.#add();
     this.#returns.set(successor.id, one.process.id);
@@ -200,7 +200,7 @@ class World {
   }
 
   #deliver(process: Process, message: Message): void {
-    if (process.delivered.has(nameOf(message))) return; // Before it was left behind.
+    if (process.delivered.has(nameOf(message))) return; // Before it was excluded.
     if (process.id !== message.sender) this.#note(process, "receive", message);
     process.delivered.add(nameOf(message));
     this.#note(process, "deliver", message);

@@ -26,7 +26,7 @@ function assertKept(order: string, run: Run, history: ViewHistory): void {
 }
 
 for (const order of ["lamport", "fifo"]) {
-  Deno.test(`members come and go, and ${order} keeps its promises`, () => {
+  Deno.test(`${order} keeps its promises while members join and leave`, () => {
     fc.assert(
       fc.property(viewHistories(order === "lamport"), (history) => {
         assertKept(order, runOfHistory(history), history);
@@ -36,7 +36,7 @@ for (const order of ["lamport", "fifo"]) {
   });
 }
 
-Deno.test("what a killed process couldn't write leaves nothing open", () => {
+Deno.test("events that a killed process couldn't write don't make a verdict inconclusive", () => {
   fc.assert(
     fc.property(viewHistories(true), fc.nat(30), fc.boolean(), (history, length, isLost) => {
       const { members, incomplete } = history;
@@ -57,7 +57,7 @@ Deno.test("what a killed process couldn't write leaves nothing open", () => {
   );
 });
 
-/** The members who followed the group to this view from the one before. */
+/** The members that continued to this view from the previous one. */
 function followers({ members }: ViewHistory, number: number): Member[] {
   const ofView = members.flatMap(({ views }) => views.filter((view) => view.number === number));
   const gone = ofView.flatMap(({ left }) => left.map(({ process }) => process));
@@ -74,7 +74,7 @@ function shift({ views }: Member, first: number, by: number): void {
   }
 }
 
-/** Something that must not happen. Returns false if it can't in this history. */
+/** Plants a violation. Returns false if this history has no place for it. */
 type Fault = (history: ViewHistory) => boolean;
 
 const FAULTS: Readonly<Record<string, Fault>> = {
@@ -177,7 +177,7 @@ function runWithViews(
 
 const CRASHED = { number: 2, members: [0, 1], left: [{ process: 2, why: "ended" }] } as const;
 
-Deno.test("what a crashed process delivered binds the others only in a uniform order", () => {
+Deno.test("a crashed process's deliveries bind the others only in a uniform order", () => {
   const run = runWithViews(
     ["m1 0:1", "0:1", "m1 2:1"],
     [[[0, {}], [0, CRASHED]], [[0, {}], [0, CRASHED]], [[0, {}]]],
@@ -194,7 +194,7 @@ Deno.test("what a crashed process delivered binds the others only in a uniform o
   }
 });
 
-Deno.test("an answer may precede its question if only who answered had that, and was left behind", () => {
+Deno.test("an answer may precede its question if only an excluded process had delivered the question", () => {
   const all = [0, 1, 2, 3, 4];
   const verdictIf = (deliveredBefore: number) => {
     const left = [3, 4].map((process) => ({ process, why: "silent" as const }));
@@ -239,7 +239,7 @@ Deno.test("in a total order, an excluded process must have delivered a prefix", 
   );
 });
 
-Deno.test("without a majority, only one of two goes on, if the other one has ended", () => {
+Deno.test("without a majority, only one of two continues, and only if the other has crashed", () => {
   const run = (members: number[], why: Departure, size: number) => {
     const all = [0, 1, 2, 3].slice(0, size);
     const left = all.filter((p) => !members.includes(p)).map((process) => ({

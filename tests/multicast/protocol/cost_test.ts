@@ -1,8 +1,6 @@
 /**
- * What the protocol costs, in virtual time, so that the figures are the same on every machine: how
- * long losses hold deliveries up, and how many datagrams a message takes.
- *
- * @module
+ * The protocol's costs, in virtual time, so that the numbers are the same on every machine: how
+ * long losses delay deliveries, and how many datagrams a message takes.
  */
 
 import assert from "node:assert/strict";
@@ -31,7 +29,7 @@ function latenciesMs(group: VirtualGroup): Millis[] {
     .map(({ sender, seq, at }) => at - multicastAt[sender]!.get(seq)!);
 }
 
-Deno.test("5 % loss on links of 10 ms hold deliveries up for a few round trips at most", () => {
+Deno.test("5 % loss on links of 10 ms delays deliveries by a few round trips at most", () => {
   const latencies: Millis[] = [];
   let messages = 0;
   let retransmitted = 0;
@@ -83,7 +81,7 @@ Deno.test("messages that come together share their datagrams and acknowledgement
   assert.ok(perMessage < 0.05, `${perMessage} datagrams a message`);
 });
 
-Deno.test("while one process is missing, the others leave each other in peace", () => {
+Deno.test("while one process is missing, the others send each other no hellos", () => {
   const group = new VirtualGroup({ size: 10, fate: CLEAN });
   group.members[9]!.paused = true;
   group.runUntil(() => false, 5000);
@@ -99,7 +97,7 @@ Deno.test("a round trip of five seconds is waited for, and nothing is sent twice
   assert.deepEqual(group.members.map((m) => m.process.retransmitted), [0, 0]);
 });
 
-/** A network without faults that counts the segments that speak of the order, each sender's apart. */
+/** A fault-free network that counts each sender's order segments. */
 function countingOrderSegments(size: number): { fate: Fate; ofProcess: number[]; sizes: number[] } {
   const ofProcess: number[] = new Array(size).fill(0);
   const sizes: number[] = [];
@@ -152,7 +150,7 @@ Deno.test("causal: a burst without deliveries in between takes one clock, and on
   assert.deepEqual(sizes, [8, 16], "one entry, and then two: the entries that have grown");
 });
 
-Deno.test("sequencer: it speaks once for all that a turn brings, and not for its own messages", () => {
+Deno.test("sequencer: one order segment covers a whole turn, and its own messages need none", () => {
   const { fate, ofProcess } = countingOrderSegments(4);
   const group = readyGroup({ size: 4, fate: fate, order: "sequencer" });
   multicastMany(group, 0, 500);

@@ -31,7 +31,7 @@ function readyProcess(order: Order): GroupProcess {
   return process;
 }
 
-Deno.test("fragments that contradict each other are not put together", () => {
+Deno.test("contradictory fragments are not reassembled", () => {
   const process = readyProcess("none");
   process.receive(looseFrame(1, Uint8Array.of(1), 5, 6), 1);
   process.receive(looseFrame(1, Uint8Array.of(1), 0, 2), 2);
@@ -61,7 +61,7 @@ Deno.test("a stop marker that names another number of messages is counted", () =
 
 type Positions = readonly (readonly [process: ProcessId, seq: number])[];
 
-/** Process 1 of three that are ready; what comes in of 0 and 2 is up to the test. */
+/** Process 1 of three ready ones. The test supplies the frames of 0 and 2. */
 class Besieged {
   readonly process: GroupProcess;
   readonly delivered: string[] = [];
@@ -102,7 +102,7 @@ class Besieged {
   }
 }
 
-Deno.test("sequencer: what another one than the sequencer says of the order is passed over", () => {
+Deno.test("sequencer: order segments from other processes are ignored", () => {
   const besieged = new Besieged("sequencer");
   besieged.multicast();
   besieged.receive(2, [[1, 1], [2, 1]]);
@@ -112,7 +112,7 @@ Deno.test("sequencer: what another one than the sequencer says of the order is p
   assert.deepEqual(besieged.delivered, ["2:1", "1:1"]);
 });
 
-Deno.test("sequencer: places that go back, or come twice, let nothing be delivered again", () => {
+Deno.test("sequencer: positions that go back or repeat cause no second delivery", () => {
   const besieged = new Besieged("sequencer");
   for (let i = 0; i < 3; i++) besieged.receive(2);
   besieged.receive(0, [[2, 2], [2, 2], [2, 1], [2, 0]]);
@@ -122,7 +122,7 @@ Deno.test("sequencer: places that go back, or come twice, let nothing be deliver
   assert.deepEqual(besieged.delivered, ["2:1", "2:2", "2:3"]);
 });
 
-Deno.test("sequencer: a place of the sequencer's own is passed over", () => {
+Deno.test("sequencer: a position for the sequencer's own message is ignored", () => {
   const besieged = new Besieged("sequencer");
   besieged.receive(0, [[0, 1], [0, MAX_SEQ]]);
   besieged.receive(0);
@@ -136,7 +136,7 @@ Deno.test("sequencer: a place of the sequencer's own is passed over", () => {
   assert.deepEqual(besieged.delivered, ["0:1", "2:1", "0:2", "0:3"]);
 });
 
-Deno.test("sequencer: a place of what was never multicast holds up what comes behind it", () => {
+Deno.test("sequencer: a position for a message that was never multicast blocks the later ones", () => {
   for (const positions of [[[1, 2]], [[2, MAX_SEQ]]] satisfies Positions[]) {
     const besieged = new Besieged("sequencer");
     besieged.multicast();
@@ -148,7 +148,7 @@ Deno.test("sequencer: a place of what was never multicast holds up what comes be
   }
 });
 
-Deno.test("causal: a clock beyond everything holds up its own sender alone", () => {
+Deno.test("causal: an impossible clock blocks only its own sender", () => {
   for (const p of [0, 1, 2]) {
     const besieged = new Besieged("causal");
     besieged.receive(2, [[p, MAX_SEQ]]);
@@ -171,7 +171,7 @@ Deno.test("causal: a clock that goes back, or says the same twice, changes nothi
 });
 
 for (const order of ["causal", "sequencer"] as const) {
-  Deno.test(`${order}: whatever is said of the order, each message comes once and in its turn`, () => {
+  Deno.test(`${order}: whatever the order segments say, each message is delivered once and in FIFO order`, () => {
     const seq = fc.oneof(fc.nat(12), fc.constant(MAX_SEQ));
     const positions = fc.array(fc.tuple(fc.nat(2), seq), { minLength: 1, maxLength: 4 });
     const step = fc.tuple(fc.nat(2), fc.option(positions, { nil: undefined }));

@@ -20,7 +20,7 @@ function reassemble(reassembler: Reassembler, pieces: readonly Uint8Array[]): Ui
   return reassembler.add(last, pieces.at(-1)!);
 }
 
-Deno.test("a message is cut into pieces of the size that was asked for, the last one shorter", () => {
+Deno.test("a message is split into fragments of the requested size, the last one shorter", () => {
   const cases: [bytes: number, fragmentBytes: number, sizes: number[]][] = [
     [0, 10, [0]],
     [1, 10, [1]],
@@ -41,7 +41,7 @@ Deno.test("pieces are views: nothing is copied", () => {
   for (const piece of fragments(payload, 10)) assert.equal(piece.buffer, payload.buffer);
 });
 
-Deno.test("a message comes together as it was, whatever its size", () => {
+Deno.test("a message is reassembled unchanged, whatever its size", () => {
   const reassembler = new Reassembler();
   for (const length of [0, 1, 1023, 1024, 1025, 65_507, MAX_MESSAGE_BYTES - 1, MAX_MESSAGE_BYTES]) {
     const payload = bytes(length);
@@ -66,7 +66,7 @@ Deno.test("a message of one piece isn't copied", () => {
   assert.equal(new Reassembler().add(last, payload), payload);
 });
 
-Deno.test("empty fragments, which nobody has to send, change nothing", () => {
+Deno.test("empty fragments, which no sender needs, change nothing", () => {
   const empty = bytes(0);
   const a = Uint8Array.of(1, 2);
   const b = Uint8Array.of(3);
@@ -75,7 +75,7 @@ Deno.test("empty fragments, which nobody has to send, change nothing", () => {
   assert.deepEqual(reassemble(reassembler, [empty, empty, empty]), empty);
 });
 
-Deno.test("a stream of fragments without an end holds one message's memory at most", () => {
+Deno.test("an endless stream of fragments holds at most one message's memory", () => {
   const reassembler = new Reassembler();
   const fragment = bytes(1000);
   for (let i = 0; i < 5000; i++) assert.equal(reassembler.add(more, fragment), null);

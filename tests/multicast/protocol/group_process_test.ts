@@ -25,7 +25,7 @@ function carriesData(frame: Frame): boolean {
 }
 
 for (const order of ORDERS) {
-  Deno.test(`${order}: random faults break nothing that is promised`, () => {
+  Deno.test(`${order}: random faults violate no promised property`, () => {
     let lost = 0;
     for (let seed = 1; seed <= effort(25); seed++) {
       const random = new Random(seed);
@@ -89,7 +89,7 @@ Deno.test("lost acknowledgements lead to retransmission, and never to a second d
   assert.ok(group.members[0]!.process.retransmitted > 0);
 });
 
-Deno.test("a third party's lost acknowledgement is asked for by the one that misses it", () => {
+Deno.test("a third party's lost acknowledgement is requested by the process that needs it", () => {
   // B's frames to C are lost for a second; A hears everything and has no reason to send again.
   const fate: Fate = (from, to, now, bytes) => {
     const isLost = from === 1 && to === 2 && now < 1000 &&
@@ -106,8 +106,8 @@ Deno.test("an acknowledgement may arrive before the message that it is for", () 
   runAndJudge({ size: 3, fate }, { messages: 4, senders: [0] });
 });
 
-Deno.test("hellos that come twice, and data before the handshake is done, change nothing", () => {
-  // Process 2 hears no hello for half a second, and gets data of those who are further.
+Deno.test("duplicate hellos, and data before the handshake is done, change nothing", () => {
+  // Process 2 hears no hello for half a second, and gets data from processes that are ready.
   const fate: Fate = (_from, to, now, bytes) => {
     const isHello = peek(bytes, to, 3).kind === FrameKind.hello;
     if (isHello && to === 2 && now < 500) return now > 20 && now < 40 ? [1, 2, 3] : [];
@@ -146,7 +146,7 @@ Deno.test("a stop marker doesn't overtake data on a link that reorders", () => {
   }
 });
 
-Deno.test("a pause of five seconds holds up delivery, says who is awaited, and breaks nothing", () => {
+Deno.test("a pause of five seconds delays delivery, is reported by name, and violates nothing", () => {
   const group = new VirtualGroup({ size: 4, fate: PERFECT });
   const paused = group.members[2]!;
   assert.ok(group.runUntil(() => group.members.every((m) => m.process.ready), 1000));
@@ -169,7 +169,7 @@ Deno.test("a link that is dead in one direction for ten seconds heals without a 
   runAndJudge({ size: 3, fate }, { messages: 30 });
 });
 
-Deno.test("groups of one and of two, one sender, and no message at all come to their end", () => {
+Deno.test("groups of one and of two, one sender, and no message at all terminate", () => {
   runAndJudge({ size: 1, fate: PERFECT }, { messages: 10 });
   runAndJudge({ size: 2, fate: PERFECT }, { messages: 10 });
   runAndJudge({ size: 5, fate: PERFECT }, { messages: 10, senders: [3] });
@@ -218,7 +218,7 @@ Deno.test("nothing is delivered before every member is known to have it", () => 
 });
 
 for (const order of ORDERS) {
-  Deno.test(`${order}: once all is delivered, nothing waits for that`, () => {
+  Deno.test(`${order}: once all is delivered, no message is held back`, () => {
     const group = runAndJudge({ size: 3, order, fate: PERFECT }, { messages: 20 }, order);
     assert.deepEqual(group.members.map(({ process }) => process.undeliveredCount), [0, 0, 0]);
   });
@@ -233,9 +233,9 @@ Deno.test("delivery takes two one-way delays of the slowest link, and little mor
   assert.ok(group.now - start >= 200 && group.now - start <= 207, `${group.now - start} ms`);
 });
 
-Deno.test("one round trip that was far too short is not believed for long", () => {
-  // The acknowledgement of one message comes at once; all others take 40 ms there and back. Found by
-  // a reviewer: every later message was sent again several times, so none gave a new measurement.
+Deno.test("one far too short round-trip sample is soon corrected", () => {
+  // One message is acknowledged immediately, and all others after 40 ms. In a former bug, every
+  // later message was then retransmitted several times, so none gave a new sample.
   let isFast = false;
   const group = readyGroup({ size: 2, fate: () => [isFast ? 0 : 20] });
   const sender = group.members[0]!.process;
@@ -263,7 +263,7 @@ Deno.test("a quiet group sends nothing", () => {
   assert.equal(group.datagrams, before);
 });
 
-Deno.test("a process that is dead is asked ever more rarely, and never given up", () => {
+Deno.test("a dead process is retried with backoff, indefinitely", () => {
   const group = readyGroup({ size: 3, fate: PERFECT });
   group.members[2]!.paused = true;
   group.members[0]!.process.multicast(textPayload(0, 1), group.now);
@@ -274,9 +274,9 @@ Deno.test("a process that is dead is asked ever more rarely, and never given up"
   assert.ok(perSecond > 0.5 && perSecond < 12, `${perSecond} datagrams a second`);
 });
 
-Deno.test("a process that answers and can't help is not asked as fast as it answers", () => {
-  // Process 0 reaches only 2, and dies: 2 waits for 1 to have what nobody can send it any more.
-  // Found by the swarm (seed 5036): 1,300 datagrams a second, for ever.
+Deno.test("a process that replies but can't help is not asked as fast as it replies", () => {
+  // Process 0 reaches only 2, and dies. 2 then waits for 1 to have a message that no process can
+  // send it any more. Swarm seed 5036 sent 1,300 datagrams a second here, forever.
   const fate: Fate = (from, to, _now, bytes) =>
     from === 0 && to === 1 && carriesData(peek(bytes, to, 3)) ? [] : [1];
   const group = readyGroup({ size: 3, fate });
@@ -291,7 +291,7 @@ Deno.test("a process that answers and can't help is not asked as fast as it answ
   assert.ok(perSecond < 12, `${perSecond} datagrams a second`);
 });
 
-Deno.test("what one stream makes the others remember is bounded, and goes on when it can", () => {
+Deno.test("a stream's memory at the receivers is bounded, and it resumes when there is room", () => {
   // Process 2 hears nothing of process 1 and so can deliver nothing of process 0 either.
   let isDead = true;
   const fate: Fate = (from, to, _now, bytes) =>
@@ -363,16 +363,20 @@ Deno.test("a multicast for which there is no room is refused whole, and changes 
   assert.equal(other.process.deliveredCount, 32_768);
 });
 
-Deno.test("none: a process hears itself at once, duplicates are dropped, order is as it comes", () => {
-  const fate: Fate = (from, to) => from === 0 && to === 1 ? [50, 60] : [1, 2];
-  const group = runAndJudge({ size: 3, order: "none", fate }, {
-    messages: 3,
-    senders: [0, 2],
-    intervalMs: [1, 1],
-  }, "none");
-  assert.deepEqual(deliveries(group)[0]!.slice(0, 1), ["0:1"]);
-  assert.deepEqual(deliveries(group)[1], ["2:1", "2:2", "2:3", "0:1", "0:2", "0:3"]);
-});
+Deno.test(
+  "none: a process delivers its own messages immediately, drops duplicates, and keeps arrival " +
+    "order",
+  () => {
+    const fate: Fate = (from, to) => from === 0 && to === 1 ? [50, 60] : [1, 2];
+    const group = runAndJudge({ size: 3, order: "none", fate }, {
+      messages: 3,
+      senders: [0, 2],
+      intervalMs: [1, 1],
+    }, "none");
+    assert.deepEqual(deliveries(group)[0]!.slice(0, 1), ["0:1"]);
+    assert.deepEqual(deliveries(group)[1], ["2:1", "2:2", "2:3", "0:1", "0:2", "0:3"]);
+  },
+);
 
 Deno.test("none: a run with losses ends by itself, and what is lost stays lost", () => {
   const fate: Fate = (from, to, _now, bytes) =>
@@ -428,7 +432,7 @@ Deno.test("a finished process is not complete before all others have finished", 
   assert.deepEqual(group.violations, []);
 });
 
-Deno.test("none: what comes behind the stop marker is waited for, until nothing comes any more", () => {
+Deno.test("none: messages that the stop marker overtook are awaited until no more arrive", () => {
   // Each message takes 80 ms more than the one before; the last is lost.
   const fate: Fate = (_from, to, _now, bytes) => {
     const { kind, looseSeq } = peek(bytes, to, 2);
@@ -447,7 +451,7 @@ Deno.test("none: what comes behind the stop marker is waited for, until nothing 
   assert.ok(group.runUntil(() => processes.every((p) => p.complete), 10_000));
 });
 
-Deno.test("none: nothing is waited for where nothing was lost", () => {
+Deno.test("none: a run without losses doesn't wait at the end", () => {
   const group = readyGroup({ size: 3, order: "none", fate: PERFECT });
   const start = group.now;
   runAndJudge(group, { messages: 5, intervalMs: [0, 0] }, "none");

@@ -251,7 +251,7 @@ Deno.test("a proof and a replacement never remove a later process of the same na
   assert.deepEqual(manager.lost, ["a:4", "c:5"]);
 });
 
-Deno.test("after a restart, members of groups of programs are lost, and nobody else is known", () => {
+Deno.test("after a restart, members of program groups are lost, and no other process is known", () => {
   const before = Manager.running();
   before.register({ ...member("", 9), name: "peer" });
   before.deregister(c);

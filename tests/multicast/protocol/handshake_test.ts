@@ -4,7 +4,7 @@ import { Frame, FrameFlag, FrameKind } from "../../../src/multicast/protocol/fra
 import { Handshake } from "../../../src/multicast/protocol/handshake.ts";
 import type { Millis, ProcessId } from "../../../src/core/protocol/process.ts";
 
-/** A hello under way. */
+/** A hello in flight. */
 interface Hello {
   readonly from: ProcessId;
   readonly to: ProcessId;
@@ -13,10 +13,10 @@ interface Hello {
   readonly echo: Millis;
 }
 
-/** Processes that shake hands, and their hellos, which go only where the test lets them. */
+/** Processes in a handshake. The test decides which hellos arrive. */
 class Hands {
   readonly processes: Handshake[];
-  /** Who has really heard from whom. */
+  /** Which process has really heard from which. */
   readonly heard: Set<string> = new Set();
   #sent: Hello[] = [];
 
@@ -108,7 +108,7 @@ Deno.test("a process that is done still answers, since its last hello may have b
   assert.ok(b.done);
 });
 
-Deno.test("hellos are repeated less and less often, to those alone who are not ready", () => {
+Deno.test("hellos are repeated with backoff, and only to processes that aren't ready", () => {
   const hands = new Hands(3);
   const [a] = hands.processes as [Handshake];
   hands.arrive({ from: 2, to: 0, flags: done, at: 0, echo: -1 }, 0);
@@ -146,7 +146,7 @@ Deno.test("an echo that can't be true measures nothing", () => {
   assert.deepEqual([0, 20.5, 50].map(echo), [50, 29.5, 0]);
 });
 
-Deno.test("nobody is done before all have heard from all, whatever is lost, doubled or late", () => {
+Deno.test("no process is done before all have heard from all, whatever is lost, duplicated or late", () => {
   // The network keeps every hello that was ever sent; a step lets any one of them arrive, so that
   // it may come twice and as late as can be, or it lets time pass.
   const step = fc.record({
@@ -179,7 +179,7 @@ Deno.test("nobody is done before all have heard from all, whatever is lost, doub
   assert.ok(completed > 10, "many of these handshakes came to their end");
 });
 
-Deno.test("the handshake comes to its end, although two hellos of three are lost", () => {
+Deno.test("the handshake completes although two of three hellos are lost", () => {
   fc.assert(fc.property(fc.infiniteStream(fc.nat(2)), (fates) => {
     const hands = new Hands(4);
     let now = 0;
@@ -197,7 +197,7 @@ Deno.test("the handshake comes to its end, although two hellos of three are lost
   }));
 });
 
-Deno.test("a process that begins late is waited for", () => {
+Deno.test("the handshake waits for a process that starts late", () => {
   const hands = new Hands(3);
   const [a, b] = hands.processes as [Handshake, Handshake];
   let now = 0;

@@ -52,7 +52,7 @@ Deno.test("process numbers break ties between equal times, as in Lamport's relat
   assert.deepEqual([0, 1, 2].map(() => take(queue)!.sender), [0, 1, 2]);
 });
 
-Deno.test("a stream that was empty may begin anywhere again", () => {
+Deno.test("a stream that was empty may restart at any number", () => {
   const queue = new HoldbackQueue(2, 64);
   push(queue, held(1, 1, 3));
   assert.deepEqual(take(queue), held(1, 1, 3));
@@ -61,7 +61,7 @@ Deno.test("a stream that was empty may begin anywhere again", () => {
   assert.deepEqual(take(queue), held(1, 2, 8));
 });
 
-Deno.test("there is room for the limit, of each process by itself", () => {
+Deno.test("the limit applies to each process separately", () => {
   const queue = new HoldbackQueue(2, 128);
   for (let seq = 1; seq <= 128; seq++) {
     assert.ok(queue.of(0).room > 0);
@@ -75,7 +75,7 @@ Deno.test("there is room for the limit, of each process by itself", () => {
   assert.equal(queue.of(0).count, 128);
 });
 
-Deno.test("where a view ends, its last segments may be more than there was room for", () => {
+Deno.test("a flush may add more segments than the limit", () => {
   const queue = new HoldbackQueue(1, 4);
   for (let seq = 1; seq <= 200; seq++) push(queue, held(0, seq, seq));
   for (let seq = 1; seq <= 200; seq++) assert.deepEqual(take(queue), held(0, seq, seq));
@@ -118,7 +118,7 @@ Deno.test("segments leave as if they had been sorted by time and process", () =>
 
 const payloadOf = (seq: number) => Uint8Array.of(seq % 251);
 
-Deno.test("what was put in first comes out first, with all that belongs to it", () => {
+Deno.test("segments come out in FIFO order, with all their fields", () => {
   const queue = new SegmentQueue(8);
   queue.push(1, 10, 0, payloadOf(1));
   queue.push(2, 20, 3, payloadOf(2));

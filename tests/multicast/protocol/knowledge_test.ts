@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { Knowledge } from "../../../src/multicast/protocol/knowledge.ts";
 
-Deno.test("what a process has multicast or accepted is in its own vector", () => {
+Deno.test("a process's own vector has the segments that it has multicast or accepted", () => {
   const matrix = new Knowledge(0, 3);
   matrix.multicasted(1);
   matrix.multicasted(2);
@@ -10,7 +10,7 @@ Deno.test("what a process has multicast or accepted is in its own vector", () =>
   assert.deepEqual([...matrix.own], [2, 0, 1]);
 });
 
-Deno.test("an origin has its own segments, without saying so", () => {
+Deno.test("a sender has its own segments without acknowledging them", () => {
   const matrix = new Knowledge(0, 3);
   assert.ok(matrix.has(1, 1, 5));
   assert.equal(matrix.has(2, 1, 5), false);
@@ -60,7 +60,7 @@ Deno.test("an acknowledgement before its data doesn't count for order", () => {
   assert.equal(matrix.isPast(1, 31), false);
 });
 
-Deno.test("a clock counts at once where everything before it is here", () => {
+Deno.test("a clock counts immediately if all earlier segments have arrived", () => {
   const matrix = new Knowledge(0, 2);
   matrix.accept(1, 1, 12);
   matrix.learn(1, Uint32Array.of(0, 1), 2, 40);
@@ -85,7 +85,7 @@ interface Said {
   readonly clock: number;
 }
 
-/** A sender that stamps its segments and says what it knows, as the protocol has it. */
+/** A sender that stamps its segments and reports its state, as in the protocol. */
 class Sender {
   readonly stamps: number[] = [];
   readonly said: Said[] = [];
@@ -151,7 +151,7 @@ class NaiveAckMatrix {
     return Math.max(0, ...clocks, this.lastStamp(q));
   }
 
-  /** Is everything here that was sent before the latest frame heard of q? */
+  /** Whether all segments sent before q's latest frame have arrived. */
   isComplete(q: number): boolean {
     return this.#heard.every(({ from, said }) => from !== q || said.sent <= this.#accepted[q]!);
   }
@@ -207,8 +207,8 @@ Deno.test("the ack matrix agrees with a naive one, in whatever order frames arri
       }
       assert.equal(matrix.stable(q), naive.stable(q));
       if (q === SELF) continue;
-      // Of several clocks that can't count yet, only the latest is kept: in between, the process is
-      // not known to be quite as far as it is. It is never taken to be further.
+      // Only the latest pending clock is kept, so the matrix may underestimate a process's
+      // progress, but never overestimates it.
       const past = naive.past(q);
       assert.ok(matrix.isPast(q, naive.isComplete(q) ? past : naive.lastStamp(q)));
       assert.equal(matrix.isPast(q, past + 1), false);

@@ -63,7 +63,7 @@ function* pairs(events: readonly SpaceTimeEvent[]): Generator<[SpaceTimeEvent, S
   for (const a of events) for (const b of events) if (a !== b) yield [a, b];
 }
 
-/** The order of one process alone: what arrives, and what is known, is up to the test. */
+/** The ordering of a single process. The test supplies its segments and acknowledgements. */
 class LoneOrdering implements SegmentSink {
   readonly isSated = false;
   readonly knowledge: Knowledge;
@@ -266,7 +266,7 @@ Deno.test("Ordering the Events Totally: if a → b then a ⇒ b, and all process
 });
 
 Deno.test("Ordering the Events Totally: ⇒ is not the only order; it depends on the clocks", () => {
-  // 0 and 1 multicast concurrently. Who has had more events before comes later.
+  // 0 and 1 multicast concurrently. The one with more earlier events is ordered later.
   const last = (ahead: ProcessId) => {
     const group = readyGroup({ size: 2, fate: () => [50] });
     multicast(group, ahead);
@@ -300,7 +300,7 @@ Deno.test("Mutual exclusion, assumption: messages between two processes arrive a
   for (const p of [0, 1, 2]) assert.deepEqual(deliveries(group)[p]!, ["0:1", "1:1", "0:2"]);
 });
 
-Deno.test("Mutual exclusion, rule 1: who requests queues its request and sends it to every other", () => {
+Deno.test("Mutual exclusion, rule 1: a requester queues its request and sends it to every other process", () => {
   const reached: ProcessId[] = [];
   const group = readyGroup({ size: 4, fate: () => [1] });
   for (const [p, member] of group.members.entries()) {
@@ -315,7 +315,7 @@ Deno.test("Mutual exclusion, rule 1: who requests queues its request and sends i
   assert.deepEqual(reached, [0, 1, 3]);
 });
 
-Deno.test("Mutual exclusion, rule 2: who gets a request answers it, with a later stamp", () => {
+Deno.test("Mutual exclusion, rule 2: a receiver acknowledges a request, with a later stamp", () => {
   const answers: { from: ProcessId; at: number; clock: number; has: number }[] = [];
   let requested = false;
   const group = readyGroup({
@@ -340,19 +340,23 @@ Deno.test("Mutual exclusion, rule 2: who gets a request answers it, with a later
   }
 });
 
-Deno.test("Mutual exclusion, rule 2, footnote: who has sent something later need not answer", () => {
-  const lone = new LoneOrdering(0, 2);
-  lone.hear(1, 5);
-  lone.request(1, 6);
-  lone.requestOwn(); // ⟨8,0⟩
-  assert.deepEqual(lone.delivered, [1], "1's own request needs no answer of 1");
-  lone.request(1, 9);
-  assert.deepEqual(lone.delivered, [1], "a later message of 1 would do for the order");
-  assert.ok(lone.knowledge.isPast(1, 8));
-  // Beyond the paper: a delivery is uniform, so 1 must be known to have the request.
-  lone.acknowledge(1, 0, 1);
-  assert.deepEqual(lone.delivered, [1, 0, 1]);
-});
+Deno.test(
+  "Mutual exclusion, rule 2, footnote: a process that has sent a later message need not " +
+    "acknowledge",
+  () => {
+    const lone = new LoneOrdering(0, 2);
+    lone.hear(1, 5);
+    lone.request(1, 6);
+    lone.requestOwn(); // ⟨8,0⟩
+    assert.deepEqual(lone.delivered, [1], "1's own request needs no answer of 1");
+    lone.request(1, 9);
+    assert.deepEqual(lone.delivered, [1], "a later message of 1 would do for the order");
+    assert.ok(lone.knowledge.isPast(1, 8));
+    // Beyond the paper: a delivery is uniform, so 1 must be known to have the request.
+    lone.acknowledge(1, 0, 1);
+    assert.deepEqual(lone.delivered, [1, 0, 1]);
+  },
+);
 
 Deno.test("Mutual exclusion, rule 5(i): no request is granted while an earlier one is queued", () => {
   const lone = new LoneOrdering(2, 3);
@@ -431,7 +435,7 @@ Deno.test("State machines: processes that execute the commands in order pass thr
 
 Deno.test("State machines: the failure of a single process halts the system", () => {
   // "It will make it impossible for any other process to execute commands": the price of the plain
-  // algorithm, which views are to lift.
+  // algorithm, which view changes remove.
   const group = readyGroup({ size: 4, fate: () => [1] });
   group.members[3]!.paused = true;
   for (const p of [0, 1, 2]) multicast(group, p);

@@ -4,7 +4,7 @@ import { MAX_SEQ, POSITION_BYTES } from "../../../src/multicast/protocol/frame.t
 import { positionCount, writePositions } from "../../../src/multicast/protocol/positions.ts";
 import { positionsOf } from "./ordering/lone_process.ts";
 
-Deno.test("a position is a process and a segment, four bytes each, the highest first", () => {
+Deno.test("a position is a process and a sequence number, four bytes each, big-endian", () => {
   const payload = writePositions([[2, 17], [199, MAX_SEQ]]);
   assert.equal(payload.toHex(), "0000000200000011" + "000000c7ffffffff");
 });

@@ -35,11 +35,11 @@ export interface MemberWorld {
   readonly members: readonly RecordedMember[];
   /** Puts a datagram on its way to each of these processes. */
   transmit(from: ProcessId, to: readonly ProcessId[], bytes: Uint8Array): void;
-  /** Something happened that must never happen. */
+  /** Reports a violated invariant. */
   violate(what: string): void;
 }
 
-/** A process that remembers what it has multicast, for all deliveries to be held against. */
+/** A process that remembers its multicasts, so that all deliveries can be compared with them. */
 class RememberingProcess extends GroupProcess {
   readonly payloads: Uint8Array[] = [];
 

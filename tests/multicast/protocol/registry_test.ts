@@ -107,7 +107,7 @@ Deno.test("host names are compared without regard to case", () => {
   assert.deepEqual(names(group, 0), ["b"]);
 });
 
-Deno.test("one registration may replace several, and speaks for all that those had replaced", () => {
+Deno.test("one registration may replace several, and inherits the leases that they had replaced", () => {
   const group = registry();
   group.register(peer("a", 1), "L1", 0);
   group.register(peer("a", 1), "L2", 0);

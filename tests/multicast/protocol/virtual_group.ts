@@ -1,8 +1,6 @@
 /**
- * A group in virtual time: real protocol, real codec, a network that does what the test says; and what
- * tests do with it.
- *
- * @module
+ * A group in virtual time, with the real protocol and codec on a network that the test controls;
+ * and helpers for tests.
  */
 
 import assert from "node:assert/strict";
@@ -15,7 +13,7 @@ import { Frame } from "../../../src/multicast/protocol/frame.ts";
 import { DatagramReader } from "../../../src/multicast/wire/datagram_reader.ts";
 import { type MemberWorld, RecordedMember } from "./recorded_member.ts";
 
-/** What the network does with one datagram: when its copies arrive, relative to now. */
+/** The network's treatment of one datagram: the delays of its copies. */
 export type Fate = (from: ProcessId, to: ProcessId, now: Millis, bytes: Uint8Array) => Millis[];
 
 export interface VirtualGroupOptions {
@@ -38,7 +36,7 @@ const RUN = 77;
 export class VirtualMember extends RecordedMember {
   /** Its deliveries: `0:1:hello` is message 1 of process 0 and how it begins. */
   readonly delivered: string[] = [];
-  /** What is on its way to it. */
+  /** The datagrams in flight to it. */
   readonly arrivals = new DueQueue<Arrival>();
   /** While true, nothing comes in and no time passes for it. */
   paused = false;
@@ -56,7 +54,7 @@ export class VirtualGroup implements MemberWorld {
   now: Millis = 0;
   readonly members: VirtualMember[];
   datagrams = 0;
-  /** What must never happen, whatever the network does, and has. */
+  /** The invariants that have been violated. */
   readonly violations: string[] = [];
   #fate: Fate;
   #sequence = 0;
@@ -84,7 +82,7 @@ export class VirtualGroup implements MemberWorld {
     this.violations.push(what);
   }
 
-  /** Goes on until `condition` holds; false if `limitMs` of virtual time pass before. */
+  /** Runs until `condition` holds. Returns false if `limitMs` of virtual time pass first. */
   runUntil(condition: () => boolean, limitMs: Millis): boolean {
     const end = this.now + limitMs;
     for (;;) {
@@ -119,7 +117,7 @@ export class VirtualGroup implements MemberWorld {
     return next;
   }
 
-  /** What comes meanwhile is for the next turn. */
+  /** Datagrams that arrive meanwhile wait for the next turn. */
   #arrive(): void {
     const due: Arrival[] = [];
     for (const { paused, arrivals } of this.members) {

@@ -75,7 +75,7 @@ Deno.test("a fixed interval is kept exactly, and without one all is due at once"
   assert.deepEqual(schedule({ messages: 3, intervalMinMs: 0, intervalMaxMs: 0 }), [0, 0, 0]);
 });
 
-Deno.test("a short delay is made good: the mean rate stays", () => {
+Deno.test("a short delay is caught up on, so the mean rate is kept", () => {
   const workload = makeWorkload({ intervalMinMs: 10, intervalMaxMs: 10 });
   workload.begin(0);
   workload.take(40); // due at 10
@@ -84,7 +84,7 @@ Deno.test("a short delay is made good: the mean rate stays", () => {
   assert.equal(workload.nextAt, 30);
 });
 
-Deno.test("after a long pause no burst follows that makes good for more than 50 ms", () => {
+Deno.test("after a long pause the catch-up burst covers at most 50 ms", () => {
   const workload = makeWorkload({ intervalMinMs: 10, intervalMaxMs: 10 });
   workload.begin(0);
   let burst = 0;
@@ -109,7 +109,7 @@ Deno.test("a schedule never asks for more than was ordered, however late the pro
   }));
 });
 
-Deno.test("with a limit, nothing is due while so many own messages are not delivered", () => {
+Deno.test("with a limit, nothing is due while that many own messages are undelivered", () => {
   const limited = { messages: 4, intervalMinMs: 0, intervalMaxMs: 0, outstanding: 2 };
   const workload = makeWorkload(limited);
   workload.begin(0);
@@ -124,7 +124,7 @@ Deno.test("with a limit, nothing is due while so many own messages are not deliv
   assert.equal(workload.nextAt, Infinity);
 });
 
-Deno.test("with a limit, a message that is delivered at once takes its place for a round trip", () => {
+Deno.test("with a limit, an immediately delivered message counts for a round trip", () => {
   const limited = { messages: 4, intervalMinMs: 0, intervalMaxMs: 0, outstanding: 2 };
   const workload = makeWorkload(limited);
   workload.begin(0);
@@ -139,7 +139,7 @@ Deno.test("with a limit, a message that is delivered at once takes its place for
   assert.equal(workload.nextAt, 90);
 });
 
-Deno.test("very many messages can be on their way at a time", () => {
+Deno.test("very many messages can be in flight at a time", () => {
   // If each arrival moved all others in an array, this would take ten seconds.
   const messages = 600_000;
   const outstanding = 300_000;
@@ -154,7 +154,7 @@ Deno.test("very many messages can be on their way at a time", () => {
   assert.equal(Math.round(now), 800);
 });
 
-Deno.test("a limit leaves the schedule of a process alone that is never up to it", () => {
+Deno.test("a limit that is never reached doesn't change the schedule", () => {
   const times = (outstanding: number | null) => {
     const workload = makeWorkload({ outstanding });
     workload.begin(0);

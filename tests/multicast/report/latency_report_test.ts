@@ -67,7 +67,7 @@ Deno.test("a sender's own deliveries are separate from the others in its locatio
   assert.equal(report!.floorMs, 60, "there and back between 0 and 2");
 });
 
-Deno.test("the floor is that of those who multicast", () => {
+Deno.test("the floor depends only on the senders", () => {
   const delays = [[null, 15, 40], [15, null, 20], [40, 20, null]];
   const floorOf = (...lines: string[]) =>
     latencyReport({
@@ -82,7 +82,7 @@ Deno.test("the floor is that of those who multicast", () => {
   assert.equal(floorOf("m1+0 d0:1+80", "m1+0 d1:1+40", "m1+0 d2:1+80"), 80);
 });
 
-Deno.test("from place to place there is nothing where there are more than 20 places", () => {
+Deno.test("there are no pairwise latencies with more than 20 locations", () => {
   const crowd = runOf(["m1+0 d0:1+1", ...Array.from({ length: 20 }, () => "r0:1+2 d0:1+3")]);
   const pairsOf = (places: string[]) =>
     latencyReport({ run: crowd, latencyOf: "last-delivery", places, delays: null })!.pairs.length;
@@ -125,7 +125,7 @@ Deno.test("a link takes no longer than its fastest message", () => {
 /** Lisbon, Paris, Warsaw. */
 const CITIES: LinkDelays = [[null, 15, 40], [15, null, 20], [40, 20, null]];
 
-Deno.test("the floor is that of the senders: their message to one, and the word of it to another", () => {
+Deno.test("the floor is a sender's delay to one process, plus that one's delay to another", () => {
   const cases: [senders: number[], floorMs: number | null][] = [
     [[0], 80], // To Warsaw and back.
     [[1], 60], // To Warsaw, and from there to Lisbon.

@@ -38,7 +38,7 @@ function longRun(messages: number): Run {
   return { processes: 2, journals: new Map(journals.entries()), incomplete: new Set() };
 }
 
-Deno.test("a report says who took part", async () => {
+Deno.test("a report lists the processes", async () => {
   const { processes } = await report(runOf(["m1", "r0:1", null], [1]));
   assert.deepEqual(processes, [
     { name: "ann", region: "eu", isComplete: true, hasLog: true },
@@ -66,7 +66,7 @@ Deno.test("of a run without logs there is no picture", async () => {
   assert.deepEqual([log, matrix, latency], [null, null, null]);
 });
 
-Deno.test("of a long run there is the beginning, or what is around the first thing that broke", async () => {
+Deno.test("a long run's report has its beginning, or the events around the first violation", async () => {
   const run = longRun(10_000);
   const at = (position: number) => ({ process: 1, position, message: `0:${position + 1}` });
   const whole = await report(run, verdict("total", true));
@@ -89,7 +89,7 @@ Deno.test("of a long run there is the beginning, or what is around the first thi
   assert.equal(middle.log!.first, 39_999 - EVENTS_MAX / 3);
 });
 
-Deno.test("what was never delivered is shown where it was multicast", async () => {
+Deno.test("an undelivered message is shown at its multicast", async () => {
   const run = longRun(20_000);
   const lost = { process: 1, position: -1, message: "0:10000" };
   assert.equal((await report(run, verdict("agreement", true, lost))).log!.first, 39_996 - 10_000);
@@ -105,7 +105,7 @@ function flight(seq: number, sentAt: number, arrivedAt: number | null): Flight {
   return { from: 0, to: 1, sender: 0, seq, sentAt, arrivedAt, fate, ...isDefault };
 }
 
-Deno.test("a part of a trace has what was on its way in it, and counts the rest", () => {
+Deno.test("a trace window has the datagrams in flight during it, and counts the rest", () => {
   const trace: NetworkTrace = {
     flights: [
       flight(1, 10, 19),

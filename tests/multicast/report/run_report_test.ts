@@ -87,7 +87,7 @@ Deno.test("rates have a row where they were measured, and unknown latencies a da
   assert.match(table, /the sender's own delivery/);
 });
 
-Deno.test("the paths of one run whose rate was measured have a table, those in the way first", () => {
+Deno.test("a run with a measured rate has a table of paths, bottlenecks first", () => {
   const path: RunPath = {
     from: 0,
     to: 1,
@@ -108,7 +108,7 @@ Deno.test("the paths of one run whose rate was measured have a table, those in t
   ]);
   const many = { ...measured, paths: Array(20).fill(path) };
   assert.match(formatRuns([many], PLAIN), /\n8 more with --json and --report\n/);
-  // Who compares orders, or sends now and then, has other questions.
+  // A comparison of orders, or a paced run, raises other questions.
   assert.doesNotMatch(formatRuns([measured, measured], PLAIN), /round trip/);
   assert.doesNotMatch(
     formatRuns([run("fifo", { paths: [path] })], PLAIN),
@@ -216,7 +216,7 @@ Deno.test("fifo is blamed for answers before questions only where there were any
   );
 });
 
-Deno.test("where deliveries never came and the rest is in one order, that is said", () => {
+Deno.test("missing deliveries in an otherwise total order are described as such", () => {
   const properties = { ...DISORDER.properties, total: "holds" as const };
   const [sentence] = tellRuns([{ ...DISORDER, order: "lamport", lost: 21, properties }]);
   assert.equal(
@@ -226,7 +226,7 @@ Deno.test("where deliveries never came and the rest is in one order, that is sai
   );
 });
 
-Deno.test("what was still due when a run ended isn't called lost", () => {
+Deno.test("deliveries that were pending at the end aren't called lost", () => {
   const properties = { ...DISORDER.properties, total: "holds" as const };
   const cut = { ...DISORDER, order: "lamport", lost: 21, undelivered: 20, properties };
   const table = formatRuns([cut, run("fifo")], PLAIN);
@@ -292,7 +292,7 @@ Deno.test("large numbers are grouped, and one is no plural", () => {
   assert.match(tellRuns([{ ...DISORDER, ...one, roundsOutOfOrder: 1 }])[0]!, /in the only round: /);
 });
 
-Deno.test("a run without messages keeps all promises, and it is said that this is nothing", () => {
+Deno.test("a run without messages keeps all promises, and the summary says that this proves nothing", () => {
   const nothing = { rounds: 0, messages: 0, messagesPerPeer: 0 };
   const sentences = [
     "Nothing was multicast, so there was nothing to order, and no promise could be broken.",
@@ -319,7 +319,7 @@ Deno.test("the summary makes no false claims", () => {
   }
 });
 
-Deno.test("what may still come is no alarm", () => {
+Deno.test("pending deliveries raise no alarm", () => {
   const red = { ...PLAIN, red: (text: string) => `!${text}` };
   const missing = { lost: 4, roundsOutOfOrder: 2 };
   const marked = (properties: Partial<RunEvent["properties"]>) => {

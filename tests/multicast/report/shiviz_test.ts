@@ -68,7 +68,7 @@ Deno.test("several runs are separated, and share the event limit", () => {
   assert.deepEqual(read, [["none", 2400], ["causal", 60], ["lamport", 2540]]);
 });
 
-Deno.test("of a long run there is a beginning without a missing cause", () => {
+Deno.test("a long run is cut to a beginning without missing causes", () => {
   const { text, runs } = exportShiviz([shivizRun(cleanRun(2000))]);
   assert.deepEqual(runs, [{ title: "lamport", events: SHIVIZ_EVENTS_MAX, total: 12_000 }]);
   const [events] = readShiviz(text).values();
@@ -80,7 +80,7 @@ Deno.test("of a long run there is a beginning without a missing cause", () => {
   }
 });
 
-Deno.test("hosts have names without blanks, each another one", () => {
+Deno.test("host names are unique and have no whitespace", () => {
   const names = ["my host", "my\thost", "my_host~2", "=== x ===", ""];
   const run = runOf(["m1 d0:1", "d0:1", "d0:1", "d0:1", "d0:1", "d0:1"]);
   const { text } = exportShiviz([shivizRun(run, "a", names), shivizRun(run, "b", names)]);
@@ -93,8 +93,7 @@ Deno.test("without an event there is nothing to write", () => {
   assert.deepEqual(exportShiviz([shivizRun(runOf([null, ""]))]).runs, []);
 });
 
-/** What a process noted before, and a message's multicast before what was done with it elsewhere:
- * nothing else makes an event known to another. */
+/** An event depends only on its process's earlier events, and on its message's multicast. */
 function assertCausal(events: readonly ShivizEvent[]): void {
   const last = new Map<string, Set<number>>();
   const multicasts = new Map<string, Set<number>>();

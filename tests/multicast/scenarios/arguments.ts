@@ -57,8 +57,10 @@ export function member(world: World, word: string | undefined): Member {
   return found;
 }
 
-/** The datagrams under way that `words` name, in the order in which they stand there: by number, or
- * by link, as `0>1`, all that are on it. */
+/**
+ * Returns the datagrams in flight that the arguments name, in their order: by number, or all on a
+ * link, as `0>1`.
+ */
 export function datagrams(world: World, words: readonly string[]): Datagram[] {
   if (words.length === 0) throw new SyntaxError("The number of a datagram is expected");
   const all = words.flatMap((word) => {

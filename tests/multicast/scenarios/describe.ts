@@ -1,8 +1,4 @@
-/**
- * Datagrams, messages and verdicts in the words of the glossary.
- *
- * @module
- */
+/** Formats datagrams, messages and verdicts for transcripts. */
 
 import { judge } from "../../../src/multicast/checkers/judge.ts";
 import { type Outcome, PROPERTIES } from "../../../src/multicast/checkers/verdict.ts";

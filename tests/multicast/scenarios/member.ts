@@ -8,7 +8,7 @@ import { type GroupSettings, RecordedMember } from "../protocol/recorded_member.
 import { describePayload } from "./describe.ts";
 import type { World } from "./world.ts";
 
-/** How a process is: it runs, takes nothing in for a while, or is gone for good. */
+/** A process is running, paused or crashed. */
 export type Health = "up" | "paused" | "crashed";
 
 /** One process and what it has done. */

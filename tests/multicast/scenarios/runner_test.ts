@@ -13,11 +13,11 @@ ready
 all are ready after 30 ms
 `;
 
-Deno.test("a scenario that goes as it is written down differs nowhere and is written the same", () => {
+Deno.test("a scenario that matches its recorded output has no differences, and is rewritten unchanged", () => {
   assert.deepEqual(play("s.txt", SCENARIO), { text: SCENARIO, difference: "" });
 });
 
-Deno.test("an output that has changed is shown beside the one that is written down", () => {
+Deno.test("a changed output is shown next to the recorded one", () => {
   const { difference } = play("s.txt", SCENARIO.replace("after 30 ms", "after 31 ms"));
   assert.equal(
     difference,
@@ -33,7 +33,7 @@ Deno.test("an update rewrites outputs and leaves comments and commands alone", (
   assert.equal(play("s.txt", text).difference, "");
 });
 
-Deno.test("an output that is not written down yet is a difference, even where nothing happens", () => {
+Deno.test("a missing recorded output is a difference, even if nothing happens", () => {
   const { difference } = play("s.txt", `${SCENARIO}\nrun 1s\n----\n\ntick 1ms\n----\n`);
   assert.match(difference, /s\.txt:11: run 1s\n\+ 0 datagrams in 0 ms/);
   assert.match(difference, /s\.txt:14: tick 1ms\n\+ nothing happens/);
@@ -86,7 +86,7 @@ Deno.test("what is parsed is written the same", () => {
   assert.equal(formatTranscript(parseTranscript(text)), text);
 });
 
-Deno.test("what an order promises can't be written down as violated", () => {
+Deno.test("a recorded output can't accept the violation of a promised property", () => {
   // The forged segment comes first and takes the real one's place at process 1 only.
   const scenario = `${SCENARIO}
 multicast 0 "a"

@@ -1,10 +1,8 @@
 /**
- * Every scenario of this folder goes as it is written down.
+ * Every scenario in this folder must match its recorded output.
  *
- * `deno test -A tests/multicast/scenarios -- --update` (or `MPCOMM_UPDATE=1` in the environment) writes down
- * how they go now; see runner.ts.
- *
- * @module
+ * `deno test -A tests/multicast/scenarios -- --update` (or `MPCOMM_UPDATE=1` in the environment)
+ * records the current output; see runner.ts.
  */
 
 import assert from "node:assert/strict";

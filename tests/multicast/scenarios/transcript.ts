@@ -21,7 +21,7 @@ export interface Block {
   readonly command: string;
   /** The number of the command's line in the file, from 1. */
   readonly line: number;
-  /** What the command is to print; null where nobody has written it down yet. */
+  /** The expected output; null if none is recorded yet. */
   readonly output: readonly string[] | null;
 }
 

@@ -30,7 +30,7 @@ export interface Datagram {
   readonly to: ProcessId;
   readonly bytes: Uint8Array;
   readonly sentAt: Millis;
-  /** `run` leaves it under way. */
+  /** `run` leaves it in flight. */
   held: boolean;
 }
 
@@ -59,7 +59,7 @@ export class World implements MemberWorld {
     this.begin(settings);
   }
 
-  /** A new group takes the place of the old one; what is under way stays so. */
+  /** Replaces the group. Datagrams in flight stay in flight. */
   begin(settings: GroupSettings): void {
     this.settings = settings;
     this.members = [];
@@ -82,7 +82,7 @@ export class World implements MemberWorld {
     };
   }
 
-  /** What has happened since this was asked last. */
+  /** Returns the events since the last call. */
   takeNotes(): Note[] {
     const notes = this.#notes;
     this.#notes = [];
@@ -123,7 +123,7 @@ export class World implements MemberWorld {
     return number;
   }
 
-  /** Numbers start at 1 again; only while nothing is under way. */
+  /** Restarts the datagram numbers at 1. No datagram may be in flight. */
   renumber(): void {
     if (this.underWay.length === 0) this.#numbered = 0;
   }
@@ -163,7 +163,7 @@ export class World implements MemberWorld {
     if (next > end && next < Infinity) this.now = end;
   }
 
-  /** Lets happen what does until `end`, or until `done`. Returns when the next thing would. */
+  /** Runs events until `end`, or until `done`. Returns the time of the next event. */
   #pass(end: Millis, arrivalOf: (datagram: Datagram) => Millis, done: () => boolean): Millis {
     this.endTurn(this.members);
     for (;;) {

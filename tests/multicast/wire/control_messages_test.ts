@@ -19,12 +19,12 @@ import {
   start,
 } from "./control_fixture.ts";
 
-Deno.test("every request and every reply survives the journey", () => {
+Deno.test("every request and every reply survives a round trip", () => {
   for (const request of requests) assert.deepEqual(decodeControlRequest(travel(request)), request);
   for (const reply of replies) assert.deepEqual(decodeControlReply(travel(reply)), reply);
 });
 
-Deno.test("who doesn't want live events doesn't mention them, and null is as good", () => {
+Deno.test("liveEvents may be omitted or null", () => {
   assert.equal(Object.hasOwn(decodeControlRequest(travel(start)), "liveEvents"), false);
   assert.deepEqual(decodeControlRequest(travel({ ...start, liveEvents: null })), start);
 });
@@ -100,7 +100,7 @@ Deno.test("a digest with a wrong field is refused, and the field is named", () =
   }
 });
 
-Deno.test("counts of deliveries that can't be are refused", () => {
+Deno.test("impossible delivery counts are refused", () => {
   const impossible = [
     { ...sender, delivered: 2 }, // More of them repeated and unplaced than there are.
     { ...sender, highest: 5 }, // More different ones than numbers.

@@ -26,7 +26,7 @@ import { Float, type Value } from "../../core/wire/any_msgpack.ts";
 export const RUN = 0x1234_5678_9abc;
 /** The group of most datagrams here has so many processes. */
 export const SIZE = 3;
-/** Who reads them. */
+/** The process that reads them. */
 export const SELF: ProcessId = 0;
 
 /** Text as a payload. */

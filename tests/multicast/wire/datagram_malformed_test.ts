@@ -42,7 +42,7 @@ function forged(array: readonly Value[], changes: Record<number, Value>): Value[
   return array.map((value, i) => changes[i] ?? value);
 }
 
-Deno.test("the datagrams that are spoilt here are valid before", () => {
+Deno.test("the datagrams that these tests corrupt are valid to begin with", () => {
   for (const array of Object.values(VALID)) {
     assert.equal(read(writeMsgpack(array))[0], "frame");
   }
@@ -234,7 +234,7 @@ const FORGED_POSITIONS: Record<string, Uint8Array> = {
 };
 
 for (const [name, payload] of Object.entries(FORGED_POSITIONS)) {
-  Deno.test(`malformed: ${name} in what is said of the order`, () => {
+  Deno.test(`malformed: ${name} in an order segment`, () => {
     assert.equal(read(ordering(payload), { highestKind: 3 })[0], "malformed");
   });
 }
@@ -310,7 +310,7 @@ Deno.test("a length that can't be true is malformed at once", () => {
   }
 });
 
-Deno.test("in a group of one every datagram is malformed: who should have sent it?", () => {
+Deno.test("in a group of one every datagram is malformed, since it has no possible sender", () => {
   for (const from of [0, 1, 2]) {
     const [datagram] = datagramsOf(helloFrame(1, -1, 0, from));
     assert.equal(read(datagram!, { size: 1 })[0], "malformed");

@@ -32,7 +32,7 @@ import {
 } from "./datagram_fixture.ts";
 import { MAX_DATAGRAM_BYTES } from "../../../src/core/wire/tuples.ts";
 
-/** A reader of an order whose segments may speak of it. */
+/** A reader for an order that has order segments. */
 const ORDERED = { highestKind: SegmentKind.order };
 
 const FRAMES: Record<string, Frame> = {
@@ -142,7 +142,7 @@ Deno.test("payloads come back around every size's limit", () => {
   }
 });
 
-Deno.test("what fits into no datagram is refused, and the writer goes on", () => {
+Deno.test("a segment that fits into no datagram is refused, and the writer stays usable", () => {
   const writer = new DatagramWriter(RUN, 1400);
   const written: Uint8Array[] = [];
   const transmit = (bytes: Uint8Array) => void written.push(bytes.slice());

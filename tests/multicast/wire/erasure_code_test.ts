@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { parityOf, restore } from "../../../src/multicast/wire/erasure_code.ts";
 import { effort } from "../../effort.ts";
 
-Deno.test("whatever is missing is made again from as many parities", () => {
+Deno.test("any missing blocks are reconstructed from as many parities", () => {
   fc.assert(
     fc.property(
       fc.array(fc.uint8Array({ minLength: 1, maxLength: 40 }), { minLength: 1, maxLength: 32 }),

@@ -13,7 +13,7 @@ import { assertWrong, travel } from "./messages.ts";
 import { hex, unhex } from "../../core/wire/hex.ts";
 import { registrant, replies, requests } from "./manager_fixture.ts";
 
-Deno.test("every request and every reply survives the journey", () => {
+Deno.test("every request and every reply survives a round trip", () => {
   for (const request of requests) assert.deepEqual(decodeManagerRequest(travel(request)), request);
   for (const reply of replies) assert.deepEqual(decodeManagerReply(travel(reply)), reply);
 });

@@ -11,7 +11,7 @@ Deno.test("a notice is read as it was written", () => {
   ) assert.deepEqual(decodeNotice(encodeNotice(notice)), notice);
 });
 
-Deno.test("whatever else begins like a notice is none", () => {
+Deno.test("other text that starts like a notice is rejected", () => {
   const texts = [
     "mpcomm pace",
     "mpcomm pace 1 2",

@@ -6,12 +6,12 @@ import { DatagramWriter } from "../../../src/multicast/wire/datagram_writer.ts";
 import { effort } from "../../effort.ts";
 import { assertInRange, RUN, SELF, SIZE } from "./datagram_fixture.ts";
 
-/** A process that protects what it multicasts, and one that doesn't get all of it. */
+/** A sender that adds parities, and a receiver that loses some datagrams. */
 class Stream {
   readonly #writer = new DatagramWriter(RUN, 400);
   readonly #reader = new DatagramReader(RUN, SELF, SIZE);
   #sent = 0;
-  /** Parities are for what has left since it changed. */
+  /** The current stripe. */
   row = 1;
 
   /** Segments with these payloads leave. Returns their datagrams. */
@@ -23,7 +23,7 @@ class Stream {
     return this.#write(frame);
   }
 
-  /** The datagrams with this parity of the row. */
+  /** Returns the datagrams of the stripe's parity with this index. */
   parities(parity: number): Uint8Array[] {
     const { row } = this;
     const fields = { kind: FrameKind.parity, from: 1, clock: this.#sent, row, parity };
@@ -45,7 +45,7 @@ class Stream {
   }
 }
 
-/** The first parity shows a receiver that there are some: from then on, it keeps what comes. */
+/** A receiver starts keeping datagrams with the first parity that it sees. */
 function begun(): Stream {
   const stream = new Stream();
   for (const datagram of stream.send([new Uint8Array(1)])) stream.receive(datagram);
@@ -78,7 +78,7 @@ Deno.test("as many datagrams as there are parities may be lost", () => {
   );
 });
 
-Deno.test("a parity is no longer than the datagrams that it goes with may be", () => {
+Deno.test("a parity fits into the datagram size of its stripe", () => {
   for (const most of [400, 1452, 8952]) {
     for (const size of [0, 10, 300]) {
       const stream = begun();
@@ -89,7 +89,7 @@ Deno.test("a parity is no longer than the datagrams that it goes with may be", (
   }
 });
 
-Deno.test("what repairs have brought counts, and what isn't protected doesn't", () => {
+Deno.test("retransmitted datagrams count towards a recovery, and unprotected ones don't", () => {
   const stream = begun();
   const [first, second] = [1, 2].map((byte) => stream.send([Uint8Array.of(byte)])[0]!);
   stream.receive(first!);
@@ -101,7 +101,7 @@ Deno.test("what repairs have brought counts, and what isn't protected doesn't", 
   assert.deepEqual([...stream.receive(stream.parities(0)[0]!)], [[5, Uint8Array.of(4)]]);
 });
 
-Deno.test("a repair with a part of a datagram doesn't take the place of all of it", () => {
+Deno.test("a retransmission of part of a datagram doesn't replace the whole one", () => {
   const stream = begun();
   const whole = stream.send([Uint8Array.of(1), Uint8Array.of(2)])[0]!;
   stream.receive(whole);
@@ -112,7 +112,7 @@ Deno.test("a repair with a part of a datagram doesn't take the place of all of i
   assert.deepEqual([...stream.receive(stream.parities(0)[0]!)], [[4, Uint8Array.of(3)]]);
 });
 
-Deno.test("a row needs datagrams, and not too many", () => {
+Deno.test("a stripe needs datagrams, and not too many", () => {
   const head = [0x9a, 1, 5, 0xcf, 0, 0, ...[0x12, 0x34, 0x56, 0x78, 0x9a, 0xbc], 1, 0, 0, 1];
   const stream = new DatagramReader(RUN, SELF, SIZE);
   const one = Uint8Array.from([...head, 0x92, 1, 1, 0, 0xc4, 1, 9]);

@@ -10,7 +10,7 @@ Deno.test("questions and answers about ports are read as they were written", () 
   }
 });
 
-Deno.test("whatever else begins like a message about ports is none", () => {
+Deno.test("other text that starts like a port message is rejected", () => {
   const texts = [
     "mpcomm probe 1 2",
     "mpcomm ports",

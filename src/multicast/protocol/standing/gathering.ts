@@ -19,7 +19,7 @@ import type { Awaited, Contact } from "./standing_news.ts";
 const ANSWER_TIMEOUT_MS: Millis = 1000;
 
 /**
- * A joiner that is answered should be admitted within this time. After it, the user is told which
+ * A joiner that is answered should be admitted within this time. After it, the user is notified which
  * members it waits for.
  */
 const ADMISSION_TIMEOUT_MS: Millis = 2000;

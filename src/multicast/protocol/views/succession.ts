@@ -4,13 +4,13 @@
  * and the cut.
  *
  * ```text
- * coordinator:  freeze b ──► all                 (prepare) b is above every ballot that it has seen
- * member:       frozen ──► coordinator           (promise) ignores lower ballots from now on, freezes,
- *                                                and reports its segments and its accepted proposal
- * coordinator:  propose b, successor ──► all     once a quorum has promised; the accepted proposal
- *                                                with the highest ballot, or else a new one
- * member:       accept ──► coordinator           unless it has promised a higher ballot
- * coordinator:  decided ──► all                  once a quorum has accepted
+ * 1a  coordinator ──► all   freeze b       b is above every ballot that it has seen
+ * 1b  member ──► coord.     frozen         promises to ignore lower ballots, freezes, and reports
+ *                                          its segments and its accepted proposal, if any
+ * 2a  coordinator ──► all   propose b, s   once a quorum has promised; s is the accepted proposal
+ *                                          with the highest ballot, or else a new successor
+ * 2b  member ──► coord.     accept         unless it has promised a higher ballot
+ *     coordinator ──► all   decided        once a quorum has accepted
  * ```
  *
  * Freezing and promising are one step. So the cut in a proposal covers every message that any

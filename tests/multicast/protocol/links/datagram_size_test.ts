@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { DatagramSize } from "../../../../src/multicast/protocol/links/datagram_size.ts";
 
-/** Plays a path that answers probes of the sizes it `carries`, 10 ms later, for so long. Returns how many
- * probes it took. */
+/**
+ * Simulates a path that answers probes of the sizes it `carries` after 10 ms. Returns the number of
+ * probes sent.
+ */
 function play(size: DatagramSize, from: number, ms: number, carries: (bytes: number) => boolean) {
   let probes = 0;
   for (let now = from; now < from + ms; now += 10) {
@@ -14,7 +16,7 @@ function play(size: DatagramSize, from: number, ms: number, carries: (bytes: num
   return probes;
 }
 
-Deno.test("the largest size that is answered counts, and nothing is tried before it is of use", () => {
+Deno.test("the largest confirmed size is used, and no size is probed before it is needed", () => {
   const size = new DatagramSize([1452, 8952, 16_000]);
   assert.equal(play(size, 0, 1000, () => true), 0);
   size.search(1000);
@@ -22,7 +24,7 @@ Deno.test("the largest size that is answered counts, and nothing is tried before
   assert.equal(size.bytes, 8952);
 });
 
-Deno.test("a path that swallows all larger ones is tried ever more rarely, up to every ten minutes", () => {
+Deno.test("a path that drops all larger sizes is probed with backoff, up to every ten minutes", () => {
   const size = new DatagramSize([16_000]);
   size.search(0);
   assert.equal(play(size, 0, 2000, () => false), 3);
@@ -33,7 +35,7 @@ Deno.test("a path that swallows all larger ones is tried ever more rarely, up to
   assert.equal(size.bytes, 16_000);
 });
 
-Deno.test("a size that no longer passes is given up, if losses raise a doubt", () => {
+Deno.test("a size that the path no longer carries is abandoned after repeated losses", () => {
   const size = new DatagramSize([16_000]);
   size.search(0);
   play(size, 0, 100, () => true);

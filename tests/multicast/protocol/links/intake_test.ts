@@ -41,11 +41,11 @@ Deno.test("a busy process limits senders to one and a half times the average rat
   assert.ok(Math.abs(advertised.at(-1)! - 1.5 * 4000) < 200, `${advertised.at(-1)}`);
 });
 
-Deno.test("it doesn't count those who hardly send, and never limits a single sender", () => {
+Deno.test("nearly idle senders aren't counted, and a single sender is never limited", () => {
   assert.ok(play(20, [0, 8000, 100]).at(-1)! > 11_000);
 });
 
-Deno.test("a process that takes in everything at once sets no limit", () => {
+Deno.test("a process without queueing delay sets no limit", () => {
   assert.deepEqual(play(1, [0, 8000, 1000]), []);
   assert.deepEqual(play(20, [0, 5, 5]), [], "too little to measure");
 });

@@ -12,7 +12,7 @@ function stream() {
   return new OutgoingStream(0, 3, GROUP_LIMITS, FRAGMENT_BYTES, false);
 }
 
-/** Cuts messages as a group does, as long as they may be multicast. Returns how many. */
+/** Fragments messages as a group does, while the stream is writable. Returns their number. */
 function multicast(own: OutgoingStream, most = Infinity): number {
   let count = 0;
   for (; count < most && own.writable; count++) {
@@ -36,7 +36,7 @@ function leave(own: OutgoingStream, mostBytes: number): number[] {
   return sizes;
 }
 
-Deno.test("messages that don't fit into datagrams fill them nevertheless", () => {
+Deno.test("messages are split so that they fill datagrams", () => {
   const own = stream();
   own.moreBytes = 220;
   multicast(own, 20);
@@ -44,7 +44,7 @@ Deno.test("messages that don't fit into datagrams fill them nevertheless", () =>
   assert.ok(sizes.length <= 16, `${sizes}`);
 });
 
-Deno.test("a message on its own isn't cut", () => {
+Deno.test("a lone message isn't split", () => {
   const own = stream();
   assert.equal(multicast(own, 1), 1);
   assert.equal(own.openWindow(0), 1);
@@ -52,7 +52,7 @@ Deno.test("a message on its own isn't cut", () => {
   assert.equal(own.cut(5000), FRAGMENT_BYTES);
 });
 
-Deno.test("a full window opens by some datagrams before more leaves", () => {
+Deno.test("a full window must open by several datagrams before more is sent", () => {
   const own = stream();
   multicast(own);
   const sent = own.openWindow(0);

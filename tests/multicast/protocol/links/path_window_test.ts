@@ -8,7 +8,7 @@ class Path {
   readonly window = new PathWindow(SHARE, true);
   now = 0;
   #sent = 0;
-  /** What is under way: total bytes, and when they have arrived and been acknowledged. */
+  /** The data in flight: total bytes, and when they arrive and are acknowledged. */
   #underWay: { total: number; at: number }[] = [];
   #freeAt = 0;
   #hellos: { at: number; ms: number; thereMs: number }[] = [];
@@ -21,12 +21,12 @@ class Path {
     this.window.sample(roundTripMs, 0, 0, 0);
   }
 
-  /** How long a byte that leaves now would wait. */
+  /** The queueing delay of a byte that is sent now. */
   get queueMs(): number {
     return Math.max(0, this.#freeAt - this.now) + this.othersMs(this.now);
   }
 
-  /** Fills the window for so many milliseconds. Returns how much arrived. */
+  /** Keeps the window full for this long. Returns the bytes that arrived. */
   run(ms: number, lostRate = 0): number {
     const before = this.window.arrivedBytes;
     for (const end = this.now + ms; this.now < end; this.now++) {
@@ -68,7 +68,7 @@ Deno.test("a free path is full after a few round trips, and nothing queues for l
   assert.ok(queuesMs.filter((ms) => ms < 20).length > 20, `${queuesMs} ms`);
 });
 
-Deno.test("what a path loses by nature changes nothing", () => {
+Deno.test("random loss doesn't shrink the window", () => {
   const path = new Path(80, 5000);
   path.run(1000, 0.01);
   assert.ok(path.run(4000, 0.01) > 0.9 * 4000 * 5000);
@@ -93,7 +93,7 @@ Deno.test("a transfer of a few round trips says nothing about the path", () => {
   assert.equal(path.window.limitedBy, "path");
 });
 
-Deno.test("others who pause for a moment are believed to come back", () => {
+Deno.test("competing flows that pause briefly are expected to return", () => {
   const path = new Path(50, 5000, (now) => now >= 800 && now < 1000 ? 0 : 40);
   path.run(800);
   const before = path.window.bytes;
@@ -101,20 +101,20 @@ Deno.test("others who pause for a moment are believed to come back", () => {
   assert.ok(path.window.bytes > 1.5 * before, `${path.window.bytes}, before ${before}`);
 });
 
-Deno.test("a queue that never overflows doesn't stay full when others have left", () => {
+Deno.test("a queue that never overflows drains when the competing flows have left", () => {
   const path = new Path(50, 5000, (now) => now < 3000 ? 40 : 0);
   path.run(30_000);
   assert.ok(path.queueMs < 100, `${path.queueMs} ms`);
 });
 
-Deno.test("nobody can ask for a pace at which nothing would ever leave", () => {
+Deno.test("a receiver can't set a rate limit that stops the stream", () => {
   const path = new Path(50, 5000);
   path.run(1000);
   path.window.heed(0.001, path.now);
   assert.equal(path.window.rate, 100);
 });
 
-Deno.test("on a slow path the window gets smaller than at first", () => {
+Deno.test("on a slow path the window shrinks below its initial size", () => {
   const path = new Path(80, 100);
   path.run(5000);
   const arrived = path.run(10_000);
@@ -122,7 +122,7 @@ Deno.test("on a slow path the window gets smaller than at first", () => {
   assert.ok(path.queueMs < 150, `${path.queueMs} ms`);
 });
 
-Deno.test("within a machine the window stays as large as what a receiver can hold", () => {
+Deno.test("on one machine the window stays at the receiver's buffer share", () => {
   const near = new Path(0.3, 100_000);
   near.run(1000);
   assert.equal(near.window.bytes, SHARE);
@@ -139,7 +139,7 @@ Deno.test("a window that isn't used doesn't grow", () => {
   assert.equal(window.limitedBy, "sender");
 });
 
-Deno.test("losses that prove to be late arrivals are taken back", () => {
+Deno.test("a reduction is undone if the losses were only late arrivals", () => {
   const path = new Path(80, 5000);
   path.run(2000); // It is still growing, and nothing queues.
   const before = path.window.bytes;
@@ -154,7 +154,7 @@ Deno.test("losses that prove to be late arrivals are taken back", () => {
   assert.ok(path.window.bytes > after, `${path.window.bytes}`);
 });
 
-Deno.test("a queue that others keep full isn't left to them", () => {
+Deno.test("the stream competes for a queue that other flows keep full", () => {
   const path = new Path(40, 1000, (now) => now > 3000 ? 40 : 0);
   path.run(3000);
   const alone = path.window.bytes;
@@ -177,7 +177,7 @@ Deno.test("after a long silence the window restarts, and is soon as large as bef
   assert.ok(path.run(1000) > 0.9 * 1000 * 5000);
 });
 
-Deno.test("busy neighbours don't seem to be far away", () => {
+Deno.test("busy processes on the same machine aren't mistaken for a long path", () => {
   const window = new PathWindow(SHARE, true);
   const answersMs = [16, 14, 5, 9, 24, 21, 22, 9, 12, 5, 2, 8, 0.4, 3, 4, 1];
   for (const [i, ms] of [...answersMs, ...answersMs].entries()) {
@@ -190,7 +190,7 @@ Deno.test("busy neighbours don't seem to be far away", () => {
   }
 });
 
-Deno.test("on one machine nothing but a receive buffer is ever full", () => {
+Deno.test("on one machine only the receiver limits the stream", () => {
   const window = new PathWindow(SHARE, false);
   for (let i = 1; i <= 100; i++) {
     window.sample(80, 0, SHARE * i, 80 * i);
@@ -203,7 +203,7 @@ Deno.test("on one machine nothing but a receive buffer is ever full", () => {
   assert.equal(window.limitedBy, "receiver");
 });
 
-Deno.test("a receiver that says how fast it is limits the path, as long as it says so", () => {
+Deno.test("a receiver's rate limit applies for as long as it is advertised", () => {
   const path = new Path(80, 5000);
   for (let i = 0; i < 20; i++) {
     path.window.heed(100, path.now);

@@ -43,12 +43,12 @@ Deno.test("a receiver soon reports its loss rate to the sender", () => {
   for (const [, rate] of sentReports) assert.ok(rate > 0.005 && rate < 0.011, `${rate}`);
 });
 
-Deno.test("it says nothing if nothing is lost, or repairs take no time", () => {
+Deno.test("no loss is reported if nothing is lost, or if the path is short", () => {
   assert.deepEqual(reports(Infinity), []);
   assert.deepEqual(reports(100, 10), []);
 });
 
-Deno.test("the more is lost, the more parities go with a row; but never more than it is long", () => {
+Deno.test("a higher loss rate adds parities to a stripe, but never more than it has datagrams", () => {
   const counts = [0, 0.0001, 0.001, 0.01, 0.05].map((rate) => parityCount(20, rate));
   assert.deepEqual(counts, [1, 1, 2, 4, 7]);
   assert.deepEqual([1, 2, 5].map((datagrams) => parityCount(datagrams, 0.3)), [1, 2, 5]);
@@ -73,10 +73,10 @@ function parities(everyMs: number, { lastsMs = 200, toldAt: reportedAt = 0 } = {
   return left;
 }
 
-Deno.test("the parities of a row leave among the datagrams of the next, to those who lose some", () => {
+Deno.test("a stripe's parities are sent among the next stripe's datagrams, to the lossy receivers", () => {
   // Four datagrams in a fifth of the round trip.
   assert.deepEqual(parities(5, { lastsMs: 45 }), ["0 to 2 at 20", "1 to 2 at 30"]);
-  // Twenty make a row before that time is over.
+  // Twenty datagrams complete a stripe before that time is over.
   assert.deepEqual(parities(1, { lastsMs: 36 }), [
     "0 to 2 at 19",
     "1 to 2 at 24",
@@ -85,7 +85,7 @@ Deno.test("the parities of a row leave among the datagrams of the next, to those
   ]);
 });
 
-Deno.test("none leave if nobody has lost anything for long", () => {
+Deno.test("no parities are sent after a long time without losses", () => {
   assert.deepEqual(parities(5, { toldAt: Infinity }), []);
   assert.match(parities(5, { lastsMs: 4000 }).at(-1)!, / at 19\d\d$/);
 });
@@ -104,7 +104,7 @@ Deno.test("one loss isn't reported forever, and reports stop when the traffic do
   assert.ok(reports < 50, `${reports}`);
 });
 
-Deno.test("whatever leaves at once gets no more parities than a row has datagrams, and not at once", () => {
+Deno.test("a burst gets no more parities than a stripe has datagrams, and they are spread out", () => {
   const left: number[] = [];
   let now = 0;
   const protection = new Protection(0, 2, {
@@ -118,14 +118,15 @@ Deno.test("whatever leaves at once gets no more parities than a row has datagram
   assert.ok(left.at(-1)! > 3, `${left.at(-1)}`);
 });
 
-Deno.test("what is only late isn't lost", () => {
+Deno.test("a late datagram doesn't count as lost", () => {
   const reports: number[] = [];
   let now = 0;
   const report = new LossReport(0, 2, {
     send: () => reports.push(now),
     multicast: () => assert.fail(),
   });
-  // Every tenth comes twice: made up for by a parity, and 20 ms later, when it was thought to be lost.
+  // Every tenth arrives twice: recovered from a parity, and 20 ms later, when it already counted as
+  // lost.
   report.lose(1, 1);
   for (; now < 10_000; now++) {
     come(report);

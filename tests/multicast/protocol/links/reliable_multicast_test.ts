@@ -87,13 +87,13 @@ class Link {
     this.#multicast.tick(now, this.#clock, false, []);
   }
 
-  /** What process 1 has been asked for, in the order of the requests. */
+  /** The segments requested from process 1, in order. */
   get requests(): number[][] {
     return this.sent.filter(({ gaps }) => gaps.length > 0).map(({ gaps }) => gaps);
   }
 }
 
-Deno.test("everything that is missing is asked for at once, whatever came ahead", () => {
+Deno.test("one NACK requests all missing segments", () => {
   const link = new Link();
   link.receive(0, 5, 5, 200);
   link.tick(0);
@@ -102,7 +102,7 @@ Deno.test("everything that is missing is asked for at once, whatever came ahead"
   assert.deepEqual(link.requests, [[1, 4, 6, 200]]);
 });
 
-Deno.test("a new gap is asked for at once, although an older request is unanswered", () => {
+Deno.test("a new gap is requested immediately, although an older request is unanswered", () => {
   const link = new Link();
   link.receive(0, 2, 2);
   link.tick(10);
@@ -112,7 +112,7 @@ Deno.test("a new gap is asked for at once, although an older request is unanswer
   assert.deepEqual(link.requests, [[1, 1], [3, 3]]);
 });
 
-Deno.test("what does not come is asked for again, ever more rarely", () => {
+Deno.test("a missing segment is requested again, with backoff", () => {
   const link = new Link();
   link.receive(0, 2, 2);
   const times: number[] = [];
@@ -139,7 +139,7 @@ Deno.test("a segment that found no room is not accepted again under another numb
   assert.equal(link.accepted.length, 66);
 });
 
-Deno.test("when room returns, what waits is taken, and what was dropped is asked for", () => {
+Deno.test("when room returns, buffered segments are accepted and dropped ones are requested", () => {
   const link = new Link();
   link.room = 1;
   link.receive(0, 3, 3); // ahead
@@ -154,7 +154,7 @@ Deno.test("when room returns, what waits is taken, and what was dropped is asked
   assert.deepEqual(link.accepted, ["1:1@10=1", "1:2@20=2", "1:3@30=3"]);
 });
 
-Deno.test("what is too far ahead is dropped, and asked for when its turn is near", () => {
+Deno.test("a segment that is too far ahead is dropped, and requested once it fits", () => {
   const link = new Link(64);
   link.receive(0, 66, 66);
   link.receive(1, 1, 1, 66);
@@ -162,7 +162,7 @@ Deno.test("what is too far ahead is dropped, and asked for when its turn is near
   assert.deepEqual(link.requests, [[2, 65]], "as far as there is room for");
 });
 
-Deno.test("a number beyond all bounds is remembered, and nothing else of it", () => {
+Deno.test("a segment with a huge number is dropped, and only its existence is recorded", () => {
   const link = new Link();
   link.receive(0, 2 ** 32 - 1, 2 ** 32 - 1);
   link.receive(0, 16_386, 16_386);
@@ -172,7 +172,7 @@ Deno.test("a number beyond all bounds is remembered, and nothing else of it", ()
   assert.deepEqual(link.accepted, ["1:1@10=1"]);
 });
 
-Deno.test("a segment that comes again is answered: its origin has missed the acknowledgement", () => {
+Deno.test("a duplicate segment is acknowledged, since its sender has missed the acknowledgement", () => {
   const link = new Link();
   link.receive(0, 1, 3);
   link.tick(0);
@@ -194,7 +194,7 @@ Deno.test("acknowledgements don't go on waiting because the first hello was answ
   assert.equal(link.sent.length, 1);
 });
 
-Deno.test("no frame speaks of a segment that waits for the window", () => {
+Deno.test("no frame announces a segment that waits for the window", () => {
   const link = new Link();
   for (let i = 0; i < 20; i++) link.multicast(16_000);
   let now = 0;
@@ -217,7 +217,7 @@ Deno.test("no frame speaks of a segment that waits for the window", () => {
   assert.ok(link.sent[0]!.sent < 20, "the window held some of them back");
 });
 
-Deno.test("what is under way fits into the window; acknowledgements open it", () => {
+Deno.test("the bytes in flight fit into the window, and acknowledgements open it", () => {
   const link = new Link();
   const window = 212_992 / 2; // in a group of two
   let multicast = 0;
@@ -235,7 +235,7 @@ Deno.test("what is under way fits into the window; acknowledgements open it", ()
   assert.equal(link.writable, false, "many still wait");
 });
 
-Deno.test("round trips are measured on what was sent once, never on what was sent again", () => {
+Deno.test("round trips are never sampled on retransmitted segments", () => {
   const link = new Link();
   link.multicast();
   link.tick(0);
@@ -257,7 +257,7 @@ Deno.test("round trips are measured on what was sent once, never on what was sen
   assert.equal(link.timeoutMs, 40 + 4 * 20);
 });
 
-Deno.test("a member that acknowledges nothing is sent the first it lacks, ever more rarely", () => {
+Deno.test("a member that acknowledges nothing gets its first missing segments, with backoff", () => {
   const link = new Link();
   for (let i = 0; i < 5; i++) link.multicast(1000);
   const times: number[] = [];
@@ -274,7 +274,7 @@ Deno.test("a member that acknowledges nothing is sent the first it lacks, ever m
   }
 });
 
-Deno.test("what was asked for is sent again at once, and nothing beyond it", () => {
+Deno.test("requested segments are retransmitted immediately, and no others", () => {
   const link = new Link();
   for (let i = 0; i < 9; i++) link.multicast();
   link.tick(0);
@@ -284,7 +284,7 @@ Deno.test("what was asked for is sent again at once, and nothing beyond it", () 
   assert.deepEqual(again, [[3, 1], [6, 1], [9, 1]]);
 });
 
-Deno.test("of datagrams that leave together, each that is lost counts", () => {
+Deno.test("each lost datagram of a burst is counted", () => {
   const taker = { hasRoom: () => true, take() {} };
   const incoming = new IncomingStream(GROUP_LIMITS, new RoundTrip(), taker);
   for (let seq = 1; seq < 10; seq += 2) {

@@ -40,7 +40,7 @@ Deno.test("a round trip of seconds, measured while a process was paused, is disc
   assert.ok(roundTrip.timeoutMs() < 4, `${roundTrip.timeoutMs()} ms`);
 });
 
-Deno.test("else the estimate is the textbook formula, in any sequence", () => {
+Deno.test("otherwise the estimate follows the textbook formula, in any sequence", () => {
   fc.assert(fc.property(fc.array(fc.double({ min: 0, max: 5000, noNaN: true }), { minLength: 1 }), (
     samples,
   ) => {
@@ -62,7 +62,7 @@ Deno.test("else the estimate is the textbook formula, in any sequence", () => {
   }));
 });
 
-Deno.test("a steady path is waited for a millisecond longer, and never less than 2 ms", () => {
+Deno.test("a steady path's timeout is a millisecond above its round trip, and at least 2 ms", () => {
   const steady = (ms: number) => measured(...new Array<number>(200).fill(ms));
   assert.ok(Math.abs(steady(40).timeoutMs() - 41) < 0.01);
   assert.equal(steady(0).timeoutMs(), 2);
@@ -90,13 +90,13 @@ Deno.test("on a path slower than a second, failed attempts double the timeout on
   assert.deepEqual([0, 1, 2].map((failures) => middling.timeoutMs(failures)), [750, 1500, 1500]);
 });
 
-Deno.test("a gap may be overtaking for a sixteenth of the round trip, and 1 ms at least", () => {
+Deno.test("the initial reordering window is a sixteenth of the round trip, and at least 1 ms", () => {
   assert.equal(measured(0.4).reorderingMs, 1);
   assert.equal(measured(80).reorderingMs, 5);
   assert.equal(new RoundTrip().reorderingMs, 1, "nothing is known: ask soon");
 });
 
-Deno.test("once segments have been overtaken, gaps may last a little longer than that took", () => {
+Deno.test("after reordering, the window is slightly above the observed delay", () => {
   const roundTrip = measured(80);
   roundTrip.overtaken(12, false, 1000);
   assert.equal(roundTrip.reorderingMs, 15);
@@ -108,7 +108,7 @@ Deno.test("once segments have been overtaken, gaps may last a little longer than
   assert.equal(roundTrip.reorderingMs, 80, "a round trip, if less was too short");
 });
 
-Deno.test("where gaps turn out to be losses for long enough, they are soon taken for that", () => {
+Deno.test("the reordering window shrinks again when gaps keep being losses", () => {
   const roundTrip = measured(80);
   for (let now = 0; now <= 30_000; now += 1000) roundTrip.overtaken(0, false, now);
   assert.equal(roundTrip.reorderingMs, 1);

@@ -8,7 +8,7 @@ const STARTS = [1, 2 ** 31 - 300, 2 ** 32 - 50_000];
 
 const payloadOf = (seq: number) => Uint8Array.of(seq % 251, seq % 241);
 
-Deno.test("what is stored is found until it is dropped", () => {
+Deno.test("a stored segment is found until it is dropped", () => {
   const ring = new SegmentBuffer(64);
   assert.equal(ring.has(5), false);
   ring.put(1, 5, 50, 1, payloadOf(5));

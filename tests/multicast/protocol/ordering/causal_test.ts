@@ -57,14 +57,14 @@ Deno.test("BSS 5, rule 2: a process need not delay messages received from itself
   assert.deepEqual(process.said, ["a"], "and what is held back has not been delivered");
 });
 
-Deno.test("BSS 5, rule 2: what depends on one's own message alone is delivered when it comes", () => {
+Deno.test("BSS 5, rule 2: a message that depends only on the receiver's own is delivered on arrival", () => {
   const process = new LoneProcess("causal", 0, 2);
   process.multicast("question");
   process.receive(1, [[0, 1]], "answer");
   assert.deepEqual(process.delivered, ["0:question", "1:answer"]);
 });
 
-Deno.test("BSS 5, rule 3: a delivery counts, and lets go what waited for it, however long the chain", () => {
+Deno.test("BSS 5, rule 3: a delivery releases the messages that waited for it, however long the chain", () => {
   const process = new LoneProcess("causal", 0, 5);
   process.receive(1, [[2, 2]], "d");
   process.receive(2, [[3, 2]], "c");
@@ -127,8 +127,10 @@ Deno.test("BSS 5, liveness: what was multicast is delivered in the end, in whate
   ));
 });
 
-/** What processes 0 to 3 say when they multicast one after the other, each after it has received what
- * has not reached it yet of some others. */
+/**
+ * The segments of processes 0 to 3 when they multicast in turn, each after receiving the pending
+ * messages of some others.
+ */
 function recordStreams(
   multicasts: readonly (readonly [ProcessId, readonly ProcessId[]])[],
 ): Said[][] {
@@ -148,15 +150,15 @@ function recordStreams(
   return group.map(({ said }) => said);
 }
 
-// --- SK: only what has grown travels
+// --- SK: only changed entries are sent
 
-Deno.test("SK: nothing is said of a clock that has not grown", () => {
+Deno.test("SK: an unchanged clock is not sent", () => {
   const process = new LoneProcess("causal", 0, 3);
   process.multicast("a", "b");
   assert.deepEqual(process.said, ["a", "b"]);
 });
 
-Deno.test("SK: the entries alone travel that have grown since the last message", () => {
+Deno.test("SK: only the entries that changed since the last message are sent", () => {
   const process = new LoneProcess("causal", 0, 4);
   process.receive(1, "a");
   process.receive(2, "b");
@@ -174,7 +176,7 @@ Deno.test("SK: a process's own entry is implied by its stream, and is never sent
   assert.deepEqual(process.said, ["a", [[1, 2]], "c"], "the position counts 1's clock, too");
 });
 
-Deno.test("SK: on FIFO links a clock counts for all that comes behind it", () => {
+Deno.test("SK: on FIFO links a clock applies to all later segments", () => {
   const process = new LoneProcess("causal", 2, 3);
   process.receive(1, [[0, 1]], "b", "c");
   process.receive(1, "d");
@@ -202,7 +204,7 @@ Deno.test("SK: a clock of more entries than a segment holds takes several, and a
 
 // --- limits
 
-Deno.test("a process of which too much is held back has no more room, and gets it again", () => {
+Deno.test("a sender with too many held-back segments has no room until they are delivered", () => {
   const process = new LoneProcess("causal", 2, 3, 4);
   process.receive(1, [[0, 1]], "a", "b", "c");
   assert.equal(process.ordering.hasRoom(1), false);

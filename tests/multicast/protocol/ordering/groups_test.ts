@@ -18,7 +18,7 @@ import {
 const RELIABLE = ORDERS.filter((order) => order !== "none");
 
 for (const order of RELIABLE) {
-  Deno.test(`${order}: groups of one and two, one sender, and no message come to their end`, () => {
+  Deno.test(`${order}: groups of one and two, one sender, and no message terminate`, () => {
     for (const size of [1, 2, 3]) {
       for (const senders of [[], [0], [size - 1]]) {
         for (const fate of [PERFECT, faulty(size, { delayMs: [1, 20], loss: 0.2 })]) {
@@ -64,7 +64,7 @@ for (const order of RELIABLE) {
   });
 }
 
-Deno.test("sequencer: while it is paused, nobody delivers anything, and all say for whom they wait", () => {
+Deno.test("sequencer: while it is paused, no process delivers, and all report waiting for it", () => {
   const group = readyGroup({ size: 3, order: "sequencer", fate: PERFECT });
   group.members[SEQUENCER]!.paused = true;
   for (const p of [1, 2]) group.members[p]!.process.multicast(new Uint8Array(5), group.now);
@@ -77,7 +77,7 @@ Deno.test("sequencer: while it is paused, nobody delivers anything, and all say 
   for (const other of others) assert.deepEqual(other, log);
 });
 
-Deno.test("sequencer: it hears its own stop marker and goes on to say the places of others", () => {
+Deno.test("sequencer: it keeps assigning positions after its own stop marker", () => {
   const group = readyGroup({ size: 2, order: "sequencer", fate: PERFECT });
   const [sequencer, other] = group.members;
   sequencer!.process.stop(group.now);

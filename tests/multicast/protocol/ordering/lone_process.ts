@@ -1,8 +1,5 @@
 /**
- * The order of one process alone: what it multicasts is written down, and what comes in is up to the
- * test.
- *
- * @module
+ * The ordering of a single process. Its multicasts are recorded, and the test supplies its input.
  */
 
 import assert from "node:assert/strict";
@@ -25,14 +22,16 @@ import { ReliableMulticast } from "../../../../src/multicast/protocol/links/reli
 /** A position: a process, and the number of one of its segments. */
 export type Position = readonly [process: ProcessId, seq: number];
 
-/** A segment in short: a text is a message of one fragment, positions are what is said of the order. */
+/**
+ * A segment in short: a string is a message of one fragment, and positions are an order segment.
+ */
 export type Said = string | readonly Position[];
 
-/** One process of a group of which nobody else is there. */
+/** One process of a group whose other members don't exist. */
 export class LoneProcess implements SegmentSink {
   readonly isSated = false;
   readonly ordering: Ordering;
-  /** What it has multicast, the first first. */
+  /** Its multicasts, in order. */
   readonly said: Said[] = [];
   /** What it has delivered: `1:a` for the text `a` of process 1. */
   readonly delivered: string[] = [];
@@ -40,7 +39,7 @@ export class LoneProcess implements SegmentSink {
   /** The last segment that has come of each process. */
   readonly #come: number[];
 
-  /** @param limit So many segments of one process are held back at most. */
+  /** @param limit The maximum number of held-back segments per sender. */
   constructor(order: Order, self: ProcessId, size: number, limit = 64) {
     const ackMatrix = new Knowledge(self, size);
     const link = new RecordingLink(self, size, ackMatrix, SILENT);

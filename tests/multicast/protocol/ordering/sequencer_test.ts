@@ -14,14 +14,14 @@ import { MAX_POSITIONS } from "../../../../src/multicast/protocol/frame.ts";
 import { SEQUENCER } from "../../../../src/multicast/protocol/ordering/sequencer.ts";
 import { LoneProcess, type Position, type Said } from "./lone_process.ts";
 
-Deno.test("BB: a message is multicast by its sender, and the sequencer says its place alone", () => {
+Deno.test("BB: a sender multicasts its message, and the sequencer multicasts only its position", () => {
   const sequencer = new LoneProcess("sequencer", SEQUENCER, 3);
   sequencer.receive(1, "a");
   assert.deepEqual(sequencer.said, [[[1, 1]]]);
   assert.deepEqual(sequencer.delivered, ["1:a"]);
 });
 
-Deno.test("BB: nobody delivers before the sequencer has said the place, not even its own", () => {
+Deno.test("BB: no process delivers a message before its position, not even its own", () => {
   const process = new LoneProcess("sequencer", 1, 3);
   process.multicast("a");
   process.receive(2, "b");
@@ -33,7 +33,7 @@ Deno.test("BB: nobody delivers before the sequencer has said the place, not even
   assert.deepEqual(process.awaited, []);
 });
 
-Deno.test("BB: the sequencer's own messages need no place beside the one in its stream", () => {
+Deno.test("BB: the sequencer's own messages are ordered by its stream alone", () => {
   const sequencer = new LoneProcess("sequencer", SEQUENCER, 3);
   sequencer.multicast("a");
   sequencer.receive(1, "b");
@@ -47,7 +47,7 @@ Deno.test("BB: the sequencer's own messages need no place beside the one in its 
   assert.deepEqual(process.delivered, sequencer.delivered);
 });
 
-Deno.test("BB: a place that is said before its message waits, and all behind it", () => {
+Deno.test("BB: a position that precedes its message blocks all later ones", () => {
   const process = new LoneProcess("sequencer", 2, 3);
   process.receive(SEQUENCER, [[1, 2]], "a");
   assert.deepEqual(process.awaited, [1]);
@@ -59,7 +59,7 @@ Deno.test("BB: a place that is said before its message waits, and all behind it"
   assert.deepEqual(process.awaited, []);
 });
 
-Deno.test("BB: what comes later than the place that was said waits for its own", () => {
+Deno.test("BB: a segment beyond a position waits for its own", () => {
   const process = new LoneProcess("sequencer", 2, 3);
   process.receive(1, "a", "b");
   process.receive(SEQUENCER, [[1, 1]]);
@@ -68,14 +68,14 @@ Deno.test("BB: what comes later than the place that was said waits for its own",
   assert.deepEqual(process.delivered, ["1:a", "0:c", "1:b"]);
 });
 
-Deno.test("BB: a place names segments by number, so that the same said twice changes nothing", () => {
+Deno.test("BB: a position names segments by number, so a duplicate changes nothing", () => {
   const process = new LoneProcess("sequencer", 2, 3);
   process.receive(1, "a", "b");
   process.receive(SEQUENCER, [[1, 1]], [[1, 1]], [[1, 2]], [[1, 1]]);
   assert.deepEqual(process.delivered, ["1:a", "1:b"]);
 });
 
-Deno.test("BSS 6.2: one word of the sequencer places all that one turn brought", () => {
+Deno.test("BSS 6.2: one order segment sequences all messages of a turn", () => {
   const sequencer = new LoneProcess("sequencer", SEQUENCER, 4);
   sequencer.take(2, "a", "b");
   sequencer.take(1, "c");
@@ -88,7 +88,7 @@ Deno.test("BSS 6.2: one word of the sequencer places all that one turn brought",
   assert.equal(sequencer.said.length, 1, "and with nothing new it says nothing");
 });
 
-Deno.test("BSS 6.2: of more processes than a segment has room for, it speaks in several", () => {
+Deno.test("BSS 6.2: positions for more processes than a segment holds take several segments", () => {
   const size = MAX_POSITIONS + 3;
   const sequencer = new LoneProcess("sequencer", SEQUENCER, size);
   const process = new LoneProcess("sequencer", 1, size);
@@ -142,7 +142,7 @@ Deno.test("all processes deliver in the sequencer's order, whatever the order of
 
 // --- limits
 
-Deno.test("who has too much of its own without a place must wait before it multicasts more", () => {
+Deno.test("a process with too many unsequenced messages must wait before it multicasts more", () => {
   const process = new LoneProcess("sequencer", 1, 2, 8);
   assert.ok(process.ordering.writable);
   process.multicast("a", "b", "c", "d");
@@ -152,19 +152,19 @@ Deno.test("who has too much of its own without a place must wait before it multi
   assert.ok(process.ordering.writable);
 });
 
-Deno.test("the sequencer never waits for a place, and multicasts as much as the links take", () => {
+Deno.test("the sequencer never waits for a position, and multicasts as fast as the transport allows", () => {
   const sequencer = new LoneProcess("sequencer", SEQUENCER, 2, 8);
   for (let i = 0; i < 100; i++) sequencer.multicast("a");
   assert.equal(sequencer.delivered.length, 100);
   assert.ok(sequencer.ordering.writable);
 });
 
-Deno.test("what is held back of a process is bounded, and what comes next always has room", () => {
+Deno.test("the hold-back queue is bounded per sender, and the next segment always has room", () => {
   const process = new LoneProcess("sequencer", 2, 3, 4);
   process.receive(1, "a", "b", "c", "d");
   assert.equal(process.ordering.hasRoom(1), false);
   assert.equal(process.ordering.hasRoom(SEQUENCER), true);
-  // The place of five segments, of which the last can come only when the others have gone.
+  // A position for five segments, the last of which only fits once the others are delivered.
   process.receive(SEQUENCER, [[1, 5]]);
   assert.deepEqual(process.delivered, ["1:a", "1:b", "1:c", "1:d"]);
   assert.equal(process.ordering.hasRoom(1), true);
@@ -172,7 +172,7 @@ Deno.test("what is held back of a process is bounded, and what comes next always
   assert.equal(process.delivered.at(-1), "1:e");
 });
 
-Deno.test("alone, the sequencer delivers at once and says nothing of the order", () => {
+Deno.test("alone, the sequencer delivers immediately and sends no order segments", () => {
   const process = new LoneProcess("sequencer", SEQUENCER, 1);
   process.multicast("a");
   assert.deepEqual(process.delivered, ["0:a"]);

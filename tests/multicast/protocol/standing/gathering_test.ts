@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Gathering } from "../../../../src/multicast/protocol/standing/gathering.ts";
 
-/** A process that asks to be let in. */
+/** A process that requests to join. */
 function joiner(id: number) {
   return { id, name: `p${id}`, host: "10.0.0.1", port: id, life: 0 };
 }

@@ -22,10 +22,10 @@ export const LIST = 1234;
 /** More at one moment is a loop. */
 const MAX_TURNS_AT_ONCE = 1000;
 
-/** What the network does with one datagram, between ports: when its copies arrive, relative to now. */
+/** The network's treatment of one datagram: the delays of its copies. */
 export type Fate = (from: number, to: number, now: Millis, bytes: Uint8Array) => Millis[];
 
-/** What a process is given for its group. */
+/** A process's group options. */
 type Place = Pick<
   StandingGroupOptions,
   "self" | "list" | "kind" | "fragmentBytes" | "random" | "order"
@@ -37,7 +37,7 @@ export class VirtualProcess<Group extends StandingGroup> {
   readonly group: Group;
   /** Killed: nothing comes in and nothing goes out. */
   isDead = false;
-  /** Stopped: the same, until it goes on. */
+  /** Paused: the same, until it resumes. */
   isStopped = false;
   /** Its own list, if that isn't the world's. */
   contacts: readonly Contact[] | null = null;
@@ -73,7 +73,7 @@ export class VirtualProcess<Group extends StandingGroup> {
     return !this.isDead && !this.isStopped && !this.group.left;
   }
 
-  /** Datagrams that made no sense. */
+  /** Malformed datagrams. */
   get malformed(): number {
     return this.#network.malformed;
   }
@@ -83,7 +83,7 @@ export class VirtualProcess<Group extends StandingGroup> {
   }
 }
 
-/** What the group is like. */
+/** The group's options. */
 export interface VirtualStandingOptions {
   kind?: "static" | "open";
   seed?: number;
@@ -106,7 +106,7 @@ export class VirtualStanding<Process extends VirtualProcess<StandingGroup>> {
   readonly #make: (world: VirtualStanding<Process>, self: Member) => Process;
   now: Millis = 0;
   datagrams = 0;
-  /** Which deaths have been shown to whom. */
+  /** The deaths that each member has been notified of. */
   readonly #shown = new Set<string>();
   readonly #isCut: (from: number, to: number) => boolean;
   #turnsAtOnce = 0;
@@ -176,7 +176,7 @@ export class VirtualStanding<Process extends VirtualProcess<StandingGroup>> {
     return process;
   }
 
-  /** Ends a process without a goodbye. */
+  /** Kills a process without a graceful leave. */
   kill(process: Process): void {
     process.isDead = true;
     this.#showDeaths();
@@ -201,10 +201,10 @@ export class VirtualStanding<Process extends VirtualProcess<StandingGroup>> {
     }
   }
 
-  /** Goes on until `condition` holds; false if `limitMs` of virtual time pass before. */
+  /** Runs until `condition` holds. Returns false if `limitMs` of virtual time pass first. */
   runUntil(condition: () => boolean, limitMs: Millis = 60_000): boolean {
     const end = this.now + limitMs;
-    // The test may have called anything: its turn ends here. Who was stopped reads the list again.
+    // End the turn of whatever the test has called. A resumed process reads the list again.
     for (const { group, isActive, contacts } of this.processes) {
       if (!isActive) continue;
       group.meet(contacts ?? this.#contacts);
@@ -230,7 +230,7 @@ export class VirtualStanding<Process extends VirtualProcess<StandingGroup>> {
     }
   }
 
-  /** Goes on for so long. */
+  /** Runs for this long. */
   run(ms: Millis): void {
     this.runUntil(() => false, ms);
   }

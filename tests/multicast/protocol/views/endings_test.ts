@@ -8,7 +8,7 @@ import assert from "node:assert/strict";
 import type { Order } from "../../../../src/core/protocol/process.ts";
 import { type Fate, type Peer, World } from "./members_world.ts";
 
-/** Frames from one to the other get lost, messages about views don't. */
+/** Drops frames from one process to the other, but not membership messages. */
 function withoutFrames(from: Peer, to: Peer): Fate {
   return (sender, receiver, message) => message !== null || sender !== from || receiver !== to;
 }
@@ -30,7 +30,7 @@ function end(world: World, peer: Peer): void {
   for (const { group } of world.alive) group.end(peer.self);
 }
 
-/** What the dead delivered, the others delivered in the same place. */
+/** Asserts that the dead member's log is a prefix of the others'. */
 function checkDead({ peers, alive }: World): void {
   const { log } = alive[0]!;
   for (const dead of peers.filter(({ isAlive }) => !isAlive)) {
@@ -75,7 +75,7 @@ Deno.test("sequencer: a dead member's deliveries aren't lost if only a leaving m
   checkDead(world);
 });
 
-Deno.test("a member vanishes with messages that only it has, after it has said so", () => {
+Deno.test("a member vanishes with messages that only it has, after reporting them", () => {
   const world = World.begin(5, 400, "causal");
   const fourth = world.peers[3]!;
   world.at(200, () => world.kill(4));
@@ -90,7 +90,7 @@ Deno.test("a member vanishes with messages that only it has, after it has said s
   assert.ok(world.now - since < 1.5 * world.patienceMs, "nobody waits longer than for its silence");
 });
 
-Deno.test("most leave at once, and what they have decided gets lost: the last one goes on", () => {
+Deno.test("most members leave at once, and their decision is lost: the last one continues", () => {
   const world = World.begin(3, 0);
   const [first, second, third] = world.peers as [Peer, Peer, Peer];
   assert.ok(world.until(() => world.peers.every(({ group }) => group.ready)));
@@ -118,7 +118,7 @@ Deno.test("a late request from an earlier incarnation changes nothing", () => {
   assert.equal(first.told.length, length);
 });
 
-Deno.test("two halves that couldn't hear each other go on together, and nobody is left out", () => {
+Deno.test("two halves that couldn't reach each other continue together, and no member is excluded", () => {
   const world = World.begin(8, 100);
   for (const peer of world.peers) peer.intervalMs = 100;
   world.at(300, () => world.passes = (from, to) => (from.id < 4) === (to.id < 4));
@@ -128,7 +128,7 @@ Deno.test("two halves that couldn't hear each other go on together, and nobody i
   assert.ok(world.peers.every(({ self }) => self.life === 0));
 });
 
-Deno.test("the only one with the state waits for those who come: they still get it", () => {
+Deno.test("the only member with the state stays until the joiners have it", () => {
   const world = World.begin(1, 3);
   const first = world.peers[0]!;
   world.delayOf = () => 1; // So they all come at the same moment.

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { World } from "./members_world.ts";
 
-Deno.test("if all leave at the same moment, none is left over", () => {
+Deno.test("if all members leave at the same moment, none remains", () => {
   const world = World.begin(4, 0);
   assert.ok(world.until(() => world.peers.every(({ group }) => group.ready)));
   for (const { group } of world.peers) group.leave();
   assert.ok(world.until(() => world.peers.every(({ group }) => group.left), 1000));
 });
 
-Deno.test("who is alone in its group can leave, though nothing else is due", () => {
+Deno.test("a lone member can leave, although nothing else is due", () => {
   const world = World.begin(1, 2);
   world.pass(1000);
   const { group } = world.peers[0]!;
@@ -16,7 +16,7 @@ Deno.test("who is alone in its group can leave, though nothing else is due", () 
   assert.ok(world.until(() => group.left, 1000));
 });
 
-Deno.test("who leaves as soon as it has come isn't let in again", () => {
+Deno.test("a member that leaves right after joining isn't admitted again", () => {
   const world = World.begin(2, 0);
   const third = world.add();
   third.group.join(world.peers.map(({ self }) => self));
@@ -35,7 +35,7 @@ Deno.test("who leaves as soon as it has come isn't let in again", () => {
   assert.deepEqual(views, [2, 3, 2]);
 });
 
-Deno.test("a group that has lost most members for good knows that it can't go on", () => {
+Deno.test("a group whose majority is dead knows that it can't continue", () => {
   const world = World.begin(5, 0);
   assert.ok(world.until(() => world.peers.every(({ group }) => group.ready)));
   const [{ group }, ...others] = world.peers as [World["peers"][0], ...World["peers"]];

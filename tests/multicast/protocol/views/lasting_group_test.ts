@@ -1,14 +1,10 @@
-/**
- * What others stumbled over: one scenario for each row of their reports, in virtual time.
- *
- * @module
- */
+/** Failure scenarios reported for other group communication systems, in virtual time. */
 
 import assert from "node:assert/strict";
 import { ORDERS } from "../../../../src/core/protocol/process.ts";
 import { World } from "./members_world.ts";
 
-/** The orders in which a group can outlive its members. */
+/** The orders that support view changes. */
 const VIEW_SYNC_ORDERS = ORDERS.filter((order) => order !== "none");
 const TOTAL = ["lamport", "sequencer"];
 
@@ -76,7 +72,7 @@ for (const order of VIEW_SYNC_ORDERS) {
   });
 }
 
-Deno.test("a coordinator is killed between stopping the others and deciding: another one ends it", () => {
+Deno.test("a coordinator is killed between freezing the others and deciding: another one takes over", () => {
   const world = World.begin(5, 300);
   world.at(200, () => world.kill(4));
   let proposals = 0;
@@ -93,7 +89,7 @@ Deno.test("a coordinator is killed between stopping the others and deciding: ano
   assert.deepEqual(world.peers[1]!.members, [1, 2, 3]);
 });
 
-Deno.test("a coordinator is killed when one member has begun the next view: all begin the same", () => {
+Deno.test("a coordinator is killed when one member has installed the next view: all install the same", () => {
   const world = World.begin(5, 300);
   world.at(200, () => world.kill(4));
   let events = 0;
@@ -167,7 +163,7 @@ Deno.test("crashed and joined again, fifty times: the fiftieth joins as quickly 
   assert.ok(Math.max(...joins.slice(-10)) <= 1.5 * Math.max(...joins.slice(0, 10)), joins.join());
 });
 
-Deno.test("a slow member restarts again and again: the others deliver on", () => {
+Deno.test("a slow member restarts repeatedly: the others keep delivering", () => {
   const world = World.begin(4, 700);
   for (const peer of world.peers) peer.intervalMs = 80;
   let slow = 3;
@@ -206,7 +202,7 @@ Deno.test("one link of three is cut: a majority goes on, and stays as it is", ()
   checkLogs(world);
 });
 
-Deno.test("two who can't hear each other miss a third one: one of them soon lets the other go on", () => {
+Deno.test("two members that can't reach each other suspect a third: one soon yields to the other", () => {
   const world = World.begin(5, 300);
   for (const peer of world.peers) peer.intervalMs = 40;
   world.at(200, () => {
@@ -219,7 +215,7 @@ Deno.test("two who can't hear each other miss a third one: one of them soon lets
   checkLogs(world);
 });
 
-Deno.test("of two members, one stops when the other is silent, and goes on when it has ended", () => {
+Deno.test("of two members, one blocks when the other is silent, and continues when it is dead", () => {
   const world = World.begin(2, 500);
   world.at(100, () => world.kill(1));
   const one = world.peers[0]!;

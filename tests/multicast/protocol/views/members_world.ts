@@ -1,8 +1,6 @@
 /**
- * Groups that outlive their members, in virtual time: the real protocol and the real codecs, a network
- * and processes that do what the test says.
- *
- * @module
+ * View-synchronous groups in virtual time, with the real protocol and codecs. The test controls the
+ * network and the processes.
  */
 
 import { DueQueue } from "../../../../src/core/protocol/due_queue.ts";
@@ -35,7 +33,7 @@ export class Peer implements LastingOutbox {
   readonly group: LastingGroup;
   /** Its application: what it has delivered, as `2:7` for message 7 of process 2. */
   log: string[] = [];
-  /** How much of the log came with a state, at the last time. */
+  /** The length of the log that the last state transfer brought. */
   restored = -1;
   readonly told: (GroupNews & { readonly at: Millis })[] = [];
   isAlive = true;
@@ -130,7 +128,7 @@ export class Peer implements LastingOutbox {
 
 type Happening = { readonly to: Peer; readonly bytes: Uint8Array } | (() => void);
 
-/** What the network does with a message about views, or with a frame. */
+/** The network's treatment of a membership message or a frame. */
 export type Fate = (from: Peer, to: Peer, message: ViewMessage | null) => boolean;
 
 export class World {
@@ -192,7 +190,7 @@ export class World {
     this.#queue.push(this.now + this.delayOf(from, to), { to, bytes });
   }
 
-  /** Goes on until `condition` holds; false if `limitMs` pass before. */
+  /** Runs until `condition` holds. Returns false if `limitMs` pass first. */
   until(condition: () => boolean, limitMs: Millis = 30_000): boolean {
     const end = this.now + limitMs;
     while (!condition()) {
@@ -213,7 +211,9 @@ export class World {
     this.until(() => false, ms);
   }
 
-  /** Whether all who live are in one view, have multicast everything and have one log. */
+  /**
+   * Whether all live processes are in one view, have multicast everything, and have the same log.
+   */
   get isSettled(): boolean {
     const [first, ...others] = this.alive;
     return first !== undefined &&
@@ -223,7 +223,7 @@ export class World {
       first.log.length === this.alive[0]!.group.deliveredCount && this.isQuiet;
   }
 
-  /** Whether nobody has anything of its own on the way. */
+  /** Whether no process has own messages in flight. */
   get isQuiet(): boolean {
     return this.alive.every((peer) => {
       const own = peer.log.filter((name) => name.startsWith(`${peer.id}:`)).length;

@@ -7,7 +7,7 @@ import { World } from "./members_world.ts";
 
 for (const size of [3, 5, 9]) {
   for (const deaf of [0, size - 1]) {
-    Deno.test(`${size} members: ${deaf} is heard, but hears nobody: the others soon go on`, () => {
+    Deno.test(`${size} members: ${deaf} can send but not receive: the others soon continue`, () => {
       const world = World.begin(size, 300);
       for (const peer of world.peers) peer.intervalMs = 40;
       world.at(200, () => world.passes = (_, to) => to.id !== deaf);
@@ -40,7 +40,7 @@ for (const [from, to] of [[0, 1], [1, 0], [2, 3]] as const) {
 
 for (const order of ORDERS) {
   if (order === "none") continue;
-  Deno.test(`${order}: of five, two don't watch each other, and one doesn't hear the other`, () => {
+  Deno.test(`${order}: of five, two don't monitor each other, and one doesn't hear the other`, () => {
     for (const [from, to] of [[0, 4], [1, 0], [2, 1], [4, 3]] as const) {
       const world = World.begin(5, 200, order);
       for (const peer of world.peers) peer.intervalMs = 40;
@@ -54,7 +54,7 @@ for (const order of ORDERS) {
   });
 }
 
-Deno.test("a path that becomes longer, and uneven, is soon known again", () => {
+Deno.test("a path that becomes slower and jittery is soon measured again", () => {
   const world = World.begin(3, 1000);
   for (const peer of world.peers) peer.intervalMs = 100;
   world.pass(5000);

@@ -1,8 +1,6 @@
 /**
- * The agreement on what follows a view, by itself: many members try to end it at the same time, and
- * messages get lost, come twice, late and in any order. In whole groups that seldom coincides.
- *
- * @module
+ * The view change on its own: many members coordinate at the same time, and messages are lost,
+ * duplicated, delayed and reordered. In whole groups these rarely coincide.
  */
 
 import assert from "node:assert/strict";
@@ -18,7 +16,7 @@ interface Message {
   readonly news: ViewNews;
 }
 
-/** Lets the members of a view try to end it. Returns what each has decided who has. */
+/** Lets the members of a view coordinate, and returns their decisions. */
 function agree(random: Random): number[] {
   const size = random.chance(0.7) ? 3 : 5;
   const members = Array.from({ length: size }, (_, id) => (
@@ -31,7 +29,7 @@ function agree(random: Random): number[] {
   /** By ballot. */
   const proposals = new Map<number, number>();
   const acceptors = new Map<number, Set<ProcessId>>();
-  /** Whom each member can't hear at the moment: always a minority. */
+  /** The members that each one can't reach at the moment: always a minority. */
   const unheard: ProcessId[][] = members.map(() => []);
   const viewChanges = members.map((_, self) => {
     const context: ConstructorParameters<typeof Succession>[2] = {

@@ -1,8 +1,4 @@
-/**
- * Most members die at once, and those who are left go on.
- *
- * @module
- */
+/** A majority dies at once, and the survivors continue. */
 
 import assert from "node:assert/strict";
 import { Random } from "../../../../src/core/protocol/random.ts";
@@ -31,7 +27,7 @@ Deno.test("whichever members die, the survivors continue with all that the dead 
   }
 });
 
-Deno.test("as long as one of them may only be cut off, they wait", () => {
+Deno.test("the survivors wait as long as one member may only be cut off", () => {
   const world = World.begin(5, 0, "lamport", true);
   assert.ok(world.until(() => world.peers.every(({ group }) => group.ready)));
   const [first, , ...others] = world.peers;

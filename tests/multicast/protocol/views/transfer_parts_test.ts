@@ -25,7 +25,7 @@ Deno.test("a segment of each kind is read as it was written", () => {
   assert.deepEqual([...partsOfSegments(segments)].map((part) => readSegment(part, SIZE)), segments);
 });
 
-Deno.test("a segment that is cut off, or can't be of its kind, is none", () => {
+Deno.test("a segment that is truncated or invalid for its kind is rejected", () => {
   const [whole] = partsOfSegments([{ sender: 1, seq: 1, kind: 0, payload: new Uint8Array(0) }]);
   for (let length = 0; length < whole!.length; length++) {
     assert.equal(readSegment(whole!.subarray(0, length), SIZE), null, `${length} bytes`);
@@ -43,7 +43,7 @@ Deno.test("a segment that is cut off, or can't be of its kind, is none", () => {
   }
 });
 
-Deno.test("of a state that is cut off, nothing is read that isn't there", () => {
+Deno.test("a truncated state yields only the entries that are complete", () => {
   const state = { delivered: new Map([[7, 3], [8, 4]]), application: new Uint8Array(0) };
   const [positions] = partsOfState(state);
   assert.deepEqual(readState([positions!]), state);
