@@ -293,13 +293,13 @@ Deno.test("a missing sender's messages are not said to be invented", () => {
   }
 });
 
-Deno.test("a log that lacks its end proves what it has, and rules nothing out", () => {
+Deno.test("a truncated log proves what it has, and rules nothing out", () => {
   const begun = { ...runOf(["m1 m2 0:1 0:2", "0:1"], [1]), cut: new Set([1]) };
   const { verdicts } = judge(begun);
   for (const property of promised("lamport")) {
     assert.equal(verdicts[property].outcome, "inconclusive", property);
   }
-  assert.equal(verdicts.total.reason, "process 1's log lacks its end");
+  assert.equal(verdicts.total.reason, "process 1's log is truncated");
   const gap = { ...runOf(["m1 m2 0:1 0:2", "0:2"], [1]), cut: new Set([1]) };
   assert.equal(judge(gap).verdicts.fifo.outcome, "violated");
 });
