@@ -466,8 +466,8 @@ export class ParticipantHost {
     this.#options.onEvent({ type: "warning", reason });
   }
 
-  #update({ remarks, gaps }: LogUpdate): void {
-    this.#log.remark(remarks);
+  #update({ remarks: markers, gaps }: LogUpdate): void {
+    this.#log.remark(markers);
     for (const gap of gaps) this.#options.onEvent({ type: "gap", gap });
   }
 

@@ -402,12 +402,12 @@ export class Coordinator {
       PERSISTENT_LANDMARKS.silentDropped.pass();
       this.#links.reopen(member, "silent", now);
     }
-    const { lostSince, cursor, record } = member;
-    if (lostSince !== null && at - lostSince > this.#offlineTimeoutMs) {
+    const { lostSince: suspectedSince, cursor, record } = member;
+    if (suspectedSince !== null && at - suspectedSince > this.#offlineTimeoutMs) {
       PERSISTENT_LANDMARKS.gaveUp.pass();
-      this.#roster.save(member, { state: "offline", offlineSince: lostSince });
-    } else if (cursor > record!.cursor || lostSince !== record!.offlineSince) {
-      this.#roster.save(member, { offlineSince: lostSince });
+      this.#roster.save(member, { state: "offline", offlineSince: suspectedSince });
+    } else if (cursor > record!.cursor || suspectedSince !== record!.offlineSince) {
+      this.#roster.save(member, { offlineSince: suspectedSince });
     }
   }
 

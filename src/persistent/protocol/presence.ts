@@ -69,8 +69,8 @@ export class Presence {
   }
 
   /** Whether the member's process appears to be alive and reachable. */
-  isAlive({ record, aliveAt, lostSince }: Member, now: Millis): boolean {
-    return record!.state === "online" && lostSince === null && now - aliveAt <= this.silenceMs;
+  isAlive({ record, aliveAt, lostSince: suspectedSince }: Member, now: Millis): boolean {
+    return record!.state === "online" && suspectedSince === null && now - aliveAt <= this.silenceMs;
   }
 
   /** Marks a member as suspected, as of its last heartbeat. */

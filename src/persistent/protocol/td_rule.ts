@@ -53,10 +53,10 @@ export function prunable(
   const now = log.lastAt;
   let upTo = log.lastSeq;
   let expiredUpTo: number | null = null;
-  for (const { record, cursor, isGone } of members) {
+  for (const { record, cursor, isGone: hasExited } of members) {
     if (record === null || cursor >= upTo) continue;
     const { state, offlineSince } = record;
-    const isOffline = state === "offline" || isGone && offlineSince !== null;
+    const isOffline = state === "offline" || hasExited && offlineSince !== null;
     const isTooLate = isOffline && now - offlineSince! > tdMs;
     if (isTooLate) expiredUpTo ??= ages.firstSince(now - Math.floor(tdMs)) - 1;
     upTo = Math.min(upTo, isTooLate ? Math.max(cursor, expiredUpTo!) : cursor);

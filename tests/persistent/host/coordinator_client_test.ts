@@ -189,11 +189,11 @@ function nowhere(): Address {
 }
 
 /** Both ways to ask, each with a function that ends it. */
-function askers(addresses: readonly Address[], patienceMs: number) {
+function askers(addresses: readonly Address[], timeoutMs: number) {
   const client = new CoordinatorClient(addresses);
-  const stream = new RequestStream(addresses, { patienceMs });
+  const stream = new RequestStream(addresses, { patienceMs: timeoutMs });
   return [
-    { ask: (request: Request) => client.ask(request, { patienceMs }), close: () => {} },
+    { ask: (request: Request) => client.ask(request, { patienceMs: timeoutMs }), close: () => {} },
     { ask: (request: Request) => stream.send(request), close: () => stream.close() },
   ];
 }

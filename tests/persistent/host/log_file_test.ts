@@ -47,13 +47,13 @@ function numbersIn(path: string): string {
   return lines.map((line) => /^\d+/.exec(line)?.[0]).filter(Boolean).join(" ");
 }
 
-async function openLog(folder: string, onTrouble: (reason: string) => void = assert.fail) {
+async function openLog(folder: string, onWarning: (reason: string) => void = assert.fail) {
   const log = await ParticipantLog.open(`${folder}/mia.log`, "mia");
   const reported: number[] = [];
   log.follow({
     onDurable() {},
     onLogged: (messages) => reported.push(...messages.map(({ seq }) => seq)),
-    onTrouble,
+    onTrouble: onWarning,
   });
   return { log, told: reported, path: `${folder}/mia.log` };
 }

@@ -218,7 +218,7 @@ export class EntryStream {
 
   /** Reads the messages that follow `after`, which must be less than `end.lastSeq`. */
   *messagesAfter(after: number, end: Mark): Task<Following> {
-    const isBeyond = (mark: Mark) => mark.lastSeq > after;
+    const isBeyond = (position: Mark) => position.lastSeq > after;
     // A member that is catching up usually needs the entries right after its last read.
     const previous = this.#endingWith(after);
     let entries = previous === undefined ? [] : yield* this.run(previous + 1, end.index);
@@ -253,8 +253,8 @@ export class EntryStream {
    * Finds by binary search the index from which all remaining entries satisfy `hasReached`. The
    * entry `last` must satisfy it.
    */
-  *find(hasReached: (mark: Mark) => boolean, last: number): Task<number> {
-    const before = this.#countWhile((mark) => !hasReached(mark));
+  *find(hasReached: (position: Mark) => boolean, last: number): Task<number> {
+    const before = this.#countWhile((position) => !hasReached(position));
     let low = this.#positions[before - 1]?.index ?? 0;
     let high = Math.min(last, this.#positions[before]?.index ?? last);
     for (;;) {
@@ -270,8 +270,8 @@ export class EntryStream {
 
   /** Returns the index of the latest known entry that ends with message `seq`, if any. */
   #endingWith(seq: number): number | undefined {
-    const mark = this.#positions[this.#countWhile(({ lastSeq }) => lastSeq <= seq) - 1];
-    return mark?.lastSeq === seq ? mark.index : undefined;
+    const position = this.#positions[this.#countWhile(({ lastSeq }) => lastSeq <= seq) - 1];
+    return position?.lastSeq === seq ? position.index : undefined;
   }
 
   /** Records the position of an entry that is in the stream. */
@@ -287,7 +287,7 @@ export class EntryStream {
   }
 
   /** Returns the number of leading positions that satisfy a predicate. */
-  #countWhile(predicate: (mark: Mark) => boolean): number {
+  #countWhile(predicate: (position: Mark) => boolean): number {
     let low = 0;
     let high = this.#positions.length;
     while (low < high) {

@@ -206,10 +206,10 @@ export class Replica {
   // --- pause detection
 
   #advance(now: Millis): void {
-    const { pulseMs, aloofMs } = this.#context.limits;
-    if (now - this.#now > 2 * pulseMs) {
+    const { pulseMs: pauseCheckMs, aloofMs: quarantineMs } = this.#context.limits;
+    if (now - this.#now > 2 * pauseCheckMs) {
       REPLICATION_LANDMARKS.wasStopped.pass();
-      this.#quarantinedUntil = now + aloofMs;
+      this.#quarantinedUntil = now + quarantineMs;
     }
     this.#now = now;
   }

@@ -161,10 +161,10 @@ export class ReplicatedLog implements MessageLog {
    * still the leader.
    */
   *write(time: Millis, isForced: boolean): Task<void> {
-    const { mark } = this.#ledger;
-    if (isForced || this.#batch.changes(mark)) {
+    const { mark: position } = this.#ledger;
+    if (isForced || this.#batch.changes(position)) {
       if (this.#batch.isLarge) REPLICATION_LANDMARKS.batchCut.pass();
-      const entries = this.#batch.entries(mark, this.#term, time);
+      const entries = this.#batch.entries(position, this.#term, time);
       this.#batch = new OpenBatch(this.#entryBytes);
       for (const entry of entries) yield* this.#space.append(entry);
     }
@@ -205,10 +205,10 @@ export class ReplicatedLog implements MessageLog {
 
   /** Fetches the messages after `after`, unless they are cached or pruned. */
   *load(after: number): Task<void> {
-    const { mark } = this.#ledger;
-    if (after < mark.prunedUpTo || after >= mark.lastSeq) return;
+    const { mark: position } = this.#ledger;
+    if (after < position.prunedUpTo || after >= position.lastSeq) return;
     if (this.#loaded.after(after, 1, 0) !== null) return;
-    const { messages, missing } = yield* this.#stream.messagesAfter(after, mark);
+    const { messages, missing } = yield* this.#stream.messagesAfter(after, position);
     if (missing === null) this.#loaded.add(messages);
     else this.#missing.push(missing);
   }
@@ -240,7 +240,7 @@ export class ReplicatedLog implements MessageLog {
     if (lastSeq === 0 || at > lastAt) return;
     let lookup = this.#lookups.find(({ from, to }) => from <= at && at <= to);
     if (lookup === undefined) {
-      const from = yield* this.#stream.find((mark) => mark.lastAt >= at, index);
+      const from = yield* this.#stream.find((position) => position.lastAt >= at, index);
       const entry = yield* this.#stream.next(from, index);
       if (entry === null) return; // The stream has lost its tail, so the next append will be refused.
       // A member that resumes here must be notified of lost messages that it would have received.

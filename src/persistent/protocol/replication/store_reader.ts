@@ -238,8 +238,8 @@ export class StoreReader {
   }
 
   #skipTo(entry: Entry): void {
-    const { mark, isComplete } = this.#ledger;
-    if (isComplete) this.#problems.push(describeMissing(mark.index + 1, entry.index - 1));
+    const { mark: position, isComplete } = this.#ledger;
+    if (isComplete) this.#problems.push(describeMissing(position.index + 1, entry.index - 1));
     this.#adoptWitnessBefore(entry);
     this.#hasSkipped = true;
   }
@@ -248,11 +248,11 @@ export class StoreReader {
    * Continues from the latest witness between the current position and this entry, if there is one.
    */
   #adoptWitnessBefore(entry: Entry): void {
-    const { mark } = this.#ledger;
+    const { mark: position } = this.#ledger;
     const witness = findLatest(
       this.#witnesses.filter((witness) =>
-        mark.index < witness.index && witness.index < entry.index &&
-        mark.time <= witness.time && witness.time <= entry.time
+        position.index < witness.index && witness.index < entry.index &&
+        position.time <= witness.time && witness.time <= entry.time
       ),
     );
     if (witness !== undefined) this.#adopt(witness);
@@ -391,8 +391,8 @@ export class StoreReader {
     if (loss !== null) recordRestore(log, name, loss, time);
     const snapshot = snapshotEntry({ ...state, store: store || name, history }, term, time);
     // The previous ledger has the answers, unless the store continues from an earlier state.
-    const { mark } = this.latestLedger;
-    const ledger = mark.answered <= state.answered ? this.latestLedger : this.#ledger;
+    const { mark: position } = this.latestLedger;
+    const ledger = position.answered <= state.answered ? this.latestLedger : this.#ledger;
     const lost = yield* this.#lostEntries(ledger);
     const entry = withCopies({ ...snapshot, leader }, lost);
     if (!(yield* this.stream.append(entry))) return false;

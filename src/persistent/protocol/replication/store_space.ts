@@ -185,8 +185,8 @@ export class StoreSpace {
   }
 
   #emptyEntry(): Entry {
-    const { mark, term } = this.#ledger;
-    return emptyEntry(mark, term, mark.time);
+    const { mark: position, term } = this.#ledger;
+    return emptyEntry(position, term, position.time);
   }
 
   // --- space for messages
@@ -310,9 +310,9 @@ export class StoreSpace {
     REPLICATION_LANDMARKS.compacted.pass();
     const ledger = this.#ledger;
     const { index, lastSeq, prunedUpTo } = ledger.mark;
-    const needed = yield* this.#stream.find((mark) => mark.lastSeq > prunedUpTo, index);
+    const needed = yield* this.#stream.find((position) => position.lastSeq > prunedUpTo, index);
     const unneeded: number[] = [];
-    let from = yield* this.#stream.find((mark) => mark.lastSeq >= lastSeq, index);
+    let from = yield* this.#stream.find((position) => position.lastSeq >= lastSeq, index);
     while (from <= index && unneeded.length < DELETIONS_MAX) {
       const entries = yield* this.#stream.run(from, index);
       for (const { index, term, leader, messages, padding } of entries) {
