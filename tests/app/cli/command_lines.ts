@@ -1,16 +1,14 @@
-/**
- * Command lines that a text shows, read as the program would read them.
- *
- * @module
- */
+/** Parses the command lines that appear in a text, as the program would. */
 
 import assert from "node:assert/strict";
 import { COMMANDS } from "../../../main.ts";
 import { parseOptions } from "../../../src/core/cli/parse_options.ts";
 import { findTopic } from "../../../src/app/cli/topics.ts";
 
-/** Checks that `line` is what the program takes: `mpcomm`, a command of one or two words, and options
- * that go together. */
+/**
+ * Checks that the program accepts `line`: `mpcomm`, a command of one or two words, and compatible
+ * options.
+ */
 export async function assertCommandLine(line: string): Promise<void> {
   const [program, ...words] = line.split(" ");
   assert.equal(program, "mpcomm", line);

@@ -6,7 +6,7 @@ import { runHere } from "../../core/cli/run_here.ts";
 import { writeExecutable } from "../../executable_file.ts";
 import { ioTest } from "../../permissions.ts";
 
-/** Words on the command line, the last one begun, and what may stand in its place. */
+/** A partial command line, and the completions of its last word. */
 const SUGGESTIONS: readonly (readonly [words: readonly string[], texts: readonly string[]])[] = [
   [[""], [
     "lab",
@@ -98,7 +98,7 @@ for (const shell of ["bash", "zsh", "fish"]) {
   });
 }
 
-ioTest("a process completes as the program does here", async () => {
+ioTest("a real process offers the same completions as the in-process program", async () => {
   const words = ["completion", "bash", "next", "--", "lab", "--order", "la"];
   const { code, stdout, stderr } = await runToEnd(words);
   assert.deepEqual({ code, stderr }, { code: 0, stderr: "" });
@@ -106,7 +106,7 @@ ioTest("a process completes as the program does here", async () => {
   assert.equal(stdout, (await runHere(words)).stdout);
 });
 
-ioTest("words that no script has written are refused", async () => {
+ioTest("arguments that don't come from the completion script are rejected", async () => {
   for (const words of ["zsh", "zsh --json", "next", "lab next"]) {
     const { code, stdout, stderr } = await runHere(["completion", "bash", ...words.split(" ")]);
     assert.deepEqual([code, stdout], [2, ""]);
@@ -115,7 +115,7 @@ ioTest("words that no script has written are refused", async () => {
   }
 });
 
-/** Command lines, and what may stand in place of their last words. */
+/** Command lines, and the completions of their last words. */
 const LINES: readonly (readonly [line: string, ...words: readonly string[]])[] = [
   ["mpcomm la", "lab"],
   ["mpcomm lab --he", "--help"],
@@ -129,8 +129,7 @@ const LINES: readonly (readonly [line: string, ...words: readonly string[]])[] =
   ["mpcomm lab --topology my-t", "my-topology.txt"],
 ];
 
-/** How each shell is asked; it prints the words, or what zsh makes of the line: what they all begin
- * with. */
+/** How to query each shell. It prints the completions, or in zsh their common prefix. */
 const SHELLS: Readonly<Record<string, string>> = {
   // Does what bash does when the user presses Tab.
   bash: `
@@ -207,7 +206,7 @@ for (const [shell, script] of Object.entries(SHELLS)) {
         );
         assert.deepEqual(completed.map((words) => words.split(" ").sort().join(" ")), expected);
       } finally {
-        await Deno.writeTextFile(`${folder}/asked`, ""); // Nobody asks any more.
+        await Deno.writeTextFile(`${folder}/asked`, ""); // No more queries will come.
         await answering;
         await Deno.remove(folder, { recursive: true });
       }
@@ -221,8 +220,10 @@ function commonBeginning([first = "", ...others]: readonly string[]): string {
   return first.slice(0, length);
 }
 
-/** A folder with files to complete, and an `mpcomm` that has this process answer: shells ask often, and
- * what a process would say is the same. */
+/**
+ * A folder with files to complete, and a stub `mpcomm` that forwards to this process. Shells query
+ * often, and a real process would answer the same.
+ */
 async function makeFolder(): Promise<string> {
   const folder = await Deno.makeTempDir({ prefix: "mpcomm-completion-" });
   const pipes = ["asked", "answer"].map((name) => `${folder}/${name}`);
@@ -237,7 +238,7 @@ async function makeFolder(): Promise<string> {
   return folder;
 }
 
-/** Answers that `mpcomm`, until it asks nothing. */
+/** Answers the stub's queries until they stop. */
 async function answer(folder: string): Promise<void> {
   for (;;) {
     const words = (await Deno.readTextFile(`${folder}/asked`)).split("\0").slice(0, -1);

@@ -15,12 +15,11 @@ import { quoteForShell } from "./program_folder.ts";
 import { writeExecutable } from "../../executable_file.ts";
 import { HAS_PERMISSIONS, ioTest, NO_PERMISSIONS } from "../../permissions.ts";
 
-/** Where they are. */
 export const EXAMPLES = new URL("../../../examples/", import.meta.url);
 
 const LAB_HERE = fileURLToPath(new URL("lab_here.ts", import.meta.url));
 
-/** What is run in one test file, so that these run beside each other. */
+/** The examples of each test file, so that the files run in parallel. */
 export const SHARES = {
   multicast: ["01_see_disorder", "02_total_order", "03_five_orders", "04_chat", "09_answer_first"],
   simulator: ["08_find_a_mistake", "12_epidemics", "13_pictures"],
@@ -43,13 +42,13 @@ const NEEDS: Readonly<Record<string, readonly string[]>> = {
   "17_replicated": ["/usr/sbin/nats-server"],
 };
 
-/** What the scripts end with, where it isn't 0. */
+/** The scripts' exit codes, where they aren't 0. */
 const EXIT_CODES: Readonly<Record<string, number>> = { "08_find_a_mistake": 3, "16_test": 3 };
 
 /** What differs from run to run in the examples. */
 export const VARIES: Varying = [
   ...MEASURED,
-  // How many messages get lost where nobody sends them again.
+  // The number of messages lost without retransmission.
   [/(?<=^rounds +)\d+(?=(?: +\d+){4}$)/, "most"],
   [/(?<=^lost +)[1-9]\d*(?=(?: +\d+){4}$)/, "some"],
   [/(?<=^Without coordination .* of )\d+(?= rounds: \d+ deliver(?:y is|ies are) missing)/, "most"],
@@ -60,7 +59,7 @@ export const VARIES: Varying = [
   // Fencing numbers.
   [/(?<=\bfence )\d+/g, "#"],
   [/(?<=^ada is refused: .* after )\d+/, "#"],
-  // When a program under test went wrong, and with which numbers.
+  // When a program under test failed, and with which numbers.
   [/(?<=^ben, echo: echo was violated: )n\d was asked to echo "Please echo [1-9]\d*", .*/, "..."],
   [/(?<=^Grading 6 tests, )\d+/, "#"],
   [/(?<=^ben, .* was violated: )n\d showed .*(?=, unless one is counted twice)/, "..."],
@@ -105,8 +104,11 @@ interface Outcome {
   readonly stderr: string;
 }
 
-/** The words that start the program for an example. Where that is nothing but a lab, its processes are
- * in the lab's own: they do the same, and tests/lab/cli/lab_test.ts has real ones. */
+/**
+ * The command that starts the program for an example. An example that only runs a lab keeps the
+ * lab's processes in one process: they behave the same, and tests/lab/cli/lab_test.ts covers real
+ * ones.
+ */
 function wordsFor(name: string): readonly string[] {
   const script = Deno.readTextFileSync(new URL(`${name}/run.sh`, EXAMPLES));
   const isLab = /^mpcomm lab /m.test(script);
@@ -140,7 +142,10 @@ async function runScript(name: string, isClosed: boolean): Promise<Outcome> {
   }
 }
 
-/** Makes tests of each example of a share: in an open group, and, where processes talk, in a closed one. */
+/**
+ * Declares tests for each example of a shard: in an open group and, if it uses the network, in a
+ * closed one.
+ */
 export function testExamples(share: keyof typeof SHARES): void {
   for (const name of SHARES[share]) {
     testExample(name, false);

@@ -1,8 +1,6 @@
 /**
- * The examples are complete, their scripts are sound, and what is compared of their outputs is what
- * matters.
- *
- * @module
+ * The examples are complete, their scripts are valid, and masking their output hides nothing
+ * important.
  */
 
 import assert from "node:assert/strict";
@@ -71,7 +69,7 @@ const CHANGES: readonly (readonly [example: string, from: RegExp, to: string])[]
   ["15_counter", /35$/m, "30"],
 ];
 
-ioTest("of an example's output nothing is masked that matters", () => {
+ioTest("masking an example's output hides nothing important", () => {
   for (const [name, from, to] of CHANGES) {
     const output = outputOf(name).trimEnd();
     const changed = output.replace(from, to);
@@ -93,7 +91,7 @@ function* scriptsBelow(folder: URL): Generator<string> {
 }
 
 ioTest(
-  "the shell takes each script of the examples",
+  "every example script has valid shell syntax",
   { ignore: Deno.build.os === "windows" },
   async () => {
     for (const script of scriptsBelow(EXAMPLES)) {
@@ -103,7 +101,7 @@ ioTest(
   },
 );
 
-/** Whether there is shellcheck; says so if not. */
+/** Whether shellcheck is installed; prints a note if not. */
 async function hasShellcheck(): Promise<boolean> {
   if (!HAS_PERMISSIONS) return false;
   try {

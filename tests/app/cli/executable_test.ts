@@ -34,7 +34,7 @@ ioTest("tests rebuild the executable if it is missing or older than a source", (
   assert.throws(build, /deno task compile failed/);
 });
 
-ioTest("the executable has what it takes to serve metrics", async () => {
+ioTest("the executable includes what it needs to serve metrics", async () => {
   const words = ["manager", "--listen", "127.0.0.1:0", "--json", "--metrics", "127.0.0.1:0"];
   await using manager = RunningProcess.start(words);
   await manager.event("listening");

@@ -16,8 +16,10 @@ import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 
-/** What is in the folder, beside `link.html`, which leads nowhere, and a run without events in `logs`.
- * In files and rows, `@` is the folder, TAKEN an address in use, and FREE one where nobody listens. */
+/**
+ * The folder's contents, besides the dangling link `link.html` and a run without events in `logs`.
+ * In files and rows, `@` is the folder, TAKEN an address in use, and FREE an unused one.
+ */
 const FILES: Readonly<Record<string, string>> = {
   "old.html": `${HTML_BEGINNING}old`,
   "notes.txt": "mine\n",
@@ -39,7 +41,7 @@ const PARTICIPANT = "participant --id a --coordinator FREE";
 const COMPARE = "compare --manager FREE --peers 1 --messages 1";
 const LONG = "x".repeat(300);
 
-/** The command line, what it must complain of, and its environment. */
+/** The command line, its expected error, and its environment. */
 const STARTS: readonly (readonly [string, RegExp, Readonly<Record<string, string>>?])[] = [
   ["manager --listen TAKEN --state @/state.json --fresh", /in use/],
   ["manager --listen FREE --metrics TAKEN --state @/state.json --fresh", /in use/],

@@ -27,7 +27,7 @@ function say(text: string): Deno.TcpListener {
   return listener;
 }
 
-ioTest("a client that finds something else at a port says what it is", async () => {
+ioTest("a client that finds another server at a port reports what it is", async () => {
   await using programs = new Programs();
   const { folder } = programs;
   const start = async (words: string, event = "listening") =>
@@ -72,7 +72,7 @@ ioTest("a client that finds something else at a port says what it is", async () 
   }
 });
 
-Deno.test("other servers are known by how they refuse a question", () => {
+Deno.test("other servers are identified by how they reject the probe", () => {
   const bytes = (text: string) => Uint8Array.from(text, (letter) => letter.charCodeAt(0));
   assert.equal(describeAnswer(bytes("<!DOCTYPE HTML>\n<html>")), "an HTTP server");
   assert.match(describeAnswer(bytes("\x15\x03\x01\0\x02\x02\x46"))!, /TLS/);

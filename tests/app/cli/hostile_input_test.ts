@@ -17,7 +17,7 @@ ioTest("hostile input at every port is counted and dropped, and the run holds", 
     group.peers.map(async (peer) => String((await peer.event("listening")).control)),
   );
   const servers = [group.address, ...controls];
-  // Connections that are opened and then left as they are, before and during the run.
+  // Connections that are opened and left idle, before and during the run.
   using held = new DisposableStack();
   for (const address of servers) held.use(await connect(address)).write(new Uint8Array([0, 0]));
 
@@ -44,7 +44,7 @@ ioTest("hostile input at every port is counted and dropped, and the run holds", 
   assert.ok(Number(dropped?.[1]) > 100, ending.stderr);
   assert.equal(ending.code, 0);
 
-  // All are there for the next run, with what was held still held.
+  // All peers are available for the next run, with the idle connections still open.
   await group.comparesCleanly(60, "--messages", "20", "--interval", "1-3ms", "--peers", "3");
   assert.equal(group.manager.members().length, 3);
   assert.ok(group.manager.counters.malformed >= 5, `${group.manager.counters.malformed}`);
@@ -64,8 +64,8 @@ ioTest("a group survives malformed messages from one of its own members", async 
   const comparing = group.compare("--messages", "300", "--interval", "2-6ms", "--timeout", "10s");
   await enough;
   tap.hold();
-  // Well-formed as they may be, they say what no process has said. Without authentication that may
-  // spoil the run, but no process may fall over it.
+  // These are well-formed but forged. Without authentication they may spoil the run, but no process
+  // may crash.
   await sendDatagrams(forged(tap.datagrams, new Random([11])), sockets);
   await tap.release();
   const ending = await comparing;
@@ -74,10 +74,10 @@ ioTest("a group survives malformed messages from one of its own members", async 
   await group.comparesCleanly(60, "--messages", "20", "--interval", "1-3ms", "--peers", "3");
 });
 
-/** A frame that announces more than comes. */
+/** A truncated frame. */
 const HALF_A_FRAME = new Uint8Array([0, 0, 1, 0, 0x81, 0xa4]);
 
-/** What no protocol ever sent. */
+/** Garbage. */
 function* junk(random: Random): Generator<Uint8Array> {
   yield new Uint8Array(0);
   for (const size of [1, 2, 3, 64, 1400, 65_507]) {
@@ -88,7 +88,7 @@ function* junk(random: Random): Generator<Uint8Array> {
   for (let i = 0; i < 200; i++) yield randomBytes(random.below(200), random);
 }
 
-/** True datagrams in which something is wrong that shows. */
+/** Real datagrams with a detectable corruption. */
 function* spoiled(datagrams: readonly Uint8Array[], random: Random): Generator<Uint8Array> {
   const [sample] = datagrams.slice(-1);
   for (let length = 0; length < sample!.length; length++) yield sample!.subarray(0, length);
@@ -101,11 +101,11 @@ function* spoiled(datagrams: readonly Uint8Array[], random: Random): Generator<U
       copy[at] = copy[at]! ^ (1 << random.below(7)) ^ 0x80;
       yield copy;
     }
-    yield datagram; // Again as it was: a duplicate.
+    yield datagram; // An unchanged duplicate.
   }
 }
 
-/** True datagrams with a few bytes changed anywhere. */
+/** Real datagrams with a few random bytes changed. */
 function* forged(datagrams: readonly Uint8Array[], random: Random): Generator<Uint8Array> {
   for (let i = 0; i < 1000; i++) {
     const copy = datagrams[random.below(datagrams.length)]!.slice();
@@ -116,7 +116,7 @@ function* forged(datagrams: readonly Uint8Array[], random: Random): Generator<Ui
   }
 }
 
-/** Byte streams that are no conversation, each on a connection of its own. */
+/** Invalid byte streams, each on its own connection. */
 async function sendStreams(address: string, random: Random): Promise<void> {
   const streams = [
     randomBytes(1000, random),
@@ -136,7 +136,7 @@ async function sendStreams(address: string, random: Random): Promise<void> {
   for (const stream of streams) {
     using connection = await connect(address);
     await connection.write(stream);
-    // We have no more to say, and it has nothing to wait for.
+    // Close our half, so that the server doesn't wait for more.
     await connection.closeWrite().catch(() => {});
     await readToEnd(connection);
   }

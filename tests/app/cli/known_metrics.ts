@@ -9,7 +9,6 @@ import { filesBelow } from "../../scripts/files_below.ts";
 
 const SOURCE = new URL("../../../src/", import.meta.url);
 
-/** Finds them. */
 export async function knownMetrics(): Promise<Metrics<never>> {
   const paths = [...await Array.fromAsync(filesBelow(SOURCE))];
   const found: Metrics<never>[] = [];

@@ -1,8 +1,6 @@
 /**
- * mpcomm with all processes of a lab in its own, for scripts that start nothing else. They do the same
- * over the same sockets, and start in a hundredth of the time.
- *
- * @module
+ * mpcomm with all of a lab's processes in one process, for scripts that start nothing else. They
+ * behave the same over the same sockets, and start in a hundredth of the time.
  */
 
 import { COMMANDS } from "../../../main.ts";

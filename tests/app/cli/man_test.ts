@@ -38,7 +38,7 @@ const INTERNAL = [
   "MPCOMM_TITLE",
 ];
 
-/** The text of a page as it was before it was written as one. */
+/** Converts a page's roff source back to plain text. */
 function unescaped(source: string): string {
   return source.replaceAll(/\\f[BIR]|\\&/g, "").replaceAll(
     /\\(?:\((..)|\[u([0-9A-F]+)\]|(.))/g,
@@ -57,7 +57,7 @@ ioTest("man prints the page", async () => {
     stdout,
     /^\.TH MPCOMM 1 "(?:\d{4}-\d\d-\d\d)?" "mpcomm \d\S*" "User Commands"\n\.SH NAME\n/,
   );
-  // That of the sources has no day.
+  // A page built from the sources has no date.
   const here = await runHere(["man"]);
   const json = await runHere(["man", "--json"]);
   assert.deepEqual(JSON.parse(json.stdout), { event: "man", page: here.stdout });
@@ -66,9 +66,16 @@ ioTest("man prints the page", async () => {
 ioTest("the page has all sections, all commands and all topics", () => {
   const titles = [...page.matchAll(/^\.SH (.*)$/gm)].map(([, title]) => title);
   assert.deepEqual(titles, [
-    ...["NAME", "SYNOPSIS", "DESCRIPTION", "COMMANDS", "COMMON OPTIONS"],
+    "NAME",
+    "SYNOPSIS",
+    "DESCRIPTION",
+    "COMMANDS",
+    "COMMON OPTIONS",
     ...Object.keys(TOPICS).map((name) => name.toUpperCase()),
-    ...["EXIT STATUS", "ENVIRONMENT", "FILES", "COPYRIGHT"],
+    "EXIT STATUS",
+    "ENVIRONMENT",
+    "FILES",
+    "COPYRIGHT",
   ]);
   const [, commands = ""] = /^\.SH COMMANDS\n([^]*?)^\.SH /m.exec(page) ?? [];
   const names = [...commands.matchAll(/^\.SS mpcomm (.*)$/gm)].map(([, name]) => name);
@@ -93,7 +100,7 @@ ioTest("the page has every option of every command", async () => {
   }
 });
 
-ioTest("every command line in the page is right", async () => {
+ioTest("every command line in the page is valid", async () => {
   const shown = [...page.matchAll(/^\.nf\n([^]*?)^\.fi$/gm)]
     .flatMap(([, block = ""]) => unescaped(block).split("\n"))
     .filter((line) => line.startsWith("mpcomm "));
@@ -141,7 +148,7 @@ Deno.test("no text becomes a request, and all can be copied", () => {
   assert.doesNotMatch(paragraph(long).slice(".PP\n".length), /^\./m);
 });
 
-Deno.test("what is typed is bold, what stands for something is slanted", () => {
+Deno.test("literals are bold, and placeholders are italic", () => {
   assert.equal(
     synopsis("mpcomm lab --order ORDER,... [ARG...]"),
     "\\fBmpcomm\\fR \\fBlab\\fR \\fB\\-\\-order\\fR \\fIORDER\\fR,... [\\fIARG\\fR...]",
@@ -175,7 +182,7 @@ for (
 }
 
 ioTest(
-  "man shows what was written, letter by letter",
+  "man renders the text unchanged",
   { ignore: !await has("man") },
   async () => {
     const { stdout } = await pipe("man", ["-l", "-"], page);
@@ -191,7 +198,7 @@ ioTest(
   },
 );
 
-/** Whether a formatter is there; `man` is meant to be that of man-db. */
+/** Whether a formatter is installed; `man` means that of man-db. */
 async function has(program: string): Promise<boolean> {
   try {
     const { stdout } = await new Deno.Command(program, { args: ["--version"] }).output();
@@ -201,7 +208,7 @@ async function has(program: string): Promise<boolean> {
   }
 }
 
-/** What a program makes of a text, on pages so wide that no line of an example is broken. */
+/** Formats a text on pages wide enough that no example wraps. */
 async function pipe(program: string, args: readonly string[], text: string) {
   const child = new Deno.Command(program, {
     args: [...args],

@@ -19,7 +19,7 @@ const METRICS = HAS_PERMISSIONS ? await knownMetrics() : {};
 /** What a program needs to serve metrics. */
 const SERVED = ["--json", "--metrics", "127.0.0.1:0"];
 
-ioTest("metrics have names as Prometheus wants them, and say what they are", () => {
+ioTest("metrics follow Prometheus's naming rules and have a description", () => {
   assert.ok(Object.keys(METRICS).length > 40);
   for (const [name, { type, help }] of Object.entries(METRICS)) {
     assert.match(name, /^(?:mpcomm|process)_[a-z]+(?:_[a-z]+)*$/);
@@ -170,7 +170,7 @@ ioTest("a port conflict is reported before anything else happens", async () => {
   await refuses(args, `mpcomm manager: ${line}`, 1);
 });
 
-ioTest("only what serves has metrics", async () => {
+ioTest("only long-running commands have metrics", async () => {
   const metrics = ["--metrics", "127.0.0.1:0"];
   await refuses(
     ["tokenring", "--machines", "m.txt", ...metrics, "status"],

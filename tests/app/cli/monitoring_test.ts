@@ -1,8 +1,6 @@
 /**
- * The dashboard and the alerts in examples/monitoring: what Prometheus' own tools say of them, and
- * whether a real Prometheus has an answer to each of their questions.
- *
- * @module
+ * The dashboard and the alerts in examples/monitoring: Prometheus's tools accept them, and a real
+ * Prometheus has data for each of their queries.
  */
 
 import assert from "node:assert/strict";
@@ -25,10 +23,10 @@ const isThere = await run("promtool", ["--version"]).then(() => true, () => fals
 /** Says in the list of tests why some are skipped. */
 const because = isThere ? "" : " (skipped: there is no Prometheus)";
 
-/** What Prometheus is asked, by the dashboard and by the rules. */
+/** The queries of the dashboard and the rules. */
 const QUESTIONS = [...dashboardQuestions(), ...ruleQuestions()];
 
-ioTest("the dashboard and the rules ask for metrics that there are", async () => {
+ioTest("the dashboard and the rules query only metrics that exist", async () => {
   const known = await knownMetrics();
   assert.ok(QUESTIONS.length > 30);
   for (const question of QUESTIONS) {
@@ -38,7 +36,7 @@ ioTest("the dashboard and the rules ask for metrics that there are", async () =>
   }
 });
 
-ioTest(`Prometheus' tools accept the rules, which notice what they should${because}`, {
+ioTest(`Prometheus's tools accept the rules, and the alerts fire when they should${because}`, {
   ignore: !isThere,
 }, async () => {
   const checks = [
@@ -52,7 +50,7 @@ ioTest(`Prometheus' tools accept the rules, which notice what they should${becau
   }
 });
 
-ioTest(`Prometheus has an answer to each question of the dashboard${because}`, {
+ioTest(`Prometheus has data for each query of the dashboard${because}`, {
   ignore: !isThere,
 }, async () => {
   await using programs = new AsyncDisposableStack();
@@ -75,7 +73,9 @@ ioTest(`Prometheus has an answer to each question of the dashboard${because}`, {
       `--storage.tsdb.path=${folder}/data`,
       `--web.listen-address=${address}`,
     ],
-    ...{ stdin: "null", stdout: "null", stderr: "null" },
+    stdin: "null",
+    stdout: "null",
+    stderr: "null",
   }).spawn();
   programs.defer(async () => {
     prometheus.kill();
@@ -127,7 +127,7 @@ async function startAll(programs: AsyncDisposableStack): Promise<string[]> {
   return events.map(({ url }) => new URL(String(url)).host);
 }
 
-/** How long to wait before the same question is asked again: Prometheus looks once a second. */
+/** The delay before repeating a query; Prometheus scrapes once a second. */
 const ASK_AGAIN_MS = 250;
 
 /** Resolves when Prometheus has an answer. */
@@ -150,8 +150,11 @@ async function run(
   input = "",
 ): Promise<{ readonly code: number; readonly text: string }> {
   const child = new Deno.Command(command, {
-    ...{ args: [...args], cwd: FOLDER },
-    ...{ stdin: "piped", stdout: "piped", stderr: "piped" },
+    args: [...args],
+    cwd: FOLDER,
+    stdin: "piped",
+    stdout: "piped",
+    stderr: "piped",
   }).spawn();
   const writer = child.stdin.getWriter();
   await writer.write(new TextEncoder().encode(input));

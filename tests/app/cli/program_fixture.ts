@@ -1,8 +1,4 @@
-/**
- * A program with commands that end in each way in which a command can end.
- *
- * @module
- */
+/** A program with one command for each way of exiting. */
 
 import { setImmediate } from "node:timers";
 import type { Command, CommandTable } from "../../../src/core/cli/command.ts";
@@ -31,7 +27,6 @@ const ENDS: Readonly<Record<string, Command["run"]>> = {
   },
 };
 
-/** Its commands. */
 export const TABLE: CommandTable = Object.fromEntries(
   Object.entries(ENDS).map(([name, run]) => [name, {
     brief: name,

@@ -7,12 +7,12 @@
 import { mpcommWords } from "../../core/cli/mpcomm.ts";
 import { writeExecutable } from "../../executable_file.ts";
 
-/** A folder for the PATH, which goes away when it is no longer needed. */
+/** A folder for the PATH, which is removed on disposal. */
 export class ProgramFolder implements AsyncDisposable {
   /** Its absolute path. */
   readonly path: string;
 
-  /** Makes one with an `mpcomm`, and a `deno` that runs other programs beside it. */
+  /** Creates the folder with an `mpcomm`, and a `deno` for running other programs. */
   static async create(): Promise<ProgramFolder> {
     const path = await Deno.makeTempDir({ prefix: "mpcomm-programs-" });
     const folder = new ProgramFolder(path);
@@ -31,18 +31,17 @@ export class ProgramFolder implements AsyncDisposable {
     writeExecutable(`${this.path}/${name}`, `#!/bin/sh\n${script}\n`);
   }
 
-  /** What a PATH begins with it. */
+  /** A PATH that starts with this folder. */
   get searchPath(): string {
     return `${this.path}:${Deno.env.get("PATH")}`;
   }
 
-  /** Takes it away. */
   async [Symbol.asyncDispose](): Promise<void> {
     await Deno.remove(this.path, { recursive: true });
   }
 }
 
-/** A word as `sh` reads it, whatever is in it. */
+/** Quotes a word for `sh`. */
 export function quoteForShell(word: string): string {
   return `'${word.replaceAll("'", `'\\''`)}'`;
 }

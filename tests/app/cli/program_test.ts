@@ -25,7 +25,7 @@ async function end(args: string, env: Record<string, string> = {}) {
   return { code, stdout: decoder.decode(stdout), stderr: decoder.decode(stderr) };
 }
 
-ioTest("a command's code is the program's", async () => {
+ioTest("the program exits with the command's code", async () => {
   assert.deepEqual(await end("violated"), { code: 3, stdout: "violated\n", stderr: "" });
 });
 
@@ -43,7 +43,7 @@ ioTest("every error is one line without a stack", async () => {
   }
 });
 
-ioTest("so is one that is thrown where nobody waits for it, and it ends the program", async () => {
+ioTest("an uncaught error is one line too, and exits the program", async () => {
   const stderr = "mpcomm: Rejected where nobody waits\n";
   assert.deepEqual(await end("rejection"), { code: 1, stdout: "", stderr });
 });
@@ -64,7 +64,7 @@ ioTest("with --log-format json every error is a record, wherever it comes from",
   }
 });
 
-ioTest("who debugs sees the stack as well", async () => {
+ioTest("MPCOMM_DEBUG adds the stack trace", async () => {
   const { code, stdout, stderr } = await end("callback", { MPCOMM_DEBUG: "1" });
   assert.deepEqual({ code, stdout }, { code: 1, stdout: "" });
   assert.match(stderr, /^mpcomm: Thrown in a callback\nError: Thrown in a callback\n {4}at /);

@@ -10,7 +10,7 @@ import { FakeStreams } from "../../core/cli/fake_streams.ts";
 import { inFolder } from "../../core/cli/reports.ts";
 import { ioTest } from "../../permissions.ts";
 
-/** Runs the command in this process; returns its events and its sentences. */
+/** Runs the command in this process, and returns its events and its text. */
 async function report(options: Pick<ReportOptions, "dir"> & Partial<ReportOptions>) {
   const streams = new FakeStreams();
   const terminal = new Terminal({ command: "mpcomm report", json: true, streams });
@@ -20,7 +20,7 @@ async function report(options: Pick<ReportOptions, "dir"> & Partial<ReportOption
   return { events, said: streams.err.trim().split("\n") };
 }
 
-/** Keeps a run of one process with so many messages: two events each. */
+/** Saves a run of one process with the given number of messages, two events each. */
 async function writeMessages(folder: string, order: Order, messages: number): Promise<void> {
   const journal = new Journal(0);
   for (let seq = 1; seq <= messages; seq++) {
@@ -32,7 +32,7 @@ async function writeMessages(folder: string, order: Order, messages: number): Pr
 }
 
 ioTest(
-  "a file that is only tried out is gone afterwards, and one that is there stays",
+  "checking that a file is writable leaves no new file and keeps an existing one",
   () =>
     inFolder(async (folder) => {
       await refuseUnwritableFile(`${folder}/new.html`);

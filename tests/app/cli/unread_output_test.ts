@@ -14,7 +14,7 @@ import { ioTest } from "../../permissions.ts";
 
 const TEXTS = Array.from({ length: 30 }, (_, i) => `line ${i}`);
 
-ioTest("chat: the others read on", async () => {
+ioTest("chat: the others keep receiving", async () => {
   await using chats = Chats.of("alice", "bob", "carol");
   const reading = Promise.withResolvers<void>();
   const bob = chats.runUnread(chats.words("bob", "--json"), reading.promise);
@@ -30,26 +30,29 @@ ioTest("chat: the others read on", async () => {
 /** Reads the first line of a process, and the rest once the test writes to the pipe `$GO`. */
 const LATE_READER = '"$@" | { read -r line; echo "$line"; read -r go <"$GO"; cat; }';
 
-ioTest("a process whose pipe is full takes part, and writes all before it ends", async () => {
-  await using chats = Chats.of("alice", "bob", "carol");
-  const go = `${chats.folder}/go`;
-  assert.ok((await new Deno.Command("mkfifo", { args: [go] }).output()).success);
-  const bob = chats.runProcess(chats.words("bob", "--json"), {
-    prefix: ["sh", "-c", LATE_READER, "sh"],
-    env: { GO: go, MPCOMM_LAB: "1" }, // So it ends with this test, whatever happens.
-  });
-  await bob.event("listening");
-  const [alice, carol] = [chats.start("alice"), chats.start("carol")];
-  const long = TEXTS.slice(0, 10).map((text) => text.padEnd(60_000, "."));
-  for (const text of long) await alice.type(`${text}\n`);
-  await delivered(carol, "alice", long.at(-1)!);
-  assert.equal(bob.events("deliver").length, 0);
-  await bob.type("that is all\n/quit\n");
-  await inViewOf(carol, "alice", "carol");
-  await Deno.writeTextFile(go, "go\n");
-  await bob.end();
-  assert.deepEqual(linesOf(bob), linesOf(carol));
-});
+ioTest(
+  "a process whose pipe is full keeps taking part, and writes everything before it exits",
+  async () => {
+    await using chats = Chats.of("alice", "bob", "carol");
+    const go = `${chats.folder}/go`;
+    assert.ok((await new Deno.Command("mkfifo", { args: [go] }).output()).success);
+    const bob = chats.runProcess(chats.words("bob", "--json"), {
+      prefix: ["sh", "-c", LATE_READER, "sh"],
+      env: { GO: go, MPCOMM_LAB: "1" }, // So it ends with this test, whatever happens.
+    });
+    await bob.event("listening");
+    const [alice, carol] = [chats.start("alice"), chats.start("carol")];
+    const long = TEXTS.slice(0, 10).map((text) => text.padEnd(60_000, "."));
+    for (const text of long) await alice.type(`${text}\n`);
+    await delivered(carol, "alice", long.at(-1)!);
+    assert.equal(bob.events("deliver").length, 0);
+    await bob.type("that is all\n/quit\n");
+    await inViewOf(carol, "alice", "carol");
+    await Deno.writeTextFile(go, "go\n");
+    await bob.end();
+    assert.deepEqual(linesOf(bob), linesOf(carol));
+  },
+);
 
 ioTest("coordinator and participant: messages are stored, delivered and logged", async () => {
   await using programs = new Programs();
@@ -95,7 +98,7 @@ ioTest("tokenring: the token goes around", async () => {
   await ben.event("token");
 });
 
-ioTest("gossip: a rumor spreads by way of it", async () => {
+ioTest("gossip: a rumor spreads through it", async () => {
   await using nodes = Gossips.of("ada", "ben", "cem");
   const reading = Promise.withResolvers<void>();
   const ada = nodes.start("ada");
@@ -109,7 +112,7 @@ ioTest("gossip: a rumor spreads by way of it", async () => {
   await hears(ben, "hello");
 });
 
-ioTest("manager, peer and compare: the run comes to its end, and the next one too", async () => {
+ioTest("manager, peer and compare: the run completes, and so does the next one", async () => {
   await using programs = new Programs();
   const reading = Promise.withResolvers<void>();
   const place = `127.0.0.1:${freePort()}`;

@@ -3,7 +3,7 @@ import { assertRefused, runToEnd } from "../../core/cli/processes.ts";
 import { refuses } from "../../core/cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 
-/** What is typed after `mpcomm`, and the line that says what is wrong with it. */
+/** The arguments after `mpcomm`, and the expected error. */
 const WRONG: Readonly<Record<string, string>> = {
   "labb": 'mpcomm: unknown command "labb" (did you mean "lab"?)',
   "constructor": "mpcomm: unknown command \"constructor\" (see 'mpcomm --help')",
@@ -86,7 +86,7 @@ const WRONG: Readonly<Record<string, string>> = {
     'mpcomm completion: SHELL: No completion is available for "tcsh": use bash, zsh or fish',
 };
 
-ioTest("wrong usage is said in exactly one line on stderr, with exit code 2", async () => {
+ioTest("a usage error is exactly one line on stderr, with exit code 2", async () => {
   for (const [words, line] of Object.entries(WRONG)) {
     await refuses(words.split(" "), line);
   }
@@ -94,17 +94,17 @@ ioTest("wrong usage is said in exactly one line on stderr, with exit code 2", as
   await refuses([], line);
 });
 
-ioTest("the executable says it in the same way", async () => {
+ioTest("the executable prints the same usage errors", async () => {
   const [words, line] = Object.entries(WRONG).at(-1)!;
   assertRefused(await runToEnd(words.split(" ")), 2, line);
 });
 
-ioTest("wrong usage is said in the same line where JSON is wanted", async () => {
+ioTest("usage errors are the same with --json", async () => {
   const line = 'mpcomm lab: --peers: expected a whole number from 1 to 100, got "x"';
   await refuses(["lab", "--json", "--quiet", "--peers", "x"], line);
 });
 
-ioTest("who debugs sees the stack of an error as well", async () => {
+ioTest("MPCOMM_DEBUG adds the stack trace to a usage error", async () => {
   const { code, stderr } = await runToEnd(["lab", "--peers", "x"], { env: { MPCOMM_DEBUG: "1" } });
   assert.equal(code, 2);
   assert.match(stderr, /^mpcomm lab: --peers: .*\nUsageError: .*\n {4}at /);

@@ -1,8 +1,4 @@
-/**
- * Files of nodes that every command refuses that reads one.
- *
- * @module
- */
+/** Members files that every command must reject. */
 
 import assert from "node:assert/strict";
 import { assertRefused } from "./processes.ts";
@@ -10,7 +6,7 @@ import { runHere } from "./run_here.ts";
 
 const UTF_8 = new TextEncoder();
 
-/** What is in a file, and what is said of it after its name. */
+/** A file's contents, and the expected error after its name. */
 const BAD: readonly (readonly [content: string | Uint8Array<ArrayBuffer>, complaint: string])[] = [
   ["a 127.0.0.1:7001\nb\n", ':2: expected NAME HOST:PORT, found "b"'],
   ["a 127.0.0.1:7001 x\n", ':1: expected HOST:PORT, got "127.0.0.1:7001 x"'],

@@ -35,7 +35,7 @@ Deno.test("A missing, forbidden or malformed file is wrong usage", () => {
   }
 });
 
-Deno.test("The message begins with the place, and the cause is kept", () => {
+Deno.test("The message starts with the prefix, and the cause is kept", () => {
   const cause = systemError("ENOSPC");
   assert.equal(inputError(cause).message, "It failed");
   assert.equal(inputError(cause, "--log").message, "--log: It failed");

@@ -2,13 +2,13 @@ import type { Streams } from "../../../src/core/cli/terminal/streams.ts";
 import { News } from "../../news.ts";
 import type { PrintedEvent } from "./processes.ts";
 
-/** Streams that keep what is written, in the sequence in which it is written. */
+/** Streams that record their output in order. */
 export class FakeStreams implements Streams {
   /** What was written to stdout. */
   out = "";
   /** What was written to stderr. */
   err = "";
-  /** What a person would see if both are the same terminal. */
+  /** The output of both streams, as on one terminal. */
   screen = "";
   readonly #changed = new News(() => `There is:\n${this.screen}`);
   readonly stdin: Streams["stdin"];
@@ -45,13 +45,14 @@ export class FakeStreams implements Streams {
     return this.out.split("\n").filter((line) => line !== "").map((line) => JSON.parse(line));
   }
 
-  /** Lets those who wait look again, as whatever is written does. */
+  /** Wakes up waiting callers, as a write does. */
   touch(): void {
     this.#changed.tell();
   }
 
-  /** Resolves when this holds of what is written. It never looks in the middle of what is written at
-   * once. */
+  /**
+   * Resolves when the output satisfies the condition. It is never checked in the middle of a write.
+   */
   async until(holds: () => boolean, what = "such output"): Promise<void> {
     await this.#changed.until(what, holds);
   }

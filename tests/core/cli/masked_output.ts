@@ -1,17 +1,12 @@
-/**
- * What output is compared by where times, ports and numbers differ from run to run.
- *
- * @module
- */
+/** Masks the times, ports and numbers that vary between runs, so that output can be compared. */
 
-/** What differs from run to run, and what stands for it. */
+/** Patterns that vary between runs, and their placeholders. */
 export type Varying = readonly (readonly [what: RegExp, mark: string])[];
 
 /** The widths of columns. */
 const WIDTHS: Varying = [[/ {2,}/g, " "]];
 
-/** How fast a machine computes, and which build runs: all that differs where everything is drawn from a
- * seed. */
+/** Speed and build, which are all that varies in a seeded run. */
 export const SPEED: Varying = [
   [/(?<=^(?:runs per minute|times real time) .*)\d[\d.,]*/g, "#"],
   [/ --seed-from \S+/g, ""],
@@ -25,7 +20,7 @@ export const MEASURED: Varying = [
     "#",
   ],
   ...SPEED,
-  // A seed that nobody has chosen.
+  // A random seed.
   [/(?<= each, seed )\d{5,}$/, "#"],
   // Which messages came in another order, and in how many rounds; none is another thing.
   [/(?<= was violated \(not promised\): ).*/, "(...)"],
@@ -39,7 +34,7 @@ export const MEASURED: Varying = [
  */
 const PRICE = /^That is the price of order: |^For \w+, this counts only /;
 
-/** The lines of an output with a mark for all that varies. All else has to be as it is written. */
+/** Returns the lines of an output with everything variable masked. The rest must match exactly. */
 export function masked(output: string, varying: Varying): string[] {
   return output.split("\n").filter((line) => !PRICE.test(line)).map((line) =>
     [...varying, ...WIDTHS].reduce((text, [what, mark]) => text.replace(what, mark), line)

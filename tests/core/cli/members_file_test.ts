@@ -18,7 +18,7 @@ Deno.test("members are read from lines with comments, blank lines and any line b
   }
 });
 
-ioTest("members are read from a JSON object, in its sequence", async () => {
+ioTest("members are read from a JSON object, in order", async () => {
   for (
     const text of [
       '{"alice": "127.0.0.1:7001", "bob": "[::1]:7002"}',
@@ -81,7 +81,7 @@ const REFUSED: Readonly<Record<string, string>> = {
   "127.0.0.1:5000": 'f:1: expected NAME HOST:PORT, found "127.0.0.1:5000"',
 };
 
-ioTest("what is wrong with a file is said with its line", async () => {
+ioTest("an error in a file is reported with its line", async () => {
   for (const [text, message] of Object.entries(REFUSED)) {
     await assert.rejects(parseMembers(text, "f"), { name: "SyntaxError", message }, text);
   }

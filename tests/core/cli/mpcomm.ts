@@ -21,7 +21,7 @@ export const IS_FROM_SOURCE = optionalEnv("MPCOMM") === "source";
 
 let built: string | undefined;
 
-/** The words that start the program, before its own arguments. */
+/** The command that starts the program, before its own arguments. */
 export function mpcommWords(): readonly [program: string, ...words: string[]] {
   if (IS_FROM_SOURCE) {
     return [Deno.execPath(), "run", "--quiet", "--allow-all", join(ROOT, "main.ts")];

@@ -1,12 +1,9 @@
 /**
- * Several machines on one: network namespaces of Linux with an address each, on a switch of their
- * own. What runs in one of them sees nothing but the others.
+ * Emulates several machines with Linux network namespaces, each with its own address on a private
+ * switch. A process in one of them sees only the others.
  *
- * The addresses are of the ranges that are set aside for such use (RFC 2544 and RFC 3849). The
- * switch is in a namespace of its own too, so the machine's own network stays as it is, and several
- * of these can be there at once.
- *
- * @module
+ * The addresses come from the reserved ranges (RFC 2544 and RFC 3849). The switch has its own
+ * namespace too, so the host's network is untouched and several such networks can coexist.
  */
 
 import { HAS_PERMISSIONS, NO_PERMISSIONS } from "../../permissions.ts";
@@ -21,7 +18,7 @@ export interface Machine {
   readonly address: string;
   /** 2001:db8::N, without brackets. */
   readonly address6: string;
-  /** Words that, in front of a command, run it there. */
+  /** A command prefix that runs a command on this machine. */
   readonly prefix: readonly string[];
 }
 
@@ -31,7 +28,7 @@ export class Machines implements AsyncDisposable {
   /** The machines, all connected. */
   readonly all: readonly Machine[];
 
-  /** Makes so many. */
+  /** Creates the machines. */
   static async create(count: number): Promise<Machines> {
     const id = crypto.randomUUID().slice(0, 8);
     const names = Array.from({ length: count + 1 }, (_, i) => `mpcomm-${id}-${i}`);
@@ -55,7 +52,7 @@ export class Machines implements AsyncDisposable {
     }));
   }
 
-  /** Cuts the first so many off from the others, until they are joined again. */
+  /** Partitions the first machines from the others, until the network is healed. */
   async part(count: number): Promise<void> {
     await ip("-n", this.#hub, "link", "add", ASIDE, "type", "bridge");
     await ip("-n", this.#hub, "link", "set", ASIDE, "up");
@@ -69,15 +66,15 @@ export class Machines implements AsyncDisposable {
     await ip("-n", name, "address", "add", "198.18.1.1/24", "dev", "eth0");
   }
 
-  /** Joins all again. */
+  /** Heals the partition. */
   async join(): Promise<void> {
     for (let i = 1; i <= this.all.length; i++) await this.#plug(i, HUB);
     await ip("-n", this.#hub, "link", "delete", ASIDE);
   }
 
-  /** Takes them away. The processes in them should have ended. */
+  /** Removes the namespaces. Their processes should have exited. */
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const name of this.#names) await ip("netns", "delete", name).catch(() => {}); // Never made.
+    for (const name of this.#names) await ip("netns", "delete", name).catch(() => {}); // It was never created.
   }
 
   get #hub(): string {
@@ -89,7 +86,7 @@ export class Machines implements AsyncDisposable {
   }
 }
 
-/** Why there can be no namespaces here; null if there can. */
+/** Why namespaces are unavailable here; null if they work. */
 export async function whyNoNamespaces(): Promise<string | null> {
   if (!HAS_PERMISSIONS) return NO_PERMISSIONS;
   if (Deno.build.os !== "linux") return "network namespaces are there on Linux only";
@@ -109,7 +106,7 @@ async function plugIn(hub: string, name: string, number: number): Promise<void> 
   await ip("-n", hub, "link", "set", port, "master", HUB, "up");
   await ip("-n", name, "link", "set", "lo", "up");
   await ip("-n", name, "address", "add", `198.18.0.${number}/24`, "dev", "eth0");
-  // Nobody else has this address: it can be used at once.
+  // The address is unique, so it can be used immediately.
   await ip("-n", name, "address", "add", `2001:db8::${number}/64`, "dev", "eth0", "nodad");
   await ip("-n", name, "link", "set", "eth0", "up");
 }

@@ -1,8 +1,6 @@
 /**
- * Programs that work in a folder, some in the test's own process and some as processes: those that a
- * test kills, stops or judges.
- *
- * @module
+ * Programs that run in a folder: in the test's process, or as real processes if the test kills,
+ * stops or checks them.
  */
 
 import assert from "node:assert/strict";
@@ -10,7 +8,7 @@ import { freePorts } from "../../free_ports.ts";
 import { type PrintedEvent, type Program, RunningProcess, type StartOptions } from "./processes.ts";
 import { startHere, startUnread } from "./run_here.ts";
 
-/** All of them are there until the end of a test, and so is the folder. */
+/** The programs and the folder last until the end of the test. */
 export class Programs implements AsyncDisposable {
   readonly folder = Deno.makeTempDirSync({ prefix: "mpcomm-programs-" });
   readonly #here: Program[] = [];
@@ -24,26 +22,29 @@ export class Programs implements AsyncDisposable {
     return program;
   }
 
-  /** Starts one in the test's own process whose output nobody reads before `isRead` resolves. */
+  /** Starts one in the test's own process, whose output isn't read until `isRead` resolves. */
   runUnread(args: readonly string[], isRead: Promise<void>): Program {
     const program = startUnread(args, isRead);
     this.#here.push(program);
     return program;
   }
 
-  /** Starts one that is a process. */
+  /** Starts one as a real process. */
   runProcess(args: readonly string[], options?: StartOptions): RunningProcess {
     const process = RunningProcess.start(args, options);
     this.#processes.push(process);
     return process;
   }
 
-  /** Does something when all have ended. */
+  /** Registers an action for when all have exited. */
   defer(end: () => Promise<void>): void {
     this.#ends.push(end);
   }
 
-  /** Ends those that say goodbye first, one by one: so there are others who hear it. */
+  /**
+   * Stops the programs that leave gracefully first, one by one, so that others are still there to
+   * notice.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     for (const program of this.#here) await program.stop();
     await Promise.all(this.#processes.map((process) => process[Symbol.asyncDispose]()));
@@ -56,7 +57,7 @@ export class Programs implements AsyncDisposable {
 export abstract class Nodes extends Programs {
   readonly file: string;
   readonly names: readonly string[];
-  /** The nodes' addresses, in the sequence of the file. */
+  /** The nodes' addresses, in file order. */
   readonly addresses: readonly string[];
 
   /** Writes the file, by default with free ports of this machine. Starts no process. */
@@ -71,13 +72,13 @@ export abstract class Nodes extends Programs {
     Deno.writeTextFileSync(this.file, names.map((name, i) => `${name} ${addresses[i]}\n`).join(""));
   }
 
-  /** The words that make a program a node. */
+  /** The arguments that make a program a node. */
   abstract words(name: string, ...more: string[]): string[];
 
-  /** The options of nodes that a test starts without words of its own. */
+  /** The default options of the nodes. */
   protected abstract readonly usual: readonly string[];
 
-  /** The options by which a node gets to the others. */
+  /** The options with which a node finds the others. */
   protected abstract joining(i: number): string[];
 
   /** Resolves when each of these, which are all that run, knows all others. */
@@ -119,7 +120,7 @@ export abstract class Nodes extends Programs {
 /** The events that answer a command. */
 const KINDS = ["ok", "error"] as const;
 
-/** Types a command, and returns the answer, of which there must be one. */
+/** Sends a command and returns its single answer. */
 export async function ask(program: Program, command: string): Promise<PrintedEvent> {
   const seen = KINDS.map((kind) => program.events(kind).length);
   const fresh = () => KINDS.flatMap((kind, i) => program.events(kind).slice(seen[i]));

@@ -1,21 +1,19 @@
-/**
- * Processes on a real terminal, as far as this machine has one to offer: `script` of util-linux.
- *
- * @module
- */
+/** Runs processes on a pseudo-terminal, using util-linux's `script` if it is installed. */
 
 import assert from "node:assert/strict";
 import type { RunningProcess, StartOptions } from "./processes.ts";
 import { Screen } from "./screen.ts";
 
-/** Starts a process on a pseudo-terminal. `script` starts a shell, and some shells stay between and are
- * ended by a Ctrl-C that is for the process: it takes the place of the shell. */
+/**
+ * Starts a process on a pseudo-terminal. `script` starts a shell, and some shells would be killed
+ * by a Ctrl-C meant for the process, so the process replaces the shell.
+ */
 export const ON_TERMINAL: StartOptions = {
   prefix: ["sh", "-c", 'exec script -qec "exec $*" /dev/null', "sh"],
   env: { TERM: "xterm", SHELL: "/bin/sh" },
 };
 
-/** What differs from run to run, and what stands for it. */
+/** Patterns that vary between runs, and their placeholders. */
 export type Mask = readonly [pattern: RegExp, word: string];
 
 /** Addresses of this machine. */
@@ -34,7 +32,7 @@ export async function hasTerminal(): Promise<boolean> {
   }
 }
 
-/** What a person sees of a process. */
+/** What a user sees of a process. */
 export class Onlooker {
   readonly #mask: Mask;
   readonly #columns: number;

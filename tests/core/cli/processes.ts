@@ -1,7 +1,8 @@
 /**
- * Real mpcomm processes that run beside a test: started, heard by the events that they print, and
- * ended with the test, whatever became of it. They are for who is killed or stopped, has a terminal, or
- * is judged as a process; all others cost next to nothing with `run_here.ts`.
+ * Real mpcomm processes for tests. They are observed through the events that they print, and are
+ * stopped when the test ends, whatever its outcome. Use them to kill or stop a process, give it a
+ * terminal, or check its behaviour as a process. For everything else, `run_here.ts` is much
+ * cheaper.
  *
  * ```ts
  * import { RunningProcess } from "./processes.ts";
@@ -42,11 +43,12 @@ export interface Ending {
 /** A program that was started with pipes: a process, or as good as one. */
 export type Child = Pick<Deno.ChildProcess, "stdin" | "stdout" | "stderr" | "status" | "kill">;
 
-/** How to start a process. */
 export interface StartOptions {
   readonly env?: Readonly<Record<string, string>>;
-  /** Words before the program's own, such as `ip netns exec NAME`. They must end in an exec, so that
-   * signals reach the program. */
+  /**
+   * A command prefix, such as `ip netns exec NAME`. It must end in an exec, so that signals reach
+   * the program.
+   */
   readonly prefix?: readonly string[];
 }
 
@@ -63,7 +65,10 @@ export class Program implements AsyncDisposable {
   #stdout = "";
   #stderr = "";
 
-  /** Listens to a child that is called by its command line. `last` is what ends it with the test. */
+  /**
+   * Attaches to a child, which is named by its command line. `last` stops it at the end of the
+   * test.
+   */
   constructor(command: string, child: Child, last: Deno.Signal = "SIGTERM") {
     this.#changed = new News(() =>
       `${command}: stdout:\n${this.#stdout}\nstderr:\n${this.#stderr}`
@@ -74,7 +79,7 @@ export class Program implements AsyncDisposable {
     this.#ended = this.#follow();
   }
 
-  /** Whether it has come to its end. */
+  /** Whether it has exited. */
   get hasEnded(): boolean {
     return this.#changed.isOver;
   }
@@ -102,7 +107,7 @@ export class Program implements AsyncDisposable {
     return await this.#changed.until(`event "${kind}"`, () => this.events(kind).find(matches));
   }
 
-  /** Resolves when it has printed so many events of a kind. */
+  /** Resolves when it has printed the given number of events of a kind. */
   async count(kind: string, count: number): Promise<void> {
     const enough = () => this.events(kind).length >= count;
     await this.#changed.until(`${count} events "${kind}"`, enough);
@@ -150,7 +155,7 @@ export class Program implements AsyncDisposable {
     return await this.#ended;
   }
 
-  /** Has it come to its end by a signal, and waits for that. */
+  /** Stops it with a signal and waits for its exit. */
   async stop(): Promise<Ending> {
     this.kill("SIGTERM");
     return await this.end();
@@ -204,7 +209,6 @@ export class Program implements AsyncDisposable {
 
 /** An mpcomm process. */
 export class RunningProcess extends Program {
-  /** The process's number in the operating system. */
   readonly pid: number;
 
   /** Starts mpcomm with `args`. */
@@ -231,13 +235,13 @@ export class RunningProcess extends Program {
   }
 }
 
-/** Runs mpcomm to its end, with `stdin` as its input. */
+/** Runs mpcomm to completion, with `stdin` as its input. */
 export async function runToEnd(
   args: readonly string[],
   options: StartOptions & { readonly stdin?: string } = {},
 ): Promise<Ending> {
   await using running = RunningProcess.start(args, options);
-  // A process that complains of its arguments doesn't read its input.
+  // A process that rejects its arguments doesn't read its input.
   await running.type(options.stdin ?? "").catch(() => {});
   await running.closeInput();
   return await running.end();
@@ -248,14 +252,14 @@ export function runsOf({ events }: Pick<Ending, "events">): RunEvent[] {
   return events.filter(({ event }) => event === "run") as unknown as RunEvent[];
 }
 
-/** Asserts that a run kept all that its order promises, in all rounds. */
+/** Asserts that a run met all guarantees of its order, in all rounds. */
 export function assertClean(run: RunEvent | undefined, rounds: number): asserts run is RunEvent {
   assert.ok(run !== undefined, "there is no such run");
   const { lost, duplicated, properties, promised } = run;
   const broken = promisesOf(run).filter((property) => properties[property] !== "holds");
   const transcript = JSON.stringify(run);
   assert.deepEqual(broken, [], transcript);
-  // What best effort has lost nobody sends again, and a machine that is busy enough loses some.
+  // Best-effort messages aren't retransmitted, and a busy machine loses some.
   if (!promised.includes("agreement")) {
     assert.ok(run.rounds <= rounds && duplicated === 0, transcript);
   } else {
@@ -264,7 +268,7 @@ export function assertClean(run: RunEvent | undefined, rounds: number): asserts 
   if (promised.includes("total")) assert.equal(run.roundsOutOfOrder, 0, transcript);
 }
 
-/** Asserts that mpcomm refused with one line of complaint and nothing else. */
+/** Asserts that mpcomm failed with a one-line error and no other output. */
 export function assertRefused(ending: Ending, code: number, line: string | RegExp): void {
   const { stdout, stderr } = ending;
   assert.equal(stdout, "");
@@ -276,7 +280,7 @@ export function assertRefused(ending: Ending, code: number, line: string | RegEx
   assert.equal(ending.code, code);
 }
 
-/** A text for the environment by which the processes that inherit it are known. */
+/** An environment variable's value that identifies the processes that inherit it. */
 export class ProcessTag {
   readonly #value = crypto.randomUUID();
 
@@ -321,6 +325,6 @@ function parseEvent(line: string): PrintedEvent | null {
     const value = JSON.parse(line);
     return typeof value?.event === "string" ? value : null;
   } catch {
-    return null; // Text for people, where the process was started without --json.
+    return null; // Human-readable text, if the process was started without --json.
   }
 }

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { HarmlessText, printable, quote } from "../../../src/core/cli/quote.ts";
 import { ANY_CHARACTER } from "../../any_character.ts";
 
-Deno.test("nothing that others say reaches the terminal as a command to it", () => {
+Deno.test("untrusted text can't send control sequences to the terminal", () => {
   assert.equal(printable("a\nb\r\n\tc"), "a\\nb\\r\\n\\tc");
   assert.equal(printable("\x1b]0;title\x07\x9b2J"), "\\u001b]0;title\\u0007\\u009b2J");
   assert.equal(printable("gpj\u202etxt.\u2066"), "gpj\\u202etxt.\\u2066");
@@ -13,12 +13,12 @@ Deno.test("nothing that others say reaches the terminal as a command to it", () 
   }));
 });
 
-Deno.test("what is quoted in a message shows what can't be seen otherwise", () => {
+Deno.test("quoting reveals invisible characters", () => {
   assert.equal(quote("a\u200bb\n\ufeff"), '"a\\u200bb\\n\\ufeff"');
   assert.equal(quote('é "👩‍🔬"'), '"é \\"👩‍🔬\\""');
 });
 
-/** What is printed of a stream that comes in parts of so many bytes. */
+/** Returns what is printed for a stream that arrives in chunks of the given size. */
 function printed(text: string, partBytes: number): string {
   const bytes = new TextEncoder().encode(text);
   const harmless = new HarmlessText();
@@ -32,12 +32,12 @@ function printed(text: string, partBytes: number): string {
   return shown;
 }
 
-Deno.test("text of mpcomm comes through a relay as it was, wherever it is cut", () => {
+Deno.test("mpcomm's own output passes through a relay unchanged, however it is split", () => {
   const text = "\r\x1b[K\x1b[1m日本 ü\x1b[22m\t\x1b[31mred\x1b[39m 🙂\n";
   for (let size = 1; size <= text.length; size++) assert.equal(printed(text, size), text);
 });
 
-Deno.test("what would do more to the terminal is written out", () => {
+Deno.test("other control sequences are escaped", () => {
   for (let size = 1; size <= 5; size++) {
     assert.equal(printed("\x1b]0;title\x07.", size), "\\u001b]0;title\\u0007.");
     assert.equal(printed("\x1b[2J\x1b[1;1H\u009b5n", size), "\\u001b[2J\\u001b[1;1H\\u009b5n");

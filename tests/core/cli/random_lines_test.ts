@@ -3,7 +3,7 @@ import { ChatGenerator } from "../../../src/core/cli/random_lines.ts";
 import { Random } from "../../../src/core/protocol/random.ts";
 import { VirtualClock } from "../host/virtual_clock.ts";
 
-/** What a generator says in so much virtual time, and when. */
+/** Returns a generator's lines and their times, over a span of virtual time. */
 function generate(seed: number, perSecond: number, ms: number) {
   const clock = new VirtualClock();
   const said: { at: number; line: string }[] = [];
@@ -17,7 +17,7 @@ function generate(seed: number, perSecond: number, ms: number) {
   return { clock, generator, said };
 }
 
-Deno.test("lines come at the rate that was asked for, with exponential pauses", () => {
+Deno.test("lines are generated at the requested rate, with exponential intervals", () => {
   const { said } = generate(1, 20, 1_000_000);
   // Poisson: 20,000 with a standard deviation of 141.
   assert.ok(Math.abs(said.length - 20_000) < 5 * 141, `${said.length} lines`);
@@ -28,7 +28,7 @@ Deno.test("lines come at the rate that was asked for, with exponential pauses", 
   assert.ok(Math.abs(longer(150) - Math.exp(-3)) < 0.01, `${longer(150)}`);
 });
 
-Deno.test("a seed says the same lines at the same times, another one others", () => {
+Deno.test("a seed determines the lines and their times", () => {
   const { said } = generate(7, 2, 60_000);
   assert.deepEqual(generate(7, 2, 60_000).said, said);
   assert.notDeepEqual(generate(8, 2, 60_000).said, said);
@@ -50,7 +50,7 @@ Deno.test("a generator stops at once, and can start again", () => {
   assert.equal(clock.pending, 1);
 });
 
-Deno.test("what a sleeping machine has missed is not made up for", () => {
+Deno.test("lines missed while the machine slept are skipped", () => {
   const { clock, said } = generate(1, 10, 5000);
   clock.timerErrorMs = 3_600_000;
   clock.pass(2000); // The timer that was started in it fires an hour late.

@@ -7,7 +7,7 @@
 import type { ReportData } from "../../../src/report/report_data.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 
-/** What the page of a report shows, as data. */
+/** The data of a report's page. */
 export async function readReport(file: string): Promise<ReportData> {
   const html = await Deno.readTextFile(file);
   const json = /<script type="application\/json" id="report">(.*?)<\/script>/s.exec(html)?.[1];
@@ -15,7 +15,7 @@ export async function readReport(file: string): Promise<ReportData> {
   return JSON.parse(json);
 }
 
-/** Does something in a folder that is gone afterwards. */
+/** Runs an action in a temporary folder. */
 export async function inFolder(test: (folder: string) => Promise<void>): Promise<void> {
   using folder = new TemporaryFolder();
   await test(`${folder}`);

@@ -1,6 +1,6 @@
 /**
- * Runs mpcomm in the test's own process, which takes a hundredth of the time that a process takes to
- * start: `runHere` for a command that comes to its end alone, `startHere` for one that serves.
+ * Runs mpcomm in the test's own process, which takes a hundredth of the time of starting a process.
+ * Use `runHere` for a command that exits by itself, and `startHere` for a long-running one.
  *
  * ```ts
  * import assert from "node:assert/strict";
@@ -16,8 +16,8 @@
  * }
  * ```
  *
- * It is the sources that run, to the end of `runProgram`, each program with its own streams, signals and
- * environment. What comes after, the exit of a real process, is for tests with `processes.ts`.
+ * The sources run up to the end of `runProgram`, each program with its own streams, signals and
+ * environment. To test the exit of a real process, use `processes.ts`.
  *
  * @module
  */
@@ -29,7 +29,10 @@ import type { Streams } from "../../../src/core/cli/terminal/streams.ts";
 import type { OutputMode } from "../../../src/lab/host/lab_place.ts";
 import { assertRefused, type Ending, Program } from "./processes.ts";
 
-/** Runs it to its end, with `input` on its stdin and without a terminal. Several may run at once. */
+/**
+ * Runs mpcomm to completion, with `input` on its stdin and without a terminal. Several may run
+ * concurrently.
+ */
 export async function runHere(args: readonly string[], input = ""): Promise<Ending> {
   const program = startHere(args);
   await program.type(input);
@@ -37,7 +40,7 @@ export async function runHere(args: readonly string[], input = ""): Promise<Endi
   return await program.end();
 }
 
-/** Asserts that it refuses these arguments with one line of complaint and nothing else. */
+/** Asserts that mpcomm rejects these arguments with a one-line error and no other output. */
 export async function refuses(
   args: readonly string[],
   line: string | RegExp,
@@ -46,7 +49,7 @@ export async function refuses(
   assertRefused(await runHere(args), code, line);
 }
 
-/** Starts one that serves. It is stopped by a signal, at the latest with the test. */
+/** Starts a long-running command. A signal stops it, at the latest when the test ends. */
 export function startHere(
   args: readonly string[],
   env?: Readonly<Record<string, string>>,
@@ -54,14 +57,16 @@ export function startHere(
   return new Program(`mpcomm ${args.join(" ")}`, spawnHere(args, env));
 }
 
-/** The same for one whose output nobody reads before `isRead` resolves. */
+/** Like {@linkcode startHere}, but the output isn't read until `isRead` resolves. */
 export function startUnread(args: readonly string[], isRead: Promise<void>): Program {
   return new Program(`mpcomm ${args.join(" ")}`, spawnHere(args, {}, "piped", isRead));
 }
 
-/** Does here what `HERE.spawn` does with a process. In its place, it keeps a lab's processes here.
+/**
+ * An in-process replacement for `HERE.spawn`, which keeps a lab's processes in this process.
  *
- * @param output "merged" has stdout and stderr come as one, in their order, as stdout. */
+ * @param output "merged" interleaves stdout and stderr in order, as stdout.
+ */
 export function spawnHere(
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
@@ -81,18 +86,21 @@ export function spawnHere(
     return { success: code === 0, code, signal: null };
   });
   return {
-    ...{ stdin: stdin.writable, stdout: stdout.readable, stderr: stderr.readable, status },
+    stdin: stdin.writable,
+    stdout: stdout.readable,
+    stderr: stderr.readable,
+    status,
     kill: (signal: Deno.Signal) => own.kill(signal),
   } as unknown as Deno.ChildProcess;
 }
 
-/** What a program here has for its own. */
+/** The per-program state. */
 class Surroundings {
   readonly #signal = Promise.withResolvers<Deno.Signal>();
   readonly #listeners = new Set<() => void>();
   readonly env: Readonly<Record<string, string>>;
   readonly streams: Streams;
-  /** Resolves with its exit code if it counts as ended by force, whatever it still does. */
+  /** Resolves to its exit code if it counts as killed, even if it is still running. */
   readonly killed = Promise.withResolvers<number>();
 
   constructor(env: Readonly<Record<string, string>>, streams: Streams) {
@@ -100,7 +108,10 @@ class Surroundings {
     this.streams = streams;
   }
 
-  /** Has it hear a signal as soon as it listens. It hears one: the second would end this process. */
+  /**
+   * Delivers a signal as soon as the program listens. Only one is delivered, because a second would
+   * exit this process.
+   */
   kill(signal: Deno.Signal): void {
     if (signal === "SIGKILL") this.killed.resolve(137);
     else this.#signal.resolve(signal);
@@ -118,8 +129,7 @@ class Surroundings {
   }
 }
 
-/** Holds what is written until it is read: nobody waits for the other side, unless it is full until
- * `isRead` resolves. */
+/** A buffered pipe. Writes never block, except that it counts as full until `isRead` resolves. */
 class Pipe {
   readonly write?: (bytes: Uint8Array) => Promise<number>;
   #source!: ReadableStreamDefaultController<Uint8Array>;

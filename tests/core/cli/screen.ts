@@ -1,9 +1,4 @@
-/**
- * A terminal's screen, as far as this program uses one: what a person sees after all that was
- * written.
- *
- * @module
- */
+/** A minimal terminal emulator that shows what a user would see. */
 
 import { displayWidth } from "../../../src/core/cli/terminal/text_layout.ts";
 
@@ -19,12 +14,11 @@ export class Screen {
   #column = 0;
   #wraps = true;
 
-  /** A screen of so many columns. */
   constructor(columns = 80) {
     this.#columns = columns;
   }
 
-  /** Shows a text; colors and styles are ignored. Throws at what it doesn't know. */
+  /** Prints text, ignoring colors and styles. Throws on an unknown control sequence. */
   write(text: string): void {
     let end = 0;
     for (const match of text.matchAll(TOKEN)) {
@@ -39,7 +33,7 @@ export class Screen {
     if (end !== text.length) throw new Error(`Unknown: ${JSON.stringify(text.slice(end))}`);
   }
 
-  /** What is to be seen, without blanks at the ends of rows and without empty rows at the end. */
+  /** The visible text, without trailing spaces or empty rows. */
   get text(): string {
     return this.#rows.map((row) => Array.from(row, (cell) => cell ?? " ").join("").trimEnd())
       .join("\n").trimEnd();

@@ -7,10 +7,10 @@ import { mpcommWords } from "./mpcomm.ts";
 import { refuses, runHere } from "./run_here.ts";
 import { ioTest } from "../../permissions.ts";
 
-/** What asks for no group that is there. */
+/** A command that needs no running group. */
 const LIST = ["manager", "list", "--manager", "127.0.0.1:1"];
 
-ioTest("each secret is another one, and only its owner can read its file", async () => {
+ioTest("each secret is different, and only its owner can read its file", async () => {
   using folder = new TemporaryFolder();
   const file = `${folder}/group.key`;
   const [command, ...args] = mpcommWords();
@@ -38,7 +38,7 @@ ioTest("the same passphrase makes the same secret, however it is spaced", async 
 });
 
 ioTest(
-  "a secret is found in a file as people save it; other files are refused by name",
+  "a secret file is read in common formats; other files are rejected by name",
   async () => {
     using folder = new TemporaryFolder();
     const { stdout: line } = await runHere(["secret"]);
@@ -91,7 +91,7 @@ async function typeHidden(...pieces: string[]) {
   return line;
 }
 
-Deno.test("a passphrase can be corrected while it is typed, and given up", async () => {
+Deno.test("a passphrase can be edited while it is typed, and cancelled", async () => {
   assert.equal(await typeHidden("wrong\x15ho", "rsee\x7f\r"), "horse");
   assert.equal(await typeHidden("hor\x03"), null);
   assert.equal(await typeHidden("\x04"), null);

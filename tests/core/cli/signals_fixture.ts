@@ -1,8 +1,6 @@
 /**
- * A program for the tests of signals. Its argument says what it does: `graceful` waits for a signal
- * and stops, `stubborn` waits for one and doesn't stop, `flood` writes until nobody reads.
- *
- * @module
+ * A fixture for the signal tests. Its argument selects the behaviour: `graceful` waits for a signal
+ * and stops, `stubborn` ignores the first signal, and `flood` writes until its reader is gone.
  */
 
 import { catchSignals } from "../../../src/core/cli/signals.ts";

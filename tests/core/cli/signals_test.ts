@@ -36,7 +36,7 @@ Deno.test("without a signal the exit code is the program's own", () => {
   assert.equal(signals.exitCode(3), 3);
 });
 
-Deno.test("output that nobody reads counts as SIGPIPE", () => {
+Deno.test("a closed output counts as SIGPIPE", () => {
   const streams = new FakeStreams();
   streams.stdout.writeSync = () => {
     throw new Deno.errors.BrokenPipe("Broken pipe");
@@ -85,7 +85,7 @@ function inputOutputError(): Error {
 }
 
 for (const [signal, code] of [["SIGINT", 130], ["SIGTERM", 143]] as const) {
-  ioTest(`a second ${signal} ends the program at once`, async () => {
+  ioTest(`a second ${signal} exits the program immediately`, async () => {
     await using program = new Program("waiter", start("stubborn"), "SIGKILL");
     await program.output(/^waiting\n/);
     program.kill(signal);
@@ -107,8 +107,7 @@ ioTest("a program whose output is closed stops quietly with code 141", async () 
   assert.equal(await new Response(child.stderr).text(), "");
 });
 
-/** Starts the program beside this file that waits for signals, from a shell that does something
- * first. */
+/** Starts the fixture from a shell that runs a setup command first. */
 function start(mode: "graceful" | "stubborn" | "flood", first = ":"): Deno.ChildProcess {
   const args = [Deno.execPath(), "run", "--quiet", "-A", WAITER, mode];
   return new Deno.Command("sh", {

@@ -11,7 +11,7 @@ async function refuses(text: string, message: string): Promise<void> {
   await assert.rejects(parseTopology(text, "topology.txt"), { name: "SyntaxError", message });
 }
 
-Deno.test("a line says what a link does both ways", async () => {
+Deno.test("a line defines a link in both directions", async () => {
   const topology = await parseTopology("eu us delay=40ms,loss=1%", "topology.txt");
   assert.equal(topology.name, "topology.txt");
   assert.deepEqual(topology.regions, ["eu", "us"]);
@@ -28,7 +28,7 @@ Deno.test("it doesn't matter which of the two regions a line names first", async
   assert.equal(topology.link("b", "a").delayMs, 10);
 });
 
-Deno.test("two lines say what it does each way, in either order", async () => {
+Deno.test("two lines define one direction each, in either order", async () => {
   for (const text of ["a b delay=10ms\nb a delay=30ms", "b a delay=30ms\na b delay=10ms"]) {
     const topology = await parseTopology(text, "topology.txt");
     assert.equal(topology.link("a", "b").delayMs, 10);
@@ -45,7 +45,7 @@ Deno.test("within a region the link is perfect unless a line says otherwise", as
   assert.deepEqual(topology.link("b", "b"), PERFECT_LINK);
 });
 
-Deno.test("comments, blank lines, tabs, CRLF and a byte order mark are no matter", async () => {
+Deno.test("comments, blank lines, tabs, CRLF and a byte order mark are ignored", async () => {
   const text =
     "\uFEFF# three places\r\n\r\n  a\tb   delay=1ms # near\r\n\t\r\nb c#1 delay=2ms\r\na c#1 delay=3ms";
   const topology = await parseTopology(text, "topology.txt");
@@ -133,14 +133,14 @@ ioTest("a file that can't be a topology is named in one line", async () => {
   });
 });
 
-ioTest("a file of the greatest length is refused at once", async () => {
+ioTest("a file of the maximum length is rejected quickly", async () => {
   // A pattern that looks for a comma behind each digit would take minutes.
   const delay = "9".repeat(2 ** 20);
   const text = `[{"from": "a", "to": "b", "delay": "${delay}"}]`;
   await assert.rejects(parseTopology(text, "topology.txt"), SyntaxError);
 });
 
-Deno.test("a region is called what others can print", async () => {
+Deno.test("a region's name must be printable", async () => {
   await refuses("a b\u0007 delay=1ms", 'topology.txt:1: "b\\u0007" can\'t be the name of a region');
   await refuses(
     'a "b\u2028c" delay=1ms',
@@ -150,7 +150,7 @@ Deno.test("a region is called what others can print", async () => {
   assert.equal(parseRegion("é-1"), "é-1");
 });
 
-ioTest("a link may be written as people write it", async () => {
+ioTest("a link may be written in several common forms", async () => {
   const wanted = await parseTopology("eu us delay=40ms,loss=1%\nus eu delay=30ms", "t");
   for (
     const text of [

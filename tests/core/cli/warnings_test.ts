@@ -12,7 +12,7 @@ import {
 } from "../../../src/core/cli/warnings.ts";
 import { ioTest } from "../../permissions.ts";
 
-/** What is said to a, whose socket is at `host`, where the members' hosts are these. */
+/** Returns the warnings for member a, whose socket is at `host`, given the members' hosts. */
 function warning(host: string, ...hosts: string[]): string {
   const members = hosts.map((host, i): GroupMember => ({
     name: "abc"[i]!,
@@ -89,7 +89,7 @@ ioTest("a comparison server names members that other machines can't reach", asyn
   assert.ok(!own.includes(OWN_NAME), "elsewhere, it leads elsewhere");
 });
 
-Deno.test("a server says how others can reach it, but not to a program", () => {
+Deno.test("a server prints how others can reach it, except with --json", () => {
   const said = (host: string, json = false) => {
     const streams = new FakeStreams();
     tellReach({ host, port: 5678 }, new Terminal({ command: "m", streams, json }));
@@ -152,7 +152,7 @@ Deno.test("a member whose peers have appeared and left gets no hint", async () =
   const terminal = new Terminal({ command: "m", streams });
   let looks = 0;
   using _hint = hintIfAlone(HERE, () => ++looks > 1, terminal, 1);
-  // This one looks as often, and begins later.
+  // This one checks as often, and starts later.
   const later = Promise.withResolvers<void>();
   let others = 0;
   using _later = hintIfAlone(HERE, () => (++others === 3 && later.resolve(), null), terminal, 1);

@@ -28,7 +28,7 @@ const message: fc.Arbitrary<Message> = fc.tuple(
   fc.integer({ min: 1, max: 12 }),
 );
 
-Deno.test("every delivery is counted as what it is: next, skipping, late or repeated", () => {
+Deno.test("every delivery is classified as next, skipping, late or repeated", () => {
   fc.assert(
     fc.property(fc.array(message, { maxLength: 40 }), (messages) => {
       const { senders, firstSkip, firstRepeat } = digestOf(messages);
@@ -95,7 +95,7 @@ Deno.test("what is beyond the window is unplaced only while something is missing
 Deno.test("the window forgets what is skipped when it moves on, however far", () => {
   for (const jump of [2, WINDOW - 1, WINDOW, WINDOW + 1, 3 * WINDOW]) {
     const highest = 10 + jump;
-    // The first after the jump, and its neighbours, none of which has come before.
+    // The first message after the jump, and its neighbours, which are all new.
     const [counts] = digestOf([...upTo(0, 10), [0, highest], [0, highest - 1], [0, highest + 1]])
       .senders;
     const expected = { delivered: 13, highest: highest + 1, skips: 1, repeated: 0, unplaced: 0 };

@@ -19,7 +19,7 @@ Deno.test("the lines are those of the design, byte by byte", () => {
   assert.equal(format(journal), EXAMPLE);
 });
 
-Deno.test("what is unknown is left out", () => {
+Deno.test("unknown values are omitted", () => {
   const journal = new Journal(2);
   journal.multicast(1, NaN, NaN, -1);
   journal.receive(0, 7, NaN, NaN);

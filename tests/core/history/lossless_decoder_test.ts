@@ -14,7 +14,7 @@ function encode(text: string): number[] {
   });
 }
 
-Deno.test("different bytes stay different, and valid text is what it is", () => {
+Deno.test("different bytes stay different, and valid text is unchanged", () => {
   const pieces = fc.array(fc.oneof(
     fc.uint8Array({ maxLength: 5 }),
     fc.string({ unit: "binary", maxLength: 3 }).map((text) => new TextEncoder().encode(text)),
@@ -33,7 +33,7 @@ Deno.test("different bytes stay different, and valid text is what it is", () => 
   }));
 });
 
-Deno.test("a long text with one invalid byte is otherwise what it is", () => {
+Deno.test("a long text with one invalid byte is otherwise unchanged", () => {
   const text = "aé€😀".repeat(10_000);
   const bytes = [...new TextEncoder().encode(text)];
   const decoded = new LosslessDecoder().decode(new Uint8Array([...bytes, 0xff, ...bytes]));

@@ -59,7 +59,7 @@ const events = fc.array(fc.record({
   size: fc.integer({ min: -1, max: 2_147_483_647 }),
 }));
 
-Deno.test("a journal comes back as it was, whatever the chunks of its bytes", async () => {
+Deno.test("a journal round-trips, however its bytes are chunked", async () => {
   await fc.assert(
     fc.asyncProperty(events, fc.nat(65_535), fc.integer({ min: 1, max: 90 }), async (
       list,
@@ -193,13 +193,13 @@ Deno.test("where events do not name the process, the caller does", async () => {
   assert.equal((await parse("", "4")).journal, undefined);
 });
 
-Deno.test("an empty cell doesn't say what happened", async () => {
+Deno.test("an empty event cell isn't treated as a delivery", async () => {
   const { journal, problems } = await parse("event,sender,seq\ndeliver,1,1\n,1,2\n");
   assert.equal(journal!.length, 1);
   assert.deepEqual(problems, [{ file: "log.jsonl", line: 3, reason: '"event" is empty' }]);
 });
 
-Deno.test("random bytes are never an exception, and are counted", async () => {
+Deno.test("random bytes never throw, and are counted", async () => {
   await fc.assert(
     fc.asyncProperty(fc.uint8Array({ maxLength: 200 }), fc.nat(3), async (bytes, cut) => {
       const parsed = await parseBytes(chunks(bytes, cut + 1));

@@ -9,7 +9,7 @@ const FACTS: RunFacts = {
   metadata: { seed: 7, topology: "aws-2020" },
 };
 
-Deno.test("the facts of a run come back as they were", () => {
+Deno.test("the facts of a run round-trip", () => {
   assert.deepEqual(parseRunFacts(formatRunFacts(FACTS)), {
     ...FACTS,
     incomplete: new Set([1, 2]),
@@ -23,7 +23,7 @@ Deno.test("metadata does not override the facts", () => {
   assert.equal(parseRunFacts(text).processes, 3);
 });
 
-Deno.test("facts that make no sense are refused with the reason", () => {
+Deno.test("invalid facts are rejected with the reason", () => {
   const cases: [text: string, reason: string][] = [
     ["{", "Not JSON"],
     ["[]", "Not a JSON object"],

@@ -121,7 +121,7 @@ Deno.test("all addresses of a name are tried until one answers from the peer's p
   assert.deepEqual(network.route("c"), ["10.0.0.3"]);
 });
 
-Deno.test("the many addresses of a name take turns", async () => {
+Deno.test("the many addresses of a name are tried in rotation", async () => {
   const addresses = Array.from({ length: 2 * MAX_FAN_OUT + 1 }, (_, at) => `10.0.0.${at + 1}`);
   for (const alive of addresses) {
     const network = new Network();

@@ -5,7 +5,7 @@ import {
 } from "../../../src/core/host/datagram_sizes.ts";
 import { ioTest } from "../../permissions.ts";
 
-ioTest("this machine takes the datagrams that are meant for itself", async () => {
+ioTest("loopback accepts datagrams of the probed size", async () => {
   for (const isSealed of [false, true]) {
     const size = await loopbackDatagramBytes(isSealed);
     assert.ok(size > PATH_DATAGRAM_BYTES);

@@ -22,7 +22,7 @@ async function echo(connection: TcpConnection): Promise<void> {
   for await (const message of connection) await connection.send(message);
 }
 
-/** Asks a server for an echo, and returns what comes, or why nothing does. */
+/** Asks a server for an echo, and returns the reply or the failure. */
 async function ask(server: TcpServer, door: Door, message: unknown): Promise<unknown> {
   try {
     using connection = await connectTcp("server", server.address, { door });
@@ -111,7 +111,7 @@ ioTest("an open server and a closed client find out why they can't talk", async 
 });
 
 ioTest(
-  "who repeats a recorded greeting, or writes into a connection, is noticed, and not let in",
+  "a replayed handshake or injected data is detected and rejected",
   async () => {
     const { door } = newAuthenticator(7);
     const server = await TcpServer.listen(LOOPBACK, echo, { door });
@@ -135,7 +135,7 @@ ioTest(
   },
 );
 
-/** What a client says before it has an answer. */
+/** The client's first handshake message. */
 async function recordGreeting(door: Door): Promise<Uint8Array> {
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { hostname: host, port } = listener.addr;
@@ -150,7 +150,7 @@ async function recordGreeting(door: Door): Promise<Uint8Array> {
   return greeting.subarray(0, count!);
 }
 
-ioTest("a thousand connections that say nothing keep no member out", async () => {
+ioTest("a thousand silent connections don't lock out a member", async () => {
   for (const secret of [null, 7]) {
     const { door } = newAuthenticator(secret);
     const server = await TcpServer.listen(LOOPBACK, echo, { door, maxConnections: 20 });
@@ -218,7 +218,7 @@ ioTest("sealed datagrams arrive, also at side ports and from them", async () => 
   await sockets.until("a: from all");
 });
 
-ioTest("sockets that can't understand each other say so once, on both sides", async () => {
+ioTest("sockets with mismatched secrets warn once, on both sides", async () => {
   const cases = [
     [7, null, /has no secret, so it can't take part/, /has a secret, and this process has none/],
     [null, 7, /has a secret, and this process has none/, /has no secret, so it can't take part/],

@@ -3,7 +3,7 @@ import { overwrite, writeChunks } from "../../../src/core/host/files.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
 
-ioTest("a file that can't be written as a whole is as it was", async () => {
+ioTest("a failed overwrite restores the file", async () => {
   using dir = new TemporaryFolder();
   const file = `${dir}/page.html`;
   const fail = async () => {

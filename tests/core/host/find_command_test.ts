@@ -31,7 +31,7 @@ ioTest("a command is the first file in PATH that can be run", {
   await refused(`${folder}/c/tool/deeper`, path, 127, /^Command not found/);
 });
 
-Deno.test("what goes wrong at the start is said in one line", () => {
+Deno.test("a failure to start is reported in one line", () => {
   const reasons: [Error, number, RegExp][] = [
     [new Deno.errors.NotFound("x"), 127, /^Can't run it: .*interpreter/],
     [new Deno.errors.PermissionDenied("x"), 126, /^Can't run it: no permission$/],

@@ -1,6 +1,4 @@
-/**
- * Lines that are gathered as bytes.
- */
+/** Tests of the line buffer. */
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
@@ -38,7 +36,7 @@ Deno.test("texts of any characters and of any length follow one another", () => 
   ));
 });
 
-Deno.test("bytes are taken as they are if all of them stand for themselves, and otherwise not at all", () => {
+Deno.test("bytes are appended unchanged if none needs escaping, and otherwise not at all", () => {
   const lines = new LineBuffer();
   const plain = printableAscii("\\");
   const isPlain = (text: string) => lines.plain(new TextEncoder().encode(text), plain);
@@ -48,7 +46,7 @@ Deno.test("bytes are taken as they are if all of them stand for themselves, and 
   assert.equal(textOf(lines), ` ~!${"x".repeat(100_000)}.`);
 });
 
-Deno.test("each byte is judged alike at each place, whatever its neighbors are", () => {
+Deno.test("each byte is classified the same at every position, whatever its neighbors are", () => {
   const lines = new LineBuffer();
   const plain = printableAscii('"', "\\");
   for (let byte = 0; byte < 256; byte++) {
@@ -74,7 +72,7 @@ Deno.test("what was taken doesn't change afterwards", () => {
   assert.equal(new TextDecoder().decode(first), "first");
 });
 
-Deno.test("what is lent stays as it is while the next lines are gathered", () => {
+Deno.test("lent bytes stay unchanged while the next lines are appended", () => {
   const lines = new LineBuffer();
   const decoder = new TextDecoder();
   let [lent, expected] = [lines.lend(), ""];

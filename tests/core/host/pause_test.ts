@@ -3,7 +3,7 @@ import { pause } from "../../../src/core/host/pause.ts";
 
 const LONG_MS = 20_000;
 
-Deno.test("a pause takes its time, and no longer than until its signal is aborted", async () => {
+Deno.test("a pause lasts its full time, unless its signal is aborted", async () => {
   const start = performance.now();
   await pause(20);
   assert.ok(performance.now() - start >= 19);

@@ -24,7 +24,7 @@ Deno.test("a process is busy while it runs, and while it waits for a processor",
 });
 
 ioTest(
-  "what nobody reads in time is counted, and so is the time in which there was something to do",
+  "overflowed datagrams and busy time are counted",
   {
     ignore: Deno.build.os !== "linux",
   },

@@ -61,7 +61,7 @@ Deno.test("groups are those of a process and of all below it", () => {
   assert.deepEqual([...groupsBelow(table, 99)], []);
 });
 
-Deno.test("a table that goes round in circles has an end", () => {
+Deno.test("a table with a cycle doesn't hang the search", () => {
   assert.deepEqual([...groupsBelow(tableOf([5, 6, 5, 0], [6, 5, 6, 0]), 9)], []);
 });
 

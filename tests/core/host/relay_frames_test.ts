@@ -9,8 +9,10 @@ import {
 } from "../../../src/core/host/relay_frames.ts";
 import { joined } from "../wire/hex.ts";
 
-/** What comes out of a stream that comes in parts of so many bytes; frames of one kind in a row count
- * as one. */
+/**
+ * Decodes a stream that arrives in chunks of the given size. Consecutive frames of one kind are
+ * merged.
+ */
 function decoded(stream: Uint8Array, partBytes: number): [kind: string, text: string][] {
   const decoder = new FrameDecoder();
   const frames: [string, string][] = [];
@@ -25,7 +27,7 @@ function decoded(stream: Uint8Array, partBytes: number): [kind: string, text: st
   return frames;
 }
 
-Deno.test("what goes through a relay comes out as it was, wherever it is cut", () => {
+Deno.test("data passes through a relay unchanged, however it is split", () => {
   const text = "table \x00\x01\n";
   const frames = FRAME_KINDS.map((kind) => encodeFrames(kind, new TextEncoder().encode(text)));
   const stream = joined(...frames);
@@ -35,7 +37,7 @@ Deno.test("what goes through a relay comes out as it was, wherever it is cut", (
   }
 });
 
-Deno.test("what a shell prints before is passed over, even if it is like the mark", async () => {
+Deno.test("a shell's preamble is skipped, even if it resembles the marker", async () => {
   const text = `Welcome\n${RELAY_MARK}mpcomm mpcomm rel${RELAY_MARK}\nx\n${RELAY_MARK}\n`;
   const stream = new TextEncoder().encode(text);
   for (const size of [1, 7, stream.length]) {
@@ -50,7 +52,7 @@ Deno.test("what a shell prints before is passed over, even if it is like the mar
   await assert.rejects(Array.fromAsync(behindMark(endless)), /No frame arrived/);
 });
 
-Deno.test("bytes of any number come out again", () => {
+Deno.test("payloads of any length round-trip", () => {
   for (const count of [0, 1, 65_535, 65_536, 65_537, 200_000]) {
     const bytes = Uint8Array.from({ length: count }, (_, i) => i % 251);
     const decoder = new FrameDecoder();
@@ -60,7 +62,7 @@ Deno.test("bytes of any number come out again", () => {
   }
 });
 
-Deno.test("a stream that breaks off is known as such", () => {
+Deno.test("a truncated stream is detected", () => {
   const stream = encodeFrames("stdout", new Uint8Array(9));
   for (
     const [length, isWhole] of [[0, true], [2, false]] as const
@@ -73,7 +75,7 @@ Deno.test("a stream that breaks off is known as such", () => {
   }
 });
 
-Deno.test("what is no frame is refused", () => {
+Deno.test("data that isn't a frame is rejected", () => {
   for (
     const nonsense of [[9, 0, 0, 0, 1], [0, 0, 0, 0, 0], [1, 0, 1, 0, 1], [255, 255, 255, 255, 255]]
   ) {

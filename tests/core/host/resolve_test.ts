@@ -117,7 +117,7 @@ Deno.test("lookups that hang don't pile up", async () => {
   );
   assert.equal(pending.length, MAX_CONCURRENT_LOOKUPS);
 
-  // Those that nobody waits for have left the queue.
+  // Lookups without a waiting caller have left the queue.
   const next = resolver.resolve("c");
   pending[0]!.resolve([]);
   await new Promise((resolve) => setTimeout(resolve));

@@ -74,7 +74,7 @@ ioTest("a command notifies systemd as soon as it is ready", async () => {
   await lost.complaint(/can't notify systemd that this process is ready/);
 });
 
-ioTest("a command that does its work answers /ready with 200", async () => {
+ioTest("a ready command answers /ready with 200", async () => {
   using folder = new TemporaryFolder();
   using systemd = new Receiver(`${folder}/notify`);
   const args = ["manager", "--listen", "127.0.0.1:0", "--json", "--metrics", "127.0.0.1:0"];

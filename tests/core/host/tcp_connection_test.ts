@@ -7,7 +7,7 @@ import { ioTest } from "../../permissions.ts";
 
 const LOOPBACK = { hostname: "127.0.0.1", port: 0 };
 
-/** A connection of ours, and the naked socket at its other end. */
+/** A connection, and the raw socket at its other end. */
 async function pair(
   options: ConnectionOptions = {},
   listen: { hostname: string; port: number } = LOOPBACK,
@@ -169,7 +169,7 @@ ioTest("random bytes end the connection or are messages, and nothing throws", as
   );
 });
 
-ioTest("a client that says nothing is cut off by its deadline", async () => {
+ioTest("a silent client is cut off by its deadline", async () => {
   using both = await pair({ deadlineMs: 20 });
   assert.equal(await both.ours.receive(), undefined);
   assert.equal(both.ours.ending, "no message came within 20 ms");
@@ -231,7 +231,8 @@ ioTest(
 
 ioTest("a client that doesn't read what is sent to it is cut off by its deadline", async () => {
   using both = await pair({ deadlineMs: 50 });
-  // What the system takes of a message puts off its deadline, by a second at most for one of this size.
+  // Bytes that the kernel accepts extend the deadline, by at most a second for a message of this
+  // size.
   const message = new Uint8Array(8000);
   let sent = 0;
   while (await both.ours.send(message)) sent++;
@@ -239,7 +240,7 @@ ioTest("a client that doesn't read what is sent to it is cut off by its deadline
   assert.equal(both.ours.ending, "it read nothing within 50 ms");
 });
 
-ioTest("a queue that nobody empties is bounded: the connection is closed", async () => {
+ioTest("the send queue is bounded: overflowing it closes the connection", async () => {
   using both = await pair({ maxQueuedBytes: 5_100_000 });
   const sends: Promise<boolean>[] = [];
   for (let i = 0; i < 100 && both.ours.ending === null; i++) {
@@ -262,7 +263,7 @@ ioTest("a single message larger than the queue's limit is sent", async () => {
   assert.equal((await arrived).length, 4 + 3 + 1000);
 });
 
-ioTest("closing ends what waits to be received and to be sent", async () => {
+ioTest("closing settles pending receives and sends", async () => {
   using both = await pair();
   const received = both.ours.receive();
   const sends = Array.from({ length: 10 }, () => both.ours.send(new Uint8Array(1_000_000)));
@@ -286,7 +287,7 @@ ioTest("a reset by the other side ends the connection like any other end", async
   assert.equal(both.ours.malformed, false);
 });
 
-ioTest("what is rejected gets its answer, and nothing more is received", async () => {
+ioTest("a rejected peer gets its answer, and nothing more is received", async () => {
   using both = await pair();
   await writeAll(both.theirs, joined(encodeFrame("nonsense"), encodeFrame("more")));
   assert.equal(await both.ours.receive(), "nonsense");

@@ -5,7 +5,7 @@ function message(error: unknown, host: string, isServer: boolean): string {
   return connectError(error, "manager", { host, port: 5678 }, isServer).message;
 }
 
-Deno.test("who isn't let in hears what may help", () => {
+Deno.test("a connection error includes a hint", () => {
   const refused = new Deno.errors.ConnectionRefused("Connection refused (os error 111)");
   for (
     const [host, isServer, advice] of [

@@ -80,7 +80,7 @@ ioTest(
     assert.equal(await first.receive(), "still there");
 
     first.close();
-    // The place is free once the server has noticed; until then it turns away.
+    // The slot is free once the server has noticed the close; until then it rejects connections.
     while (await roundTrip(server, "fourth") !== "fourth");
     second.close();
     await server.close();
@@ -163,7 +163,7 @@ ioTest("an address that isn't ours, and a host that doesn't exist, are named", a
   );
 });
 
-ioTest("connecting where nobody listens names what was sought and where", async () => {
+ioTest("a refused connection names the peer and its address", async () => {
   for (const host of ["127.0.0.1", "::1"]) {
     const server = await TcpServer.listen({ host, port: 0 }, echo);
     const { address } = server;
@@ -182,7 +182,7 @@ ioTest("connecting where nobody listens names what was sought and where", async 
   );
 });
 
-ioTest("connecting can be given up", async () => {
+ioTest("connecting can be aborted", async () => {
   const signal = AbortSignal.abort(new Error("interrupted"));
   await assert.rejects(
     connectTcp("manager", { host: "127.0.0.1", port: 1 }, { signal }),

@@ -29,7 +29,7 @@ async function read(bytes: Uint8Array, size: number): Promise<Uint8Array> {
   return Buffer.concat(await Array.fromAsync(asUtf8(pieces())));
 }
 
-Deno.test("text is read as people save it", async () => {
+Deno.test("text is read in all common encodings", async () => {
   for (const [how, bytes] of Object.entries(SAVED)) {
     assert.equal(decodeText(bytes), TEXT, how);
     for (const size of [1, 2, 3, 1000]) {
@@ -39,7 +39,7 @@ Deno.test("text is read as people save it", async () => {
   }
 });
 
-Deno.test("a packed file to which another was appended is read to its end", async () => {
+Deno.test("concatenated gzip members are read to the end", async () => {
   const packed = Buffer.concat([gzipSync("one\n"), gzipSync("two\n")]);
   assert.equal((await read(packed, 7)).toString(), "one\ntwo\n");
   await assert.rejects(read(packed.subarray(0, -3), 7), /unexpected end/);

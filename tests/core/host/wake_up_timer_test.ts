@@ -3,7 +3,7 @@ import { DatagramSocket } from "../../../src/core/host/datagram_socket.ts";
 import { WakeUpTimer } from "../../../src/core/host/wake_up_timer.ts";
 import { ioTest } from "../../permissions.ts";
 
-/** A timer, and a promise of its next ring. */
+/** A timer, and a promise of its next firing. */
 function timerAndRing(): { timer: WakeUpTimer; rung: Promise<void>; rings: () => number } {
   const { promise, resolve } = Promise.withResolvers<void>();
   let count = 0;
@@ -14,7 +14,7 @@ function timerAndRing(): { timer: WakeUpTimer; rung: Promise<void>; rings: () =>
   return { timer, rung: promise, rings: () => count };
 }
 
-Deno.test("a timer rings at the earliest time that it was set to, once, and can be set again", async () => {
+Deno.test("a timer fires once, at the earliest time that it was set to, and can be set again", async () => {
   const { timer, rung, rings } = timerAndRing();
   assert.equal(timer.at, Infinity);
   timer.set(Infinity, 0);
@@ -29,7 +29,7 @@ Deno.test("a timer rings at the earliest time that it was set to, once, and can 
   timer.stop();
 });
 
-Deno.test("a timer that is stopped doesn't ring, and can't be set", async () => {
+Deno.test("a stopped timer doesn't fire, and can't be set", async () => {
   const { timer, rings } = timerAndRing();
   timer.set(1, 0);
   timer.stop();

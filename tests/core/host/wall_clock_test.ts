@@ -6,7 +6,7 @@ import { Random } from "../../../src/core/protocol/random.ts";
 const SECOND: Millis = 1000;
 const HOUR: Millis = 3600 * SECOND;
 
-/** A machine whose clocks a test moves. Looking at one takes half a microsecond, or once much longer. */
+/** Fake system clocks. A reading takes half a microsecond, or once much longer. */
 class Machine implements MachineClocks {
   #steady = 5000.25;
   #exact = 1_797_800_000_000.5;
@@ -73,7 +73,7 @@ Deno.test("a clock that was set back makes time pass more slowly until it has ca
   assert.equal(clock.aheadMs, 0);
 });
 
-Deno.test("clocks that are slewed apart are followed without a word about jumps", () => {
+Deno.test("slewing is followed without reporting a jump", () => {
   const machine = new Machine();
   const clock = new WallClock(machine);
   for (const pace of [1.0005, 0.9995]) {
@@ -87,7 +87,7 @@ Deno.test("clocks that are slewed apart are followed without a word about jumps"
   assert.deepEqual([clock.aheadMs, clock.backMs], [0, 0]);
 });
 
-Deno.test("a process that is stopped between two looks at the clocks sees no jump", () => {
+Deno.test("a process that is paused between two readings sees no jump", () => {
   const machine = new Machine();
   const clock = new WallClock(machine);
   machine.stopMs = 7 * SECOND;

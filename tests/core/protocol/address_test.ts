@@ -20,7 +20,7 @@ Deno.test("an address that is written can be read", () => {
   }
 });
 
-Deno.test("what nobody can send to is no address", () => {
+Deno.test("an invalid destination isn't an address", () => {
   const texts = ["", "h", "h:", ":1", "h:0", "h:65536", "h:99999", "h:01", "h:1 ", " h:1", "h:1\n"];
   const more = ["::1:1", "[::1]", "[::1]:0", "[h]:1", "[]:1", "h/x:1", "h:1:1", "ä:1", "h%25x:1"];
   for (const text of [...texts, ...more, `${"h".repeat(254)}:1`]) {
@@ -37,7 +37,7 @@ Deno.test("an unspecified host is recognised in every spelling", () => {
   }
 });
 
-Deno.test("an IPv4 visitor of an IPv6 socket is shown with its IPv4 address", () => {
+Deno.test("an IPv4 client of an IPv6 socket is shown with its IPv4 address", () => {
   assert.equal(unmapHost("::ffff:192.0.2.1"), "192.0.2.1");
   assert.equal(unmapHost("::FFFF:192.0.2.1"), "192.0.2.1");
   assert.equal(unmapHost("::1"), "::1");

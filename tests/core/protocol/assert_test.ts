@@ -2,11 +2,11 @@ import nodeAssert from "node:assert/strict";
 
 import { assert, BrokenInvariant } from "../../../src/core/protocol/assert.ts";
 
-Deno.test("an invariant that holds says nothing", () => {
+Deno.test("an assertion that holds does nothing", () => {
   assert(true, "the truth is true");
 });
 
-Deno.test("an invariant that is broken crashes with its statement", () => {
+Deno.test("a failed assertion throws its statement", () => {
   nodeAssert.throws(
     () => assert(Math.max() > 0, "the largest of nothing is positive"),
     (error) =>

@@ -42,7 +42,7 @@ Deno.test("pushes and pops in any mixture match a list that is sorted each time"
   }));
 });
 
-Deno.test("of what is due at the same time the lowest rank comes first, where there are ranks", () => {
+Deno.test("among items due at the same time, the lowest rank comes first", () => {
   const queue = new DueQueue<string>();
   queue.push(30, "late", 0);
   queue.push(10, "second", 2);

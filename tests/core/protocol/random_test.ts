@@ -11,7 +11,7 @@ function draw<Value>(count: number, next: () => Value): Value[] {
   return Array.from({ length: count }, next);
 }
 
-Deno.test("xoshiro128** gives out what the reference implementation does", () => {
+Deno.test("xoshiro128** matches the reference implementation", () => {
   const counting = new Xoshiro128(1, 2, 3, 4);
   assert.deepEqual(draw(10, () => counting.next()), [
     11520,
@@ -35,7 +35,7 @@ Deno.test("xoshiro128** gives out what the reference implementation does", () =>
   ]);
 });
 
-Deno.test("SplitMix64 gives out what the reference implementation does", () => {
+Deno.test("SplitMix64 matches the reference implementation", () => {
   assert.deepEqual([0n, 1n, 2n, 3n, 4n].map((step) => splitMix64(1234567n + step * GAMMA)), [
     6457827717110365317n,
     3203168211198807973n,
@@ -49,7 +49,7 @@ Deno.test("a state of zeros, which would give zeros for ever, is a broken invari
   assert.throws(() => new Xoshiro128(0, 2 ** 32, 0, 0), { name: "BrokenInvariant" });
 });
 
-Deno.test("a generator goes on from the state of another", () => {
+Deno.test("a generator resumes from the state of another", () => {
   const one = Xoshiro128.seeded(7n);
   one.next();
   const other = new Xoshiro128(...one.state);
@@ -165,7 +165,7 @@ Deno.test("below is uniform, for bounds that don't divide 2^32 too", () => {
   }
 });
 
-Deno.test("below draws again what would favour small numbers", () => {
+Deno.test("below rejects draws that would favour small numbers", () => {
   // Of 2^32 numbers, 3 * 2^30 leave 2^30 over, that is, a quarter. Without drawing again, the lower
   // third of the results would come up half of the time.
   const random = new Random(5);
@@ -245,7 +245,7 @@ Deno.test("the list of seeds may change after the stream was made", () => {
   assert.equal(random.fork(3).uint32(), new Random([1, 2, 3]).uint32());
 });
 
-Deno.test("who makes the generators of a stream also makes those of its forks", () => {
+Deno.test("a stream's generator factory is used for its forks too", () => {
   const made: (readonly number[])[] = [];
   const noted = new Random([1, 2], (words) => {
     made.push(words);

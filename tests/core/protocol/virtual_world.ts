@@ -141,8 +141,10 @@ export class VirtualProcess<Protocol extends Node> {
   }
 }
 
-/** Copies what a message consists of: arrays, plain objects and primitive values. A fraction of what
- * `structuredClone` takes, which knows all there can be. */
+/**
+ * Copies arrays, plain objects and primitive values. It is much faster than the general
+ * `structuredClone`.
+ */
 export function deepCopy<T>(value: T): T {
   if (typeof value !== "object" || value === null) return value;
   if (Array.isArray(value)) return value.map(deepCopy) as T;

@@ -114,7 +114,7 @@ Deno.test("every kind of value comes back from a frame that arrives byte by byte
   }
 });
 
-Deno.test("bytes behind a frame wait for the rest of theirs", () => {
+Deno.test("bytes after a frame are kept for the next one", () => {
   for (const message of MESSAGES) {
     const reader = new FrameReader();
     const after = encodeFrame("after");
@@ -238,7 +238,7 @@ function heldAfterPromises(makeReader: () => { push(bytes: Uint8Array): void }):
   return held;
 }
 
-Deno.test("a long message that is announced takes no memory before it comes", () => {
+Deno.test("announcing a long message allocates no memory before it arrives", () => {
   /** The bug that this would catch. */
   class TrustingReader {
     #buffer = new Uint8Array(0);
@@ -250,7 +250,7 @@ Deno.test("a long message that is announced takes no memory before it comes", ()
     }
   }
   assert.ok(heldAfterPromises(() => new FrameReader()) < MAX_FRAME_BYTES);
-  // What earlier tests have left may go meanwhile.
+  // Garbage from earlier tests may be collected meanwhile.
   assert.ok(heldAfterPromises(() => new TrustingReader()) >= 50 * MAX_FRAME_BYTES);
 });
 

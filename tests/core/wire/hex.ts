@@ -1,8 +1,4 @@
-/**
- * Bytes as they stand in docs/PROTOCOL.md, and one behind the other.
- *
- * @module
- */
+/** Helpers for bytes in the notation of docs/PROTOCOL.md. */
 
 /** A frame in hexadecimal, its length set apart. */
 export function hex(frame: Uint8Array): string {
@@ -14,7 +10,7 @@ export function unhex(digits: string): Uint8Array {
   return Uint8Array.fromHex(digits.replaceAll(/\s/g, ""));
 }
 
-/** Bytes one behind the other, in memory of their own. */
+/** Concatenates byte arrays into new memory. */
 export function joined(...parts: readonly Uint8Array[]): Uint8Array {
   return Uint8Array.from(parts.flatMap((part) => [...part]));
 }

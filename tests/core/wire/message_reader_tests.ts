@@ -14,9 +14,9 @@ export interface MessageReader<Message extends object> {
   readonly write: (message: Message) => Uint8Array;
   /** Messages as they are sent. */
   readonly valid: readonly Uint8Array[];
-  /** Messages with something wrong in them, by what that is. */
+  /** Malformed messages, by their defect. */
   readonly forged: Readonly<Record<string, Uint8Array>>;
-  /** How a message begins, so that random bytes behind it get further. */
+  /** A valid prefix, so that random bytes after it get further into the decoder. */
   readonly beginning: readonly number[];
 }
 

@@ -139,12 +139,12 @@ Deno.test("a value cut off anywhere is refused", () => {
   }
 });
 
-Deno.test("bytes behind the value are refused", () => {
+Deno.test("trailing bytes after the value are rejected", () => {
   assert.throws(() => decode("c0 c0"), /the value ends here, but 2 bytes came/);
   assert.throws(() => decode("81 a161 01 00"), /the value ends here/);
 });
 
-Deno.test("a count or length that can't be true is refused before it costs memory", () => {
+Deno.test("an impossible count or length is rejected before it costs memory", () => {
   for (
     const digits of ["dd ffffffff", "df ffffffff", "df 80000000", "db ffffffff", "c6 ffffffff"]
   ) {
@@ -196,7 +196,7 @@ Deno.test("a valid message with some bytes changed decodes to plain values or is
   );
 });
 
-Deno.test("what would be read as something that isn't plain can't be written", () => {
+Deno.test("a value that isn't plain can't be encoded", () => {
   for (const value of [new Date(), new Map([[1, 2]]), 2n ** 60n, Symbol("x")]) {
     assert.throws(() => encodeValue({ value }), TypeError, String(value));
   }

@@ -101,7 +101,7 @@ Deno.test("an address is a name or a literal of either family, with a port", () 
 type Animal = { type: "cat"; lives: number } | { type: "dog"; name: string };
 const decode = messages<Animal>({ cat: { lives: integer(0, 9) }, dog: { name: text(1, 9) } });
 
-Deno.test("a message is recognised by its type; fields that nobody asked for are left out", () => {
+Deno.test("a message is recognised by its type, and unknown fields are dropped", () => {
   assert.deepEqual(decode({ type: "cat", lives: 9, name: "Tom" }), { type: "cat", lives: 9 });
   assert.throws(() => decode({ type: "dog", lives: 9 }), /^TypeError: In message dog: Field name/);
 });

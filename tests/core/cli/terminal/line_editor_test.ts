@@ -21,7 +21,7 @@ class Desk implements Disposable {
   readonly #input: PassThrough;
   readonly #editor: LineEditor;
 
-  /** Another desk may have the same keys. */
+  /** Another editor may share the input. */
   constructor(input = new PassThrough()) {
     this.#input = input;
     this.#editor = new LineEditor(this.terminal, {
@@ -78,13 +78,13 @@ class Desk implements Disposable {
     this.streams.touch();
   }
 
-  /** Looks whenever something is painted or happens. */
+  /** Checks again after each redraw or event. */
   async #until(look: () => string, expected: string): Promise<void> {
     await this.streams.until(() => look() === expected, JSON.stringify(expected));
   }
 }
 
-Deno.test("a line that is being typed survives what comes in", async () => {
+Deno.test("a line that is being typed survives other output", async () => {
   using desk = new Desk();
   desk.press("hello wor", LEFT, LEFT);
   await desk.shows("me> hello wor");
@@ -154,7 +154,7 @@ Deno.test("Ctrl-C is reported, and Ctrl-D ends the input only on an empty line",
   await desk.tells("interrupt", "end");
 });
 
-Deno.test("a closed editor leaves nothing on the screen and hears nothing", async () => {
+Deno.test("a closed editor leaves nothing on the screen and ignores input", async () => {
   using desk = new Desk();
   desk.press("half a line");
   await desk.shows("me> half a line");
@@ -171,16 +171,16 @@ Deno.test("a closed editor leaves nothing on the screen and hears nothing", asyn
   assert.deepEqual(desk.happened, []);
 });
 
-Deno.test("a pasted line of 60,000 characters is there at once, also in the middle of another", async () => {
+Deno.test("a pasted line of 60,000 characters appears immediately, also in the middle of another", async () => {
   using desk = new Desk();
   const pasted = "long line ".repeat(6000);
-  // As a terminal gives it: in parts.
+  // A terminal delivers it in chunks.
   const parts = pasted.match(/.{1,4000}/g)!;
   desk.press("ab", LEFT, ...parts, "\r", ...parts, "ż\u{1f600}\r");
   await desk.tells(`line a${pasted}b`, `line ${pasted}ż\u{1f600}`);
 });
 
-Deno.test("input that breaks off ends the editor", async () => {
+Deno.test("an input error closes the editor", async () => {
   using desk = new Desk();
   desk.press("half");
   desk.breakInput();

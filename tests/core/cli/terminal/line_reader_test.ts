@@ -53,7 +53,7 @@ Deno.test("a line that is too long is cut, and the next one is not", async () =>
   assert.deepEqual(others, ["next"]);
 });
 
-Deno.test("who stops waiting for a line loses no input", async () => {
+Deno.test("aborting a read loses no input", async () => {
   const { promise: arrival, resolve: arrive } = Promise.withResolvers<void>();
   const chunks = ["fir", "st\nsecond\n"];
   const reader = new LineReader({

@@ -6,7 +6,7 @@ import {
   WAITING_BYTES_MAX,
 } from "../../../../src/core/cli/terminal/terminal.ts";
 
-/** A reader takes so much of a write. */
+/** The most bytes that the reader accepts per write. */
 const PARTIAL_BYTES = 3000;
 
 type Name = "stdout" | "stderr";
@@ -39,7 +39,7 @@ class SlowStreams implements Streams {
     return this.#merged;
   }
 
-  /** Reads from now on whatever comes. */
+  /** Resumes reading. */
   open(...names: Name[]): void {
     for (const name of names) this.#reading[name].resolve();
   }
@@ -71,7 +71,7 @@ function terminalOn(streams: Streams, options: Partial<TerminalOptions> = {}): T
   return new Terminal({ command: "m", color: false, streams, ...options });
 }
 
-Deno.test("what is printed while nobody reads comes later, in its sequence on both streams", async () => {
+Deno.test("output for a stalled reader arrives later, in order on both streams", async () => {
   for (const merged of [true, undefined]) {
     const streams = new SlowStreams(merged);
     const terminal = terminalOn(streams);
@@ -89,7 +89,7 @@ Deno.test("what is printed while nobody reads comes later, in its sequence on bo
   }
 });
 
-Deno.test("a pipe that nobody reads doesn't hold up the other one", async () => {
+Deno.test("a stalled pipe doesn't block the other one", async () => {
   for (const [read, other] of [["stdout", "stderr"], ["stderr", "stdout"]] as const) {
     const streams = new SlowStreams(false);
     const terminal = terminalOn(streams);
@@ -104,18 +104,19 @@ Deno.test("a pipe that nobody reads doesn't hold up the other one", async () => 
   }
 });
 
-Deno.test("texts are joined to few writes that end with a line, and a long one is a write of its own", async () => {
+Deno.test("writes are batched at line boundaries, and a long text is written by itself", async () => {
   const streams = new SlowStreams(false);
   streams.open("stdout");
   const terminal = terminalOn(streams);
   for (let i = 0; i < 100; i++) terminal.say("x".repeat(99));
   terminal.say("y".repeat(9999));
   await terminal.written();
-  // The first goes at once; 40 of the others fit into one that pipes keep whole. Writes are partial.
+  // The first is written immediately; 40 of the others fit into one atomic pipe write. Writes are
+  // partial.
   assert.deepEqual(streams.sizes, [100, 4000, 1000, 4000, 1000, 1900, 10_000, 7000, 4000, 1000]);
 });
 
-Deno.test("where texts come fast, they are gathered; where each waits for the one before, none is late", async () => {
+Deno.test("rapid writes are batched, and awaited writes aren't delayed", async () => {
   const streams = new SlowStreams(false);
   streams.open("stdout");
   const terminal = terminalOn(streams);
@@ -134,7 +135,7 @@ Deno.test("where texts come fast, they are gathered; where each waits for the on
 
 for (const json of [true, false]) {
   const how = json ? "an event" : "a line";
-  Deno.test(`with a full queue, lines are left out, and ${how} says how many`, async () => {
+  Deno.test(`with a full queue, lines are dropped, and ${how} reports how many`, async () => {
     const streams = new SlowStreams(false);
     const terminal = terminalOn(streams, { json });
     const line = "x".repeat(2 ** 20);
@@ -157,7 +158,7 @@ for (const json of [true, false]) {
   });
 }
 
-Deno.test("who can wait for a slow reader loses nothing", async () => {
+Deno.test("a command that applies backpressure loses nothing", async () => {
   const streams = new SlowStreams(false);
   const terminal = terminalOn(streams);
   const stop = new AbortController();
@@ -172,7 +173,7 @@ Deno.test("who can wait for a slow reader loses nothing", async () => {
   assert.equal(streams.read.stdout.length, WAITING_BYTES_MAX + "\nall\n".length);
 });
 
-Deno.test("a reader that leaves late counts for the exit code of who ends then", async () => {
+Deno.test("a reader that closes late still determines the exit code", async () => {
   for (const [watches, code] of [[true, 141], [false, 0]] as const) {
     const streams = new SlowStreams(false);
     const terminal = terminalOn(streams);
@@ -202,7 +203,7 @@ Deno.test("a full disk is reported once, to the next caller that prints or drain
   }
 });
 
-Deno.test("what has to come between two texts is done between them", async () => {
+Deno.test("an action runs in order between two writes", async () => {
   const streams = new SlowStreams(true, { terminals: true });
   const terminal = terminalOn(streams);
   const seen: string[] = [];

@@ -34,7 +34,7 @@ for (
     ["with both only events are left", { json: true, quiet: true }, EVENT, COMPLAINTS],
   ] as const
 ) {
-  Deno.test(`${what}, and complaints go to stderr`, () => {
+  Deno.test(`${what}, and errors go to stderr`, () => {
     const { streams, terminal } = terminalOn([], options);
     terminal.event({ event: "ready", port: 1 });
     terminal.say("said");
@@ -56,7 +56,7 @@ function recordsIn({ err }: FakeStreams): unknown[] {
   });
 }
 
-Deno.test("for log collectors, stderr has a record for each text, and stdout is as ever", () => {
+Deno.test("with JSON logs, stderr has a record for each message, and stdout is unchanged", () => {
   for (const json of [false, true]) {
     const { streams, terminal } = terminalOn(ALL, { logFormat: "json", json, color: true });
     terminal.event({ event: "ready", port: 1 });
@@ -79,7 +79,7 @@ Deno.test("for log collectors, stderr has a record for each text, and stdout is 
   }
 });
 
-Deno.test("questions are records, too, where text for people is", async () => {
+Deno.test("questions are records too, if text goes to stderr", async () => {
   const { streams, terminal } = terminalOn([], { logFormat: "json", json: true, input: ["5\n"] });
   assert.equal(await terminal.ask("How many?"), "5");
   assert.deepEqual(recordsIn(streams), [{ level: "info", message: "How many?" }]);
@@ -121,7 +121,7 @@ Deno.test("progress is one line of a terminal, gone before anything else is prin
   assert.equal(streams.out, "all there\n");
 });
 
-Deno.test("progress that something else was printed over is shown again", () => {
+Deno.test("progress is shown again after other output", () => {
   const { streams, terminal } = terminalOn(ALL);
   terminal.progress("2 of 3");
   terminal.say("by the way");
@@ -129,7 +129,7 @@ Deno.test("progress that something else was printed over is shown again", () => 
   assert.equal(streams.screen, "2 of 3\r\x1b[Kby the way\n2 of 3");
 });
 
-Deno.test("what a person has to do is for a terminal, and there with --quiet and --json too", () => {
+Deno.test("a request to the user appears only on a terminal, even with --quiet and --json", () => {
   const requested = (terminals: readonly ("stdout" | "stderr")[]) => {
     const { streams, terminal } = terminalOn(terminals, { quiet: true, json: true });
     terminal.request("Press Ctrl-C");
@@ -164,7 +164,7 @@ Deno.test("a footer stays below all that is printed", () => {
   assert.equal(streams.screen, "a<said\na<ab<m: warning: careful\nab<alone\n");
 });
 
-Deno.test("a footer is no part of what goes to a file", () => {
+Deno.test("a footer isn't written to a file", () => {
   const { streams, terminal } = terminalOn(["stdin", "stdout"]);
   terminal.setFooter({ erase: () => "<", draw: () => ">" });
   terminal.warn("careful");
@@ -181,7 +181,7 @@ Deno.test("lines and answers come from the same input, and none is lost", async 
   assert.equal(await terminal.nextLine(), null);
 });
 
-Deno.test("interactive is who types and reads here, without --json", () => {
+Deno.test("interactive means that stdin and stdout are terminals, without --json", () => {
   const interactive = (terminals: readonly ("stdin" | "stdout" | "stderr")[], json = false) =>
     terminalOn(terminals, { json }).terminal.interactive;
   assert.ok(interactive(["stdin", "stdout"]));
@@ -199,7 +199,7 @@ Deno.test("what a script answers is shown after the question, and null is the en
   assert.equal(streams.out, "How many? 50\nRun.\nHow many? 0\nHow many? \n");
 });
 
-Deno.test("what a person types is not repeated", async () => {
+Deno.test("a typed answer isn't echoed again", async () => {
   const { streams, terminal } = terminalOn(ALL, { input: ["50\n"] });
   assert.equal(await terminal.ask("How many?"), "50");
   assert.equal(streams.out, "How many? ");

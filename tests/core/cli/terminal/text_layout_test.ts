@@ -67,7 +67,7 @@ Deno.test("of a very long line the rows around the cursor are shown", () => {
   );
 });
 
-Deno.test("a name has its color, whatever text it is in", () => {
+Deno.test("a name's color doesn't depend on the text", () => {
   const paint = (text: string, name: string) => new NameColors().paint(text, name);
   assert.equal(paint("bob", "bob"), paint("bob", "bob"));
   const colors = new Set<string>();

@@ -17,7 +17,7 @@ Deno.test("a full pipe is waited for, and nothing is lost or doubled", () => {
   assert.deepEqual(written, [...BYTES]);
 });
 
-Deno.test("a reader that has gone is no error", () => {
+Deno.test("a closed pipe is no error", () => {
   const sink = {
     writeSync(): number {
       throw new Deno.errors.BrokenPipe("Broken pipe");

@@ -31,12 +31,12 @@ async function printed(args: readonly string[]): Promise<string> {
   return stdout;
 }
 
-Deno.test("no word is a topic and a command", () => {
+Deno.test("no name is both a topic and a command", () => {
   const commands = new Set(Object.keys(COMMANDS).map((name) => name.split(" ")[0]));
   assert.deepEqual(Object.keys(TOPICS).filter((name) => commands.has(name)), []);
 });
 
-Deno.test("topics concern commands that there are", () => {
+Deno.test("topics refer only to existing commands", () => {
   for (const [name, { commands }] of Object.entries(TOPICS)) {
     assert.ok(commands.length > 0, name);
     for (const command of commands) assert.ok(Object.hasOwn(COMMANDS, command), command);
@@ -74,7 +74,7 @@ for (const name of NAMES) {
     assert.equal(stripVTControlCharacters(styled), await pageOf(name));
   });
 
-  ioTest(`every command line in the topic ${name} is right`, async () => {
+  ioTest(`every command line in the topic ${name} is valid`, async () => {
     const { blocks } = await TOPICS[name]!.load();
     const examples = blocks.flatMap((block) =>
       block.type === "examples" ? Object.keys(block.examples) : []
@@ -85,7 +85,7 @@ for (const name of NAMES) {
     for (const line of end.split(/,\s+/)) await assertCommandLine(line);
   });
 
-  ioTest(`every option that the topic ${name} names is one`, async () => {
+  ioTest(`every option that the topic ${name} names exists`, async () => {
     await assertOptions(name, (await pageOf(name)).replaceAll(/\s+/g, " "));
   });
 }
@@ -97,8 +97,10 @@ const WITH_OPTIONS = new RegExp(
   "g",
 );
 
-/** Asserts that the options on a page are those of the commands that the topic is about, and those
- * behind a command that command's. */
+/**
+ * Asserts that the options on a page belong to the topic's commands, and that an option after a
+ * command belongs to that command.
+ */
 async function assertOptions(name: string, page: string): Promise<void> {
   const options = await allOptions(TOPICS[name]!.commands);
   for (const [option] of page.matchAll(/(?<![\w-])--[a-z][a-z-]*/g)) {
@@ -112,7 +114,7 @@ async function assertOptions(name: string, page: string): Promise<void> {
   }
 }
 
-ioTest("an option that isn't one would be noticed, wherever it stands", async () => {
+ioTest("an unknown option would be noticed anywhere in a topic", async () => {
   const bugs = [
     ["td", "the same (--no-such)"],
     ["td", "It is --tds, or"],
@@ -128,7 +130,7 @@ ioTest("an option that isn't one would be noticed, wherever it stands", async ()
   await assertOptions("td", "coordinator --td 5 (--td, --store)");
 });
 
-ioTest("the topic td says the unit of td that the coordinator takes", async () => {
+ioTest("the topic td gives the unit that the coordinator uses", async () => {
   const page = (await pageOf("td")).replaceAll(/\s+/g, " ");
   assert.match(page, / td, in seconds, /);
   const words = ["--listen", "127.0.0.1:5000", "--td"];
@@ -155,7 +157,7 @@ ioTest("the faults of a simulation are knobs of that simulation", async () => {
   assert.ok(checked > 50);
 });
 
-ioTest("the topic order speaks of each order", async () => {
+ioTest("the topic order covers every order", async () => {
   const { blocks } = await TOPICS["order"]!.load();
   const lists = blocks.flatMap((block) => block.type === "items" ? [block.items] : []);
   const terms = (list: typeof lists[number] | undefined) => list?.map(([term]) => term);
@@ -163,7 +165,7 @@ ioTest("the topic order speaks of each order", async () => {
   assert.deepEqual(terms(lists[2]), [...ORDERS]);
 });
 
-Deno.test("the file in the topic topology is one", async () => {
+Deno.test("the example file in the topic topology is valid", async () => {
   assert.deepEqual((await parseTopology(FILE.join("\n"), "topology.txt")).regions, [
     "home",
     "office",
@@ -190,7 +192,7 @@ ioTest("an unknown topic is refused on one line", async () => {
   }
 });
 
-ioTest("a topic that is taken for a command is pointed to", async () => {
+ioTest("a topic used as a command gets a hint", async () => {
   const line = `mpcomm: unknown command "topology": it is a help topic, see 'mpcomm help topology'`;
   await refuses(["topology"], line);
 });
@@ -206,7 +208,7 @@ ioTest("help on a command is the command's own", async () => {
   }
 });
 
-ioTest("words behind what help is asked for are refused", async () => {
+ioTest("extra arguments after a help topic are rejected", async () => {
   const said: Readonly<Record<string, string>> = {
     "lab extra": 'unexpected argument "extra"',
     "lab --peers 3": 'unknown option "--peers"',

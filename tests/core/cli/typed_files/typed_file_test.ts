@@ -5,7 +5,7 @@ import { cellsOf, rowsOf, unquoted } from "../../../../src/core/cli/typed_files/
 import { formatAddress } from "../../../../src/core/protocol/address.ts";
 import { ioTest } from "../../../permissions.ts";
 
-/** The same two members as people, editors and spreadsheets write them. */
+/** The same two members, as users, editors and spreadsheets write them. */
 const FORMS: readonly string[] = [
   "mia 10.0.0.1:7001\nleo 10.0.0.2:7002",
   "\uFEFF# who\r\n\r\nmia\t10.0.0.1:7001 # here\r\n\tleo 10.0.0.2:7002\r\n",
@@ -55,7 +55,7 @@ const FORMS: readonly string[] = [
 const MIA = { name: "mia", address: { host: "10.0.0.1", port: 7001 } };
 const LEO = { name: "leo", address: { host: "10.0.0.2", port: 7002 } };
 
-ioTest("a list means the same in whatever form people save it", async () => {
+ioTest("a list means the same in every supported format", async () => {
   for (const text of FORMS) {
     assert.deepEqual(await parseMembers(text, "f").catch(String), [MIA, LEO], text);
   }
@@ -124,7 +124,7 @@ ioTest("members written in any form are read back", async () => {
   );
 });
 
-/** A line as people type it, and what it says as a whole. */
+/** A line as typed, and its expected value. */
 const VALUES: Readonly<Record<string, string>> = {
   "  mia.log  ": "mia.log",
   "mia.log # mine": "mia.log",
@@ -141,7 +141,7 @@ const VALUES: Readonly<Record<string, string>> = {
   '"the ""best"" log"': 'the "best" log',
 };
 
-Deno.test("a value is what people mean by it, without comments and quotes", () => {
+Deno.test("a value is read without comments and quotes", () => {
   for (const [row, value] of Object.entries(VALUES)) {
     assert.deepEqual(rowsOf(row).map(({ text }) => unquoted(text)), [value], row);
   }
@@ -150,10 +150,10 @@ Deno.test("a value is what people mean by it, without comments and quotes", () =
   assert.deepEqual(cellsOf('a,"b, c", d ,,#e', ","), ["a", "b, c", "d", "", "#e"]);
 });
 
-/** What a pattern that tries again and again would take minutes for. */
+/** Inputs on which a backtracking pattern would take minutes. */
 const LONG = 2 ** 20 - 10;
 
-ioTest("a file of the greatest length is read or refused at once", async () => {
+ioTest("a file of the maximum length is parsed or rejected quickly", async () => {
   for (
     const piece of [
       " ",

@@ -71,7 +71,7 @@ Deno.test("a formatted address reads back as the same one", () => {
   }));
 });
 
-Deno.test("no text makes the reader fail in another way than by refusing it", () => {
+Deno.test("the parser throws only SyntaxErrors, whatever the text", () => {
   const readsOrRefuses = (text: string) => {
     try {
       const { host, port } = parseAddress(text);

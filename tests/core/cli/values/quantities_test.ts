@@ -107,7 +107,7 @@ Deno.test("a formatted size reads back as the same one", () => {
   }));
 });
 
-Deno.test("a rate is so many a second, a minute or an hour", () => {
+Deno.test("a rate is per second, minute or hour", () => {
   const cases: Readonly<Record<string, number>> = {
     "2/s": 2,
     "0.5/s": 0.5,

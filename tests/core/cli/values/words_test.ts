@@ -7,7 +7,7 @@ import { parseRegion } from "../../../../src/core/cli/values/topology.ts";
 import { parsePath } from "../../../../src/core/cli/values/path.ts";
 import { formatOrderList, parseOrderList } from "../../../../src/core/cli/values/order.ts";
 
-Deno.test("a list of orders keeps its sequence and reads back", () => {
+Deno.test("a list of orders keeps its order and round-trips", () => {
   assert.deepEqual(parseOrderList("lamport,none"), ["lamport", "none"]);
   fc.assert(fc.property(fc.shuffledSubarray([...ORDERS], { minLength: 1 }), (orders) => {
     assert.deepEqual(parseOrderList(formatOrderList(orders)), orders);
@@ -28,7 +28,7 @@ Deno.test("an order that doesn't exist or comes twice is refused by its name", (
   });
 });
 
-Deno.test("a name has letters, digits and a few signs", () => {
+Deno.test("a name has letters, digits and some punctuation", () => {
   for (const name of ["a", "peer-1", "host.example:7001", "Ä7", "名前", "0", "x".repeat(64)]) {
     assert.equal(parseName(name), name);
   }

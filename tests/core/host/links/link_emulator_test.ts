@@ -81,7 +81,7 @@ Deno.test("a link that only loses transmits the rest before send returns", () =>
   assert.equal(world.clock.pending, 0);
 });
 
-Deno.test("who ends can wait until nothing is under way, or everything is dropped", async () => {
+Deno.test("drained waits until nothing is in flight, or everything is dropped", async () => {
   const world = new World({ delayMs: 40 });
   await world.emulator.drained();
   for (const end of [() => world.clock.settle(), () => world.emulator.close()]) {
@@ -113,7 +113,7 @@ Deno.test("a datagram is transmitted when its delay is over", () => {
   }
 });
 
-Deno.test("the caller may use the bytes again at once, those of a Buffer too", () => {
+Deno.test("the caller may reuse the bytes immediately, even those of a Buffer", () => {
   const world = new World({ delayMs: 40 });
   for (const reused of [numbered(0), Buffer.alloc(4)]) {
     for (const number of range(3)) {
@@ -227,7 +227,7 @@ Deno.test("what happens to a pair's datagrams depends on the seed and the pair a
   assert.notDeepEqual(run(8, 0), alone);
 });
 
-Deno.test("the two directions of a pair, and two receivers, have different luck", () => {
+Deno.test("the two directions of a pair, and two receivers, get independent decisions", () => {
   function arrived(process: number, to: number): string {
     const world = new World({ lossRate: 0.5 }, { process });
     for (const number of range(64)) world.send(to, number);
@@ -266,7 +266,7 @@ Deno.test("a later datagram that is due earlier doesn't wait for an earlier one"
   assert.deepEqual(world.transmitted.map(({ number }) => number), [2, 3, 1]);
 });
 
-Deno.test("one timer serves all that is under way", () => {
+Deno.test("one timer serves everything in flight", () => {
   const world = new World({ delayMs: 40 });
   for (const number of range(1000)) world.send(1, number);
   assert.equal(world.clock.pending, 1);
@@ -323,7 +323,7 @@ Deno.test("a timer that fires late catches up with all that is due, in order of 
   assert.equal(world.clock.timerCalls, 1);
 });
 
-Deno.test("what is under way is bounded, small datagrams included, and flows again afterwards", () => {
+Deno.test("the bytes in flight are bounded, small datagrams included, and sending recovers", () => {
   for (const size of [4, 1400]) {
     const room = Math.floor(UNDER_WAY_LIMIT_BYTES / (size + OVERHEAD_BYTES));
     const { emulator, clock, transmitted } = new World({ delayMs: 40 });
@@ -340,7 +340,7 @@ Deno.test("what is under way is bounded, small datagrams included, and flows aga
   }
 });
 
-Deno.test("a datagram and its duplicate are both under way, or neither is", () => {
+Deno.test("a datagram and its duplicate are both in flight, or neither is", () => {
   const world = new World({ delayMs: 40, duplicateRate: 1 });
   const datagram = new Uint8Array(2 ** 20 - OVERHEAD_BYTES); // 64 fit
   world.emulator.send(1, new Uint8Array(4));
@@ -351,7 +351,7 @@ Deno.test("a datagram and its duplicate are both under way, or neither is", () =
   world.emulator.close();
 });
 
-Deno.test("closing drops what is under way and stops", () => {
+Deno.test("closing drops everything in flight and stops", () => {
   for (const delayMs of [0.1, 40]) {
     const world = new World((to) => (to === 9 ? {} : { delayMs }));
     for (const number of range(5)) world.send(1, number);

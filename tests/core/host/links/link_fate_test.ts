@@ -31,7 +31,7 @@ function mean(values: readonly number[]): number {
   return values.reduce((sum, value) => sum + value, 0) / values.length;
 }
 
-Deno.test("on a perfect link every datagram arrives once and at once", () => {
+Deno.test("on a perfect link every datagram arrives once, without delay", () => {
   assert.ok(decide({}).delays.every((copies) => copies.length === 1 && copies[0] === 0));
 });
 
@@ -106,6 +106,6 @@ Deno.test("the same seed decides the same, and another one doesn't", () => {
   assert.notDeepEqual(decide(knobs, 7, 1000), decide(knobs, 8, 1000));
 });
 
-Deno.test("a knob out of its range is refused", () => {
+Deno.test("a parameter out of range is rejected", () => {
   assert.throws(() => new LinkFate({ ...PERFECT_LINK, lossRate: 2 }, new Random(1)), RangeError);
 });

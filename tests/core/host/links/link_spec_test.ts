@@ -18,7 +18,7 @@ function refuses(text: string, message: string): void {
   assert.throws(() => parseLinkSpec(text), { name: "SyntaxError", message });
 }
 
-Deno.test("a link is read with any of its knobs, in any order", () => {
+Deno.test("a link is parsed with any of its parameters, in any order", () => {
   assert.deepEqual(parseLinkSpec("delay=40ms,jitter=5ms,loss=1%,duplicate=2%,reorder=3%"), {
     delayMs: 40,
     jitterMs: 5,
@@ -79,7 +79,7 @@ Deno.test("an override is read as it was written, its zeros included", () => {
   }
 });
 
-Deno.test("an override wins knob by knob, also when it is 0, and changes neither link", () => {
+Deno.test("an override wins for each parameter, even with 0, and changes neither link", () => {
   const base = { ...PERFECT_LINK, delayMs: 40, lossRate: 0.1 };
   const override = { lossRate: 0, jitterMs: 3 };
   assert.deepEqual(combineLinks(base, override), { ...PERFECT_LINK, delayMs: 40, jitterMs: 3 });
@@ -88,7 +88,7 @@ Deno.test("an override wins knob by knob, also when it is 0, and changes neither
   assert.deepEqual(combineLinks(base, {}), base);
 });
 
-Deno.test("a link is perfect only if every knob is 0", () => {
+Deno.test("a link is perfect only if every parameter is 0", () => {
   assert.ok(isPerfect(PERFECT_LINK));
   for (const field of Object.keys(PERFECT_LINK)) {
     assert.ok(!isPerfect({ ...PERFECT_LINK, [field]: 0.5 }), field);
@@ -101,7 +101,7 @@ Deno.test("what is held back waits up to the delay, twice the jitter or 5 ms", (
   assert.equal(holdBackMs({ ...PERFECT_LINK, delayMs: 0.1 }), 5);
 });
 
-Deno.test("a knob out of its range is named", () => {
+Deno.test("a parameter out of range is named", () => {
   checkLinkSpec(PERFECT_LINK);
   checkLinkSpec({ delayMs: 1, jitterMs: 2, lossRate: 1, duplicateRate: 1, reorderRate: 1 });
   for (const field of Object.keys(PERFECT_LINK)) {

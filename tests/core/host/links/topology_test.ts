@@ -24,7 +24,7 @@ Deno.test("an unknown region is named, with the known ones", () => {
   assert.equal(knownRegion(topology, "b"), "b");
 });
 
-Deno.test("regions are given out in turn", () => {
+Deno.test("regions are assigned round-robin", () => {
   const topology = connected("topology.txt", "a", "b", "c");
   const regions = [0, 1, 2, 3, 7].map((process) => regionOf(topology, process));
   assert.deepEqual(regions, ["a", "b", "c", "a", "b"]);

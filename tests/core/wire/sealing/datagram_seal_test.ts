@@ -25,7 +25,7 @@ class Wire {
     };
   }
 
-  /** Brings one datagram, and returns what its receiver made of it. */
+  /** Delivers one datagram, and returns its receiver's result. */
   bring(
     { datagram, from, to }: { datagram: Uint8Array; from: string; to: string },
     now = 0,
@@ -37,7 +37,7 @@ class Wire {
     return text;
   }
 
-  /** Brings everything until nothing is under way. */
+  /** Delivers datagrams until none is in flight. */
   settle(now = 0): string[] {
     const results: string[] = [];
     while (this.under.length > 0) results.push(this.bring(this.under.shift()!, now));
@@ -57,7 +57,7 @@ Deno.test("a datagram waits until both sides know each other, and the next one d
   assert.deepEqual(wire.settle(), ["two", "three"]);
 });
 
-Deno.test("what is for all reaches those who are met later", () => {
+Deno.test("a broadcast reaches peers that are verified later", () => {
   const wire = new Wire();
   const [a] = [wire.open("a"), wire.open("b"), wire.open("c")];
   const text = bytes("to all");
@@ -66,7 +66,7 @@ Deno.test("what is for all reaches those who are met later", () => {
   assert.deepEqual(wire.heard, ["b: to all", "c: to all"]);
 });
 
-Deno.test("both sides may begin at once, and greetings may be lost", () => {
+Deno.test("both sides may start simultaneously, and handshake messages may be lost", () => {
   const wire = new Wire();
   const [a, b] = [wire.open("a"), wire.open("b")];
   a.send(bytes("from a"), "b", 0);
@@ -140,7 +140,7 @@ Deno.test("a restarted socket accepts nothing from before, and repeats the hands
   assert.equal(wire.heard.at(-1), "b: new");
 });
 
-Deno.test("what is for several members is sealed once", () => {
+Deno.test("a broadcast is sealed once", () => {
   const wire = new Wire();
   const [a] = [wire.open("a"), wire.open("b"), wire.open("c")];
   for (const to of ["b", "c"]) a.send(bytes("hello"), to, 0);
@@ -175,7 +175,7 @@ Deno.test("a flood from attackers isn't decrypted, and members still get through
   assert.deepEqual(wire.settle(), ["still here"]);
 });
 
-Deno.test("old datagrams from many addresses don't make a socket forget whom it sends to", () => {
+Deno.test("replays from many addresses don't evict a socket's destinations", () => {
   const wire = new Wire();
   const [a, gone] = [wire.open("a"), wire.open("gone"), wire.open("b")];
   gone.send(bytes("hello"), "b", 0);

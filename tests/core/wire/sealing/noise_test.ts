@@ -8,11 +8,15 @@ const { fromHex } = Uint8Array;
 Deno.test("the handshake makes the bytes of the public test vectors", () => {
   const [first, second, ...transport] = MESSAGES;
   const initiator = new Initiator(SECRET, {
-    ...{ prologue: PROLOGUE, ephemeral: EPHEMERAL[0], payload: fromHex(first[0]) },
+    prologue: PROLOGUE,
+    ephemeral: EPHEMERAL[0],
+    payload: fromHex(first[0]),
   });
   assert.equal(initiator.question.toHex(), first[1]);
   const answer = respond(SECRET, initiator.question, {
-    ...{ prologue: PROLOGUE, ephemeral: EPHEMERAL[1], payload: fromHex(second[0]) },
+    prologue: PROLOGUE,
+    ephemeral: EPHEMERAL[1],
+    payload: fromHex(second[0]),
   });
   assert(answer !== null);
   assert.equal(answer.message.toHex(), second[1]);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { ReplayWindow } from "../../../../src/core/wire/sealing/replay_window.ts";
 import { Random } from "../../../../src/core/protocol/random.ts";
 
-Deno.test("a number is new once, and only above the one where the window begins", () => {
+Deno.test("a number is accepted once, and only above the floor", () => {
   const window = new ReplayWindow(100);
   assert.deepEqual([99, 100, 101, 103, 102, 102, 101].map((n) => window.take(n)), [
     ...[false, false, true, true, true, false, false],
@@ -17,7 +17,7 @@ Deno.test("a number that is far behind counts as repeated", () => {
   assert(!window.take(1));
 });
 
-Deno.test("a window agrees with a set, whatever comes in which order", () => {
+Deno.test("a window agrees with a set, for any order of numbers", () => {
   const random = new Random([23]);
   const window = new ReplayWindow(0);
   const had = new Set<number>();
