@@ -9,6 +9,7 @@
  */
 
 import type { Millis } from "../protocol/process.ts";
+import { sumBy } from "../protocol/sum.ts";
 
 /** The kernel's cumulative counters. */
 export interface LoadCounts {
@@ -62,7 +63,7 @@ export function loadBetween(
   ms: Millis,
 ): ProcessLoad {
   const droppedAt = ({ dropped }: LoadCounts): number =>
-    ports.reduce((sum, port) => sum + (dropped.get(port) ?? 0), 0);
+    sumBy(ports, (port) => dropped.get(port) ?? 0);
   const dropped = droppedAt(after) - droppedAt(before);
   const percent = Math.round(100 * (after.busyMs - before.busyMs) / Math.max(1, ms));
   return { dropped: Math.max(0, dropped), busyRate: Math.min(100, Math.max(0, percent)) / 100 };

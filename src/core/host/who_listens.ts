@@ -20,7 +20,7 @@ const PROBE_TIMEOUT_MS = 1000;
  * format, because released clients and servers rely on them. All but the last come from `messages` in
  * validation.ts, which lists a decoder's types in the order of their declaration.
  */
-const MPCOMM_SERVERS: Readonly<Record<string, string>> = {
+const SERVER_SIGNATURES: Readonly<Record<string, string>> = {
   "register, renew": "a group manager",
   "register, reconnect": "a coordinator",
   "lock, alive": "a node of a token ring",
@@ -83,7 +83,9 @@ function describeMpcommServer(bytes: Uint8Array): string | null {
     const body = reader.read();
     const reason = body && (decodeValue(body) as { readonly reason?: unknown }).reason;
     if (typeof reason !== "string" || reason === reasonThere("open")) return null;
-    const known = Object.entries(MPCOMM_SERVERS).find(([signature]) => reason.includes(signature));
+    const known = Object.entries(SERVER_SIGNATURES).find(([signature]) =>
+      reason.includes(signature)
+    );
     return known?.[1] ?? "another program of mpcomm";
   } catch {
     return null;

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { extractOptionNames } from "@optique/core/usage";
 import { COMMANDS } from "../../../main.ts";
 import {
   escapeRoff,
@@ -88,7 +89,7 @@ ioTest("the page has every option of every command", async () => {
     const start = text.indexOf(`\n.SS mpcomm ${name}\n`);
     const end = text.indexOf("\n.S", start + 1);
     const part = text.slice(start, end);
-    for (const option of (await load()).command.parser.leadingNames) {
+    for (const option of extractOptionNames((await load()).command.parser.usage)) {
       if (!option.startsWith("--")) continue;
       const place = ["--json", "--quiet", "--no-color", "--help"].includes(option) ? text : part;
       assert.match(

@@ -44,7 +44,7 @@ export const blocks = [
     ["--restart 2@6s", "It is restarted, and joins as a new process."],
     ["--stop 2@3s-5s", "It is paused for two seconds."],
     ["--cut 0,1/2@2s-8s", "Processes 0 and 1 are partitioned from process 2."],
-    ["by hand", "kill -9, kill -STOP and kill -CONT do the same to any process."],
+    ["by hand", "kill -9, -STOP and -CONT do the same to any process."],
   ),
   heading("In the simulator, with mpcomm simulate"),
   items(
