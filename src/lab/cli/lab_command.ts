@@ -34,7 +34,7 @@ export const command: Command<LabOptions> = {
     "lab --peers 5 --crash 2@3s --restart 2@6s": "a process is killed, and comes back",
     "lab --peers 5 --cut 0,1/2,3,4@2s-8s": "a group that is split, and heals",
     "lab --out logs --json": "keep the logs, and print JSON",
-    "lab --order none,lamport --report report.html": "see it in pictures",
+    "lab --order none,lamport --report report.html": "write an HTML report",
     "lab --interval 50-200ms --live": "watch it happen, in a browser",
     "lab --inventory hosts.txt --check": "see whether hosts in a cloud reach each other",
     "lab --inventory hosts.txt --report report.html": "run the same experiment on those hosts",

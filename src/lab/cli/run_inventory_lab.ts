@@ -39,7 +39,7 @@ import {
 } from "./lab_experiment.ts";
 import { checkForward, checkLivePlace, forwardLive } from "./relay/live_forward.ts";
 import { ReceivedFiles } from "./relay/received_files.ts";
-import { readRelay } from "./relay/relay_reader.ts";
+import { readRelay, type RelayTargets } from "./relay/relay_reader.ts";
 
 /** Runs the experiment, and returns the exit code. */
 export async function runInventoryLab(
@@ -165,7 +165,12 @@ class InventoryLab {
       (report) => tellOfReport(report, this.#terminal),
     );
     const onLive = async () => await checkForward(page!.port);
-    const targets = { terminal: this.#terminal, files, onRing: onStartSignal, onLive };
+    const targets: RelayTargets = {
+      terminal: this.#terminal,
+      files,
+      onRing: onStartSignal,
+      onLive,
+    };
     const reader: OutputReader = (stdout, onActivity) => readRelay(stdout, targets, onActivity);
     const { shown, attended, width } = this.#terminal;
     const display = { stdout: shown, stderr: attended, columns: width };

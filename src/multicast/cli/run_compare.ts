@@ -388,13 +388,13 @@ class ComparisonServer {
     const { run, digests, latencyOf, traffic, malformed, corrupted, problems } = compared;
     const { clockJumpMs, overflowed, paths, busyRates } = compared;
     const senders = this.#countSenders(run.processes);
-    const some = senders === run.processes ? {} : { senders };
+    const sendersField = senders === run.processes ? {} : { senders };
     const judgement = withCorruption(checkCompared(order, compared), corrupted);
     const event = runEvent({
       order,
       peers: run.processes,
       messagesPerPeer: messages,
-      ...some,
+      ...sendersField,
       log: this.#options.log,
       latencyOf,
       traffic,

@@ -1,6 +1,6 @@
 /**
  * Notifies the other processes of a group about deaths that only this process knows of: exits that
- * its kernel proves, and the predecessor that it was told to replace.
+ * its kernel proves, and the predecessor that it replaces.
  */
 
 import type { Door } from "../../core/host/door.ts";

@@ -312,7 +312,7 @@ export class StandingRegistration {
       const isConflictCheck = (request as { readonly type?: unknown } | null)?.type === "alive";
       if (!isConflictCheck || this.#hasWarnedOfConflict) return;
       this.#hasWarnedOfConflict = true;
-      return onWarning(`somebody else called ${name} tried to join, and was refused`);
+      return onWarning(`another process called ${name} tried to join, and was refused`);
     }
   }
 

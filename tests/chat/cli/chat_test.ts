@@ -184,7 +184,7 @@ ioTest("a second process with a live member's name is refused, and exits", async
   );
   assert.equal(code, 1);
   const { reason } = await alice.event("warning");
-  assert.equal(reason, "somebody else called bob tried to join, and was refused");
+  assert.equal(reason, "another process called bob tried to join, and was refused");
   await alice.type("nothing is wrong\n");
   await delivered(bob, "alice", "nothing is wrong");
 });

@@ -191,7 +191,7 @@ ioTest("with a manager, a live member's name can't be taken, even if it is alone
   );
   assert.deepEqual((await listMembers(manager.address)).map(({ udp }) => udp), [listed!.udp]);
   await ada.until(() => ada.warnings.length > 0);
-  assert.deepEqual(ada.warnings, ["somebody else called ada tried to join, and was refused"]);
+  assert.deepEqual(ada.warnings, ["another process called ada tried to join, and was refused"]);
   const ben = stack.use(await TestMember.open({ name: "ben", group }));
   await Promise.all([ada, ben].map((each) => each.until(() => each.members.length === 2)));
 });
