@@ -64,7 +64,9 @@ class PropagationTracker {
         for (const propagation of this.#all) this.#forget(propagation, event, event.isGoodbye);
         return isSettled ? this.#wentDown(node, at) : undefined;
       case "said":
-        return isSettled ? this.#said({ origin: node, run, seq: event.seq }, at) : undefined;
+        return isSettled
+          ? this.#rumorCreated({ origin: node, run, seq: event.seq }, at)
+          : undefined;
       case "heard": {
         const propagation = this.#rumors.get(rumorKey(event.rumor));
         if (propagation === undefined) return;
@@ -76,7 +78,7 @@ class PropagationTracker {
     }
   }
 
-  #said(rumor: SaidRumor, at: Millis): void {
+  #rumorCreated(rumor: SaidRumor, at: Millis): void {
     const propagation = this.#add("rumor", rumor.origin, rumor, at, [...this.#up.values()]);
     this.#rumors.set(rumorKey(rumor), propagation);
   }
