@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { ReportOptions } from "../../../src/app/cli/report_command.ts";
+import type { ReportOptions } from "../../../src/app/cli/run_report.ts";
 import { runReport } from "../../../src/app/cli/run_report.ts";
 import { Terminal } from "../../../src/core/cli/terminal/terminal.ts";
 import { refuseUnwritableFile } from "../../../src/report/cli/write_report.ts";
