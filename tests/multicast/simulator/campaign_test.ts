@@ -1,8 +1,6 @@
 /**
- * What CI runs of the campaigns: some hundred seeds from 1 on, and some from elsewhere (`seeds.ts`),
- * which are printed where they fail. `deno task sim` runs thousands.
- *
- * @module
+ * The campaigns that CI runs: a few hundred seeds from 1, and a few varying ones (`seeds.ts`),
+ * which are printed on failure. `deno task sim` runs thousands.
  */
 
 import assert from "node:assert/strict";
@@ -20,16 +18,18 @@ import { drawSwarmRun } from "../../../src/multicast/simulator/order_swarm.ts";
 import { effort } from "../../effort.ts";
 import { firstSeed } from "../../seeds.ts";
 
-/** What the runs of a swarm came to. */
-interface Swarm {
+/** The totals of a swarm's runs. */
+interface SwarmTotals {
   readonly faults: Readonly<FaultCounts>;
   /** The properties that were violated in some run, promised or not. */
   readonly violated: readonly Property[];
 }
 
-/** Runs a swarm, in which nothing that is promised may break; a run that fails comes with the command
- * that repeats it. */
-function swarm(order: Order, from: number, runs: number): Swarm {
+/**
+ * Runs a swarm and asserts that no guarantee is violated. A failure prints the command that replays
+ * it.
+ */
+function runSwarm(order: Order, from: number, runs: number): SwarmTotals {
   const faults = noFaultCounts();
   const violated = new Set<Property>();
   for (let i = 0; i < runs; i++) {
@@ -46,8 +46,8 @@ function swarm(order: Order, from: number, runs: number): Swarm {
   return { faults, violated: PROPERTIES.filter((property) => violated.has(property)) };
 }
 
-/** What only a stronger order promises, and some runs of so many break. */
-const BROKEN: Readonly<Record<Order, readonly Property[]>> = {
+/** The properties that an order doesn't guarantee, and that some of these runs must violate. */
+const NOT_GUARANTEED: Readonly<Record<Order, readonly Property[]>> = {
   none: ["agreement", "fifo", "causal", "total", "prefix"],
   fifo: ["causal", "total", "prefix"],
   causal: ["total", "prefix"],
@@ -55,21 +55,21 @@ const BROKEN: Readonly<Record<Order, readonly Property[]>> = {
   sequencer: [],
 };
 
-Deno.test("groups keep what their order promises whatever goes wrong, and nothing more", () => {
+Deno.test("each order keeps its guarantees under all faults, and no stronger ones", () => {
   const faults = noFaultCounts();
-  // A seed draws the same world for every order, so each has worlds of its own.
+  // A seed draws the same faults for every order, so each order gets different seeds.
   const runs = effort(50);
   for (const [i, order] of ORDERS.entries()) {
-    const result = swarm(order, 1 + i * runs, runs);
+    const result = runSwarm(order, 1 + i * runs, runs);
     addFaultCounts(faults, result.faults);
-    assert.deepEqual(result.violated, BROKEN[order], order);
+    assert.deepEqual(result.violated, NOT_GUARANTEED[order], order);
   }
   for (const [kind, count] of Object.entries(faults)) {
     assert.ok(count >= 10, `${kind} happened ${count} times`);
   }
 });
 
-Deno.test("seeds from elsewhere fail no more than the first", () => {
+Deno.test("varying seeds pass as well", () => {
   const seed = firstSeed();
-  for (const order of ORDERS) swarm(order, seed, effort(10));
+  for (const order of ORDERS) runSwarm(order, seed, effort(10));
 });

@@ -1,7 +1,5 @@
 /**
- * Runs in which the swarm has found a bug in view changes, with their options written out.
- *
- * @module
+ * Regression runs in which the swarm found a bug in view changes, with their options written out.
  */
 
 import assert from "node:assert/strict";
@@ -12,7 +10,7 @@ import { simulateRun } from "../../../src/simulation/cli/finished_run.ts";
 import { Turns } from "../../../src/simulation/cli/turns.ts";
 import { ioTest } from "../../permissions.ts";
 
-const FOUND: Readonly<Record<string, string>> = {
+const REGRESSIONS: Readonly<Record<string, string>> = {
   "the provider of a state has delivered more than the group":
     "--seed 9420 --order fifo --peers 5 --messages 3 --interval 0-515.71ms --payload 0 " +
     "--delay-min 22.121ms --loss 5.2% --duplicate 5.1% --reorder 13.2% --clogs 1 --partitions " +
@@ -24,18 +22,18 @@ const FOUND: Readonly<Record<string, string>> = {
     "500ms --partitions 3 --partition-max 1.090568s --pauses 2 --pause-max 1.090568s " +
     "--silent-crashes 50% --patience 272.642ms --interrupt-ballots 50% --aim decisions " +
     "--fault-period 4.57567s",
-  "a member goes deaf during a view change":
+  "a member stops receiving during a view change":
     "--seed 6384 --order fifo --peers 5 --messages 12 --interval 0-146.091ms --payload 45 " +
     "--delay-min 22.907ms --delay-mean 57.698ms --partitions 1 --one-way-faults 1 --pauses 2 " +
     "--crashes 1 --joins 1 --patience 169.011ms --slow 1 --fault-period 1.460911s",
 };
 
-for (const [what, words] of Object.entries(FOUND)) {
+for (const [what, args] of Object.entries(REGRESSIONS)) {
   ioTest(`nothing is violated if ${what}`, async () => {
-    const options = parseOptions(command, words.split(" "));
+    const options = parseOptions(command, args.split(" "));
     const plan = await OrderPlan.from(options);
     const turns = new Turns(new AbortController().signal, () => {});
     const run = await simulateRun(plan, plan.run(options.seed!), turns);
-    assert.deepEqual(run!.verdict.violations, [], `mpcomm simulate order ${words}`);
+    assert.deepEqual(run!.verdict.violations, [], `mpcomm simulate order ${args}`);
   });
 }

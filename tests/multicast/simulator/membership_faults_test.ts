@@ -1,4 +1,4 @@
-/** Firewalls, hosts, one-way faults, moves and the faults aimed at ballots, each by itself. */
+/** Firewalls, hosts, one-way faults, moves and ballot faults, each in isolation. */
 
 import assert from "node:assert/strict";
 import { findViolations } from "../../../src/multicast/cli/judge_simulation.ts";
@@ -32,11 +32,15 @@ function unfinishedOf({ unfinished }: SimulationResult): number[] {
   return unfinished.map(({ process }) => process);
 }
 
-Deno.test("one of two goes on after a crash on its own host, and waits after one on another", () => {
-  const crash = { processes: 2, crashPlan: [{ process: 1, atMs: 500 }] };
-  assert.deepEqual(unfinishedOf(simulateClean({ ...crash, hosts: 1 })), []);
-  assert.deepEqual(unfinishedOf(simulateClean({ ...crash, hosts: 2 })), [0]);
-});
+Deno.test(
+  "one of two members continues after a crash on its own host, and waits after one on another " +
+    "host",
+  () => {
+    const crash = { processes: 2, crashPlan: [{ process: 1, atMs: 500 }] };
+    assert.deepEqual(unfinishedOf(simulateClean({ ...crash, hosts: 1 })), []);
+    assert.deepEqual(unfinishedOf(simulateClean({ ...crash, hosts: 2 })), [0]);
+  },
+);
 
 Deno.test("a restart proves a crash on another host, unless it is at a new address", () => {
   const restart = { processes: 2, hosts: 3, restarts: 1, faults: { ...NO_FAULTS, crashes: 1 } };
@@ -46,13 +50,13 @@ Deno.test("a restart proves a crash on another host, unless it is at a new addre
   assert.equal(moved.unfinished.length, 2);
 });
 
-Deno.test("a majority admits a process that comes back at a new address", () => {
+Deno.test("a majority admits a process that restarts at a new address", () => {
   const faults = { ...NO_FAULTS, crashes: 1 };
   const result = simulateClean({ hosts: 4, restarts: 1, moveRate: 1, faults });
   assert.deepEqual([result.faults.moved, result.run.processes, unfinishedOf(result)], [1, 4, []]);
 });
 
-Deno.test("a firewall splits a group only if a refusal is taken as proof", () => {
+Deno.test("a firewall splits a group only if a refusal is treated as proof", () => {
   const firewall = { processes: 2, firewalls: 1 };
   const result = simulateClean(firewall);
   assert.ok(result.faults.refused >= 2);
@@ -62,7 +66,7 @@ Deno.test("a firewall splits a group only if a refusal is taken as proof", () =>
   assert.ok(violations.some(({ property }) => property === "views"));
 });
 
-Deno.test("the majority finishes beside a one-way fault that never heals", () => {
+Deno.test("the majority finishes despite a permanent one-way fault", () => {
   for (const seed of SEEDS) {
     const { faults, unfinished } = simulateClean({ seed, processes: 5, oneWayFaults: 1 });
     assert.equal(faults.oneWay, 1);

@@ -36,58 +36,60 @@ import { CALM, everything } from "./runs.ts";
 
 const SEEDS = Array.from({ length: 22 }, (_, seed) => seed);
 
-/** A run with messages that fit into a datagram, few enough to be told apart by their first byte. Its
- * members never change. */
+/**
+ * A run with fixed membership and unfragmented messages, few enough that their first byte
+ * identifies them.
+ */
 function drawRun(seed: number, order: Order): SimulationOptions {
   const drawn = drawSwarmRun(seed, order);
   const messages = Math.min(drawn.messages, 150);
   return { ...drawn, ...NO_CHANGES, messages, payloadBytes: 8 };
 }
 
-/** Runs in which messages meet a crashed process, and a full buffer. */
-function unluckyRuns(order: Order): SimulationOptions[] {
+/** Runs in which messages reach a crashed process and a full buffer. */
+function overflowRuns(order: Order): SimulationOptions[] {
   const faults = { ...NO_FAULTS, crashes: 1, slow: 1, slowMs: 20, bufferBytes: 500 };
   const run = { ...CALM, order, messages: 100, faults, faultPeriodMs: 500, livenessMs: 1000 };
   return [1, 2, 3].map((seed) => ({ ...run, seed }));
 }
 
-/** What a copy of a datagram came to. */
-interface Ending {
+/** The outcome of one copy of a datagram. */
+interface CopyResult {
   readonly fate: CopyFate;
   readonly now: Millis;
 }
 
-/** Everything that an observer was told. */
-interface Notes {
+/** Everything that was reported to an observer. */
+interface ObserverLog {
   readonly datagrams: (SentDatagram & { readonly now: Millis })[];
-  /** By number of the datagram, the original's first. */
-  readonly endings: Map<number, [Ending?, Ending?]>;
+  /** By datagram number: the original, then the duplicate. */
+  readonly endings: Map<number, [CopyResult?, CopyResult?]>;
   readonly faults: Fault[];
 }
 
-/** Simulates a run in front of a recorder, and notes what that is told. */
+/** Simulates a run with a recorder, and logs every call to it. */
 function observe(options: SimulationOptions) {
-  const notes: Notes = { datagrams: [], endings: new Map(), faults: [] };
+  const log: ObserverLog = { datagrams: [], endings: new Map(), faults: [] };
   const recorder = new NetworkRecorder(options);
   const observer = withOverrides<GroupObserver>(recorder, {
     sent(datagram, now) {
-      notes.datagrams.push({ ...datagram, now });
+      log.datagrams.push({ ...datagram, now });
       recorder.sent(datagram, now);
     },
     settled(number, isDuplicate, fate, now) {
-      notes.endings.getOrInsert(number, [])[isDuplicate ? 1 : 0] = { fate, now };
+      log.endings.getOrInsert(number, [])[isDuplicate ? 1 : 0] = { fate, now };
       recorder.settled(number, isDuplicate, fate, now);
     },
     struck(fault) {
-      notes.faults.push(fault);
+      log.faults.push(fault);
       recorder.struck(fault);
     },
   });
   const result = simulateOrder(options, observer);
-  return { notes, result, trace: recorder.trace() };
+  return { notes: log, result, trace: recorder.trace() };
 }
 
-/** The messages in a datagram, by what their payloads say. */
+/** Returns the numbers of the messages in a datagram, decoded from their payloads. */
 function messagesIn({ from, bytes }: SentDatagram): number[] {
   const [, kind, , , , ...rest] = decodeValue(bytes) as unknown[];
   const messageOf = (payload: unknown) => (((payload as Uint8Array)[0]! - 31 * from) * 183) & 0xff; // 7 times 183 is 1.
@@ -99,8 +101,8 @@ function messagesIn({ from, bytes }: SentDatagram): number[] {
   );
 }
 
-/** The flights as somebody would find them who has kept everything. */
-function plainFlights({ datagrams, endings }: Notes): Flight[] {
+/** A naive reference implementation, which finds the flights in the full log. */
+function referenceFlights({ datagrams, endings }: ObserverLog): Flight[] {
   const flights: Flight[] = [];
   const before = new Set<string>();
   for (const datagram of datagrams) {
@@ -121,8 +123,8 @@ function plainFlights({ datagrams, endings }: Notes): Flight[] {
   return flights;
 }
 
-/** What was noted, counted as the simulator counts. */
-function countsOf({ datagrams, endings, faults }: Notes): Partial<FaultCounts> {
+/** Counts the logged faults as the simulator does. */
+function countFaults({ datagrams, endings, faults }: ObserverLog): Partial<FaultCounts> {
   const passed = (wanted: Passage) => datagrams.filter(({ passage }) => passage === wanted).length;
   const struck = (wanted: Fault["kind"]) => faults.filter(({ kind }) => kind === wanted).length;
   const overflows = [...endings.values()].flat().filter((each) => each?.fate === "overflowed");
@@ -137,19 +139,19 @@ function countsOf({ datagrams, endings, faults }: Notes): Partial<FaultCounts> {
   };
 }
 
-Deno.test("flights are those that a search through all datagrams finds, and these are counted", () => {
+Deno.test("flights and fault counts match a naive scan of all datagrams", () => {
   const fates = new Set<string>();
   let again = 0;
   let doubled = 0;
   for (const order of ORDERS) {
-    // Without other sizes to try, all datagrams are in msgpack, and there are no parities.
+    // Without size probes, all datagrams are msgpack, and there are no parity datagrams.
     const drawn = SEEDS.map((seed) => ({ ...drawRun(seed, order), mtuBytes: undefined }));
-    for (const options of [...drawn, ...unluckyRuns(order)]) {
-      const { notes, result, trace } = observe(options);
-      assert.deepEqual(trace.flights, plainFlights(notes), `${order} ${options.seed}`);
-      const counts = countsOf(notes);
+    for (const options of [...drawn, ...overflowRuns(order)]) {
+      const { notes: log, result, trace } = observe(options);
+      assert.deepEqual(trace.flights, referenceFlights(log), `${order} ${options.seed}`);
+      const counts = countFaults(log);
       assert.deepEqual({ ...result.faults, ...counts }, result.faults);
-      assert.equal(notes.datagrams.length, result.datagrams);
+      assert.equal(log.datagrams.length, result.datagrams);
       for (const { fate, isRetransmission, isDuplicate } of trace.flights) {
         fates.add(fate);
         if (isRetransmission) again++;
@@ -161,7 +163,7 @@ Deno.test("flights are those that a search through all datagrams finds, and thes
   assert.ok(again > 500 && doubled > 500);
 });
 
-Deno.test("a recorder changes nothing", () => {
+Deno.test("a recorder doesn't affect the run", () => {
   for (const order of ORDERS) {
     for (const seed of SEEDS.slice(0, 5)) {
       const options = drawSwarmRun(seed, order);
@@ -173,7 +175,7 @@ Deno.test("a recorder changes nothing", () => {
   }
 });
 
-/** When a copy of each message arrived first, by receiver and message. */
+/** Returns the first arrival of each message, by receiver and message. */
 function firstArrivals(flights: readonly Flight[]): Map<string, Millis> {
   const first = new Map<string, Millis>();
   for (const { to, sender, seq, arrivedAt, fate } of flights) {
@@ -201,8 +203,10 @@ Deno.test("without an order, a message is received when its first flight arrives
   assert.ok(received > 1000);
 });
 
-/** Each receive event with when it would have to happen on FIFO links: when the message and all before
- * it have arrived. */
+/**
+ * Yields each receive event with its expected time on FIFO links: when the message and all earlier
+ * ones have arrived.
+ */
 function* receipts(result: SimulationResult, flights: readonly Flight[]) {
   const arrivals = firstArrivals(flights);
   for (const journal of result.run.journals.values()) {
@@ -271,7 +275,7 @@ Deno.test("a message in fragments is one flight, which arrives with the last of 
 });
 
 /** A recorder of a group of two, and datagrams from process 0 to process 1. */
-class Conversation {
+class RecordedLink {
   readonly recorder: NetworkRecorder;
   readonly #writer = new DatagramWriter(SIMULATED_RUN, 1400);
   #number = 0;
@@ -280,7 +284,7 @@ class Conversation {
     this.recorder = new NetworkRecorder({ order, processes: 2 }, maxFlights);
   }
 
-  /** Sends segments from the number `first` on; returns the number of their datagram. */
+  /** Sends segments numbered from `first`, and returns the number of their datagram. */
   send(now: Millis, first: number, kinds: (keyof typeof SegmentKind)[], passage: Passage): number {
     const frame = new Frame(2);
     frame.row = 1;
@@ -293,7 +297,7 @@ class Conversation {
     return this.#send(now, frame, passage);
   }
 
-  /** Sends a parity for all that has left so far. */
+  /** Sends a parity datagram for everything sent so far. */
   sendParity(now: Millis, parity = 0): number {
     const frame = Object.assign(new Frame(2), { kind: FrameKind.parity, row: 1, parity });
     return this.#send(now, frame, "passed");
@@ -325,119 +329,119 @@ class Conversation {
   }
 }
 
-Deno.test("stop markers and positions are no messages, and don't count", () => {
-  const talk = new Conversation("causal");
-  talk.send(1, 1, ["last", "order", "last", "stop"], "lost");
-  talk.send(2, 2, ["order"], "lost");
-  talk.send(3, 3, ["last"], "lost");
-  assert.deepEqual(talk.flights, ["1 at 1: lost", "2 at 1: lost", "2 at 3 again: lost"]);
+Deno.test("stop markers and positions don't count as messages", () => {
+  const link = new RecordedLink("causal");
+  link.send(1, 1, ["last", "order", "last", "stop"], "lost");
+  link.send(2, 2, ["order"], "lost");
+  link.send(3, 3, ["last"], "lost");
+  assert.deepEqual(link.flights, ["1 at 1: lost", "2 at 1: lost", "2 at 3 again: lost"]);
 });
 
-Deno.test("a flight of fragments fails with the first that doesn't arrive", () => {
-  const talk = new Conversation("lamport");
-  const one = talk.send(1, 1, ["last", "more"], "passed");
-  const two = talk.send(1, 3, ["more"], "doubled");
-  talk.recorder.settled(two, false, "overflowed", 3);
-  talk.recorder.settled(one, false, "arrived", 4);
-  assert.deepEqual(talk.flights, [
+Deno.test("a flight of fragments fails with the first fragment that doesn't arrive", () => {
+  const link = new RecordedLink("lamport");
+  const one = link.send(1, 1, ["last", "more"], "passed");
+  const two = link.send(1, 3, ["more"], "doubled");
+  link.recorder.settled(two, false, "overflowed", 3);
+  link.recorder.settled(one, false, "arrived", 4);
+  assert.deepEqual(link.flights, [
     "1 at 1: arrived at 4",
     "2 at 1: overflowed",
     "2 at 1 doubled: underway",
   ]);
-  talk.recorder.settled(two, true, "arrived", 5);
-  const three = talk.send(6, 4, ["last"], "passed");
-  talk.recorder.settled(three, false, "arrived", 7);
-  const again = talk.send(8, 3, ["more"], "passed");
-  talk.recorder.settled(again, false, "unheard", 9);
-  assert.deepEqual(talk.flights.slice(1), [
+  link.recorder.settled(two, true, "arrived", 5);
+  const three = link.send(6, 4, ["last"], "passed");
+  link.recorder.settled(three, false, "arrived", 7);
+  const again = link.send(8, 3, ["more"], "passed");
+  link.recorder.settled(again, false, "unheard", 9);
+  assert.deepEqual(link.flights.slice(1), [
     "2 at 1: overflowed",
     "2 at 1 doubled: arrived at 5",
     "2 at 8 again: unheard at 9",
   ]);
 });
 
-Deno.test("a flight of fragments isn't over before the last one was sent", () => {
-  const talk = new Conversation("fifo");
-  const one = talk.send(1, 1, ["more"], "passed");
-  talk.recorder.settled(one, false, "arrived", 2);
-  assert.deepEqual(talk.flights, ["1 at 1: underway"]);
-  const two = talk.send(3, 2, ["last"], "passed");
-  talk.recorder.settled(two, false, "arrived", 4);
-  assert.deepEqual(talk.flights, ["1 at 1: arrived at 4"]);
+Deno.test("a flight of fragments doesn't end before the last fragment is sent", () => {
+  const link = new RecordedLink("fifo");
+  const one = link.send(1, 1, ["more"], "passed");
+  link.recorder.settled(one, false, "arrived", 2);
+  assert.deepEqual(link.flights, ["1 at 1: underway"]);
+  const two = link.send(3, 2, ["last"], "passed");
+  link.recorder.settled(two, false, "arrived", 4);
+  assert.deepEqual(link.flights, ["1 at 1: arrived at 4"]);
 });
 
-Deno.test("what is sent again at two moments is two flights, at one moment one", () => {
-  const talk = new Conversation("fifo");
-  talk.send(1, 1, ["more", "more", "more", "last"], "cut");
-  talk.send(5, 1, ["more"], "passed");
-  const third = talk.send(5, 3, ["more"], "passed");
-  talk.recorder.settled(third, false, "arrived", 6);
-  talk.send(9, 4, ["last"], "lost");
-  assert.deepEqual(talk.flights, [
+Deno.test("retransmissions at two instants are two flights, and at the same instant one", () => {
+  const link = new RecordedLink("fifo");
+  link.send(1, 1, ["more", "more", "more", "last"], "cut");
+  link.send(5, 1, ["more"], "passed");
+  const third = link.send(5, 3, ["more"], "passed");
+  link.recorder.settled(third, false, "arrived", 6);
+  link.send(9, 4, ["last"], "lost");
+  assert.deepEqual(link.flights, [
     "1 at 1: cut",
     "1 at 5 again: underway",
     "1 at 9 again: lost",
   ]);
 });
 
-Deno.test("a parity brings what hasn't come before it", () => {
-  const talk = new Conversation("fifo");
-  const one = talk.send(1, 1, ["last"], "passed");
-  talk.send(2, 2, ["last"], "lost");
-  const parity = talk.sendParity(3);
-  talk.recorder.settled(one, false, "arrived", 4);
-  assert.deepEqual(talk.flights, ["1 at 1: arrived at 4", "2 at 2: lost"]);
-  talk.recorder.settled(parity, false, "arrived", 5);
-  assert.deepEqual(talk.flights.slice(2), ["2 at 3 again: arrived at 5"]);
+Deno.test("a parity datagram recovers a lost datagram", () => {
+  const link = new RecordedLink("fifo");
+  const one = link.send(1, 1, ["last"], "passed");
+  link.send(2, 2, ["last"], "lost");
+  const parity = link.sendParity(3);
+  link.recorder.settled(one, false, "arrived", 4);
+  assert.deepEqual(link.flights, ["1 at 1: arrived at 4", "2 at 2: lost"]);
+  link.recorder.settled(parity, false, "arrived", 5);
+  assert.deepEqual(link.flights.slice(2), ["2 at 3 again: arrived at 5"]);
 });
 
-Deno.test("what two datagrams had takes two parities", () => {
-  const talk = new Conversation("fifo");
-  for (const segment of [1, 2]) talk.send(segment, segment, ["last"], "lost");
-  const parities = [0, 1].map((parity) => talk.sendParity(3, parity));
-  talk.recorder.settled(parities[0]!, false, "arrived", 4);
-  assert.deepEqual(talk.flights, ["1 at 1: lost", "2 at 2: lost"]);
-  talk.recorder.settled(parities[1]!, false, "arrived", 5);
-  assert.deepEqual(talk.flights.slice(2), [1, 2].map((seq) => `${seq} at 3 again: arrived at 5`));
+Deno.test("two lost datagrams need two parity datagrams", () => {
+  const link = new RecordedLink("fifo");
+  for (const segment of [1, 2]) link.send(segment, segment, ["last"], "lost");
+  const parities = [0, 1].map((parity) => link.sendParity(3, parity));
+  link.recorder.settled(parities[0]!, false, "arrived", 4);
+  assert.deepEqual(link.flights, ["1 at 1: lost", "2 at 2: lost"]);
+  link.recorder.settled(parities[1]!, false, "arrived", 5);
+  assert.deepEqual(link.flights.slice(2), [1, 2].map((seq) => `${seq} at 3 again: arrived at 5`));
 });
 
-Deno.test("without an order, fragments fly together too", () => {
-  const talk = new Conversation("none");
-  const first = talk.sendLoose(1, 7, 0, 3);
-  talk.recorder.settled(first, false, "arrived", 2);
-  const others = [1, 2].map((fragment) => talk.sendLoose(3, 7, fragment, 3));
-  talk.sendLoose(3, 8, 0, 1);
-  assert.deepEqual(talk.flights, ["7 at 1: underway", "8 at 3: underway"]);
-  for (const number of others) talk.recorder.settled(number, false, "arrived", 10 + number);
-  assert.deepEqual(talk.flights, ["7 at 1: arrived at 13", "8 at 3: underway"]);
+Deno.test("best-effort fragments form one flight too", () => {
+  const link = new RecordedLink("none");
+  const first = link.sendLoose(1, 7, 0, 3);
+  link.recorder.settled(first, false, "arrived", 2);
+  const others = [1, 2].map((fragment) => link.sendLoose(3, 7, fragment, 3));
+  link.sendLoose(3, 8, 0, 1);
+  assert.deepEqual(link.flights, ["7 at 1: underway", "8 at 3: underway"]);
+  for (const number of others) link.recorder.settled(number, false, "arrived", 10 + number);
+  assert.deepEqual(link.flights, ["7 at 1: arrived at 13", "8 at 3: underway"]);
 });
 
-Deno.test("flights beyond the limit are counted, and those before it get their ends", () => {
-  const talk = new Conversation("fifo", 3);
-  const numbers = [1, 2, 3, 4, 5].map((segment) => talk.send(segment, segment, ["last"], "passed"));
-  for (const number of numbers) talk.recorder.settled(number, false, "arrived", 9);
-  assert.deepEqual(talk.flights, [1, 2, 3].map((seq) => `${seq} at ${seq}: arrived at 9`));
-  assert.equal(talk.recorder.trace().left, 2);
+Deno.test("flights beyond the limit are only counted, and earlier ones still get their outcome", () => {
+  const link = new RecordedLink("fifo", 3);
+  const numbers = [1, 2, 3, 4, 5].map((segment) => link.send(segment, segment, ["last"], "passed"));
+  for (const number of numbers) link.recorder.settled(number, false, "arrived", 9);
+  assert.deepEqual(link.flights, [1, 2, 3].map((seq) => `${seq} at ${seq}: arrived at 9`));
+  assert.equal(link.recorder.trace().left, 2);
 });
 
-Deno.test("faults have their spans, in which nothing happens at whom they strike", () => {
-  let still = 0;
+Deno.test("faults have spans, during which the affected process does nothing", () => {
+  let stopped = 0;
   let healed = 0;
   for (const seed of SEEDS) {
     const options = drawSwarmRun(seed, "lamport");
-    const { notes, result, trace } = observe(options);
+    const { notes: log, result, trace } = observe(options);
     const { faults, healedAt } = trace;
     assert.ok(healedAt === null || healedAt === options.faultPeriodMs);
     if (healedAt !== null) healed++;
     assert.deepEqual(
       faults.filter(({ kind }) => kind !== "slow").map(({ at, links }) => ({ at, links })),
-      notes.faults.map((fault) => ({
+      log.faults.map((fault) => ({
         at: fault.at / 1000,
         links: "links" in fault ? fault.links : [],
       })),
     );
     for (const { kind, process, at, end } of faults) {
-      // A one-way fault may last for ever, too.
+      // A one-way fault may be permanent too.
       if (kind !== "partition" || options.oneWayFaults === 0) {
         assert.equal(kind === "crash", end === null);
       }
@@ -445,13 +449,13 @@ Deno.test("faults have their spans, in which nothing happens at whom they strike
       if (kind !== "pause" && kind !== "crash") continue;
       const ats = [...result.run.journals.get(process!)!.columns().at];
       assert.deepEqual(ats.filter((each) => each > at && each < (end ?? Infinity)), []);
-      still++;
+      stopped++;
     }
   }
-  assert.ok(still > 10 && healed > 10);
+  assert.ok(stopped > 10 && healed > 10);
 });
 
-Deno.test("what comes to a process that crashes is unheard, also what waited for it before", () => {
+Deno.test("datagrams for a crashed process are unheard, including those that it had buffered", () => {
   const faults = { ...NO_FAULTS, crashes: 1, pauses: 4, slow: 2, slowMs: 5 };
   const options = { ...CALM, messages: 30, faultPeriodMs: 500, livenessMs: 2000, faults };
   let waited = 0;

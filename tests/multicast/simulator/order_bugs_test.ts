@@ -1,6 +1,6 @@
 /**
- * Each deliberate mistake is caught, by the property that its explanation names; the real protocol
- * is clean on the same seed.
+ * Each planted bug is caught by the expected property, and the real protocol passes on the same
+ * seed.
  */
 
 import assert from "node:assert/strict";
@@ -19,7 +19,7 @@ import { VIEW_BUGS } from "../../../src/multicast/simulator/view_bugs.ts";
 import type { FoundViolation } from "../../../src/report/simulated_run.ts";
 import { actionsOf } from "../checkers/script.ts";
 
-/** What a witness says to a class, bug by bug. */
+/** The expected witness of each bug. */
 const OPPOSITE = /^process \d delivered \d:\d+ before (\d:\d+), but process \d delivered \1 first$/;
 const EFFECT_FIRST =
   /^process \d delivered (\d):\d+ before \d:\d+, which process \1 had delivered before it multicast \1:\d+$/;
@@ -40,15 +40,17 @@ const WITNESSES: ReadonlyMap<string, RegExp> = new Map([
   ["numbering-twice", /^process \d delivered \d:\d+ twice$/],
   ...VIEW_BUGS.map(({ name }) => [name, /^process \d|^only \d/] as const),
   ["nonce-again", /^two datagrams were sealed with the same key and number/],
-  ["replay-across-runs", /^a stranger got a datagram into process \d/],
-  ["reflection", /^a stranger got a datagram into process \d/],
+  ["replay-across-runs", /^an attacker got a datagram into process \d/],
+  ["reflection", /^an attacker got a datagram into process \d/],
 ]);
 
-/** Each mistake is caught by then, from seed 1 on; the command promises 1,000. Those in how views end
- * need more luck. */
+/**
+ * Each bug is caught by this seed, counting from 1; the command promises 1,000. Bugs in view
+ * changes need more luck.
+ */
 const CAUGHT_BY_SEED = 300;
 
-/** Where to look first for mistakes that take luck, to save time. */
+/** The first seed to try for rare bugs, to save time. */
 const SEEN_ON: ReadonlyMap<string, number> = new Map([
   ["proposal-ignored", 24],
   ["proposals-blended", 24],
@@ -60,15 +62,15 @@ const SEEN_ON: ReadonlyMap<string, number> = new Map([
   ["accepted-unseen", 386],
 ]);
 
-/** In so many runs no mistake shows as a crash of the protocol or as garbage. */
-const DECENT_SEEDS = 8;
+/** The number of seeds on which no bug may show up as a crash or a malformed datagram. */
+const DEFECT_FREE_SEEDS = 8;
 
-interface Judged {
+interface CheckedRun {
   readonly result: SimulationResult;
   readonly violations: readonly FoundViolation[];
 }
 
-function simulate(seed: number, bug: Bug, changes: Partial<Changes> = {}): Judged {
+function simulate(seed: number, bug: Bug, changes: Partial<Changes> = {}): CheckedRun {
   const drawn = drawSwarmRun(seed, bug.order);
   const result = simulateOrder({
     ...drawn,
@@ -79,22 +81,22 @@ function simulate(seed: number, bug: Bug, changes: Partial<Changes> = {}): Judge
   return { result, violations: findViolations(bug.order, result) };
 }
 
-function simulateReal(seed: number, { order }: Bug): Judged {
+function simulateReal(seed: number, { order }: Bug): CheckedRun {
   const result = simulateOrder(drawSwarmRun(seed, order));
   return { result, violations: findViolations(order, result) };
 }
 
-function witnessOf(bug: Bug, violations: readonly FoundViolation[]): string | undefined {
+function findWitness(bug: Bug, violations: readonly FoundViolation[]): string | undefined {
   return violations.find(({ property }) => property === bug.caughtBy)?.witness;
 }
 
-/** A seed on which the mistake is caught, and what is seen there. */
-function findCaught(bug: Bug): Judged & { seed: number; witness: string } {
+/** Finds a seed on which the bug is caught, and its witness. */
+function findCaught(bug: Bug): CheckedRun & { seed: number; witness: string } {
   const all = Array.from({ length: CAUGHT_BY_SEED }, (_, i) => i + 1);
   for (const seed of [SEEN_ON.get(bug.name) ?? 1, ...all]) {
-    const judged = simulate(seed, bug);
-    const witness = witnessOf(bug, judged.violations);
-    if (witness !== undefined) return { ...judged, seed, witness };
+    const checked = simulate(seed, bug);
+    const witness = findWitness(bug, checked.violations);
+    if (witness !== undefined) return { ...checked, seed, witness };
   }
   assert.fail(`${bug.name}: ${bug.caughtBy} holds on the seeds 1 to ${CAUGHT_BY_SEED}`);
 }
@@ -109,11 +111,11 @@ function countDeliveries({ run }: SimulationResult, process: number): number {
   return actionsOf(run.journals.get(process)!).filter(({ kind }) => kind === "deliver").length;
 }
 
-Deno.test("there is a witness for each mistake", () => {
+Deno.test("there is a witness for each bug", () => {
   assert.deepEqual([...ORDER_BUGS.keys()], [...WITNESSES.keys()]);
 });
 
-Deno.test("every mistake is explained in one sentence and breaks something promised", () => {
+Deno.test("every bug is explained in one sentence and violates a guarantee", () => {
   for (const { name, order, explanation, caughtBy } of ORDER_BUGS.values()) {
     assert.match(explanation, /^[a-z][^.]{40,220}[^.\s]$/, name);
     assert.ok(
@@ -126,7 +128,7 @@ Deno.test("every mistake is explained in one sentence and breaks something promi
 });
 
 for (const bug of ORDER_BUGS.values()) {
-  Deno.test(`${bug.name} breaks ${bug.caughtBy}, alike each time, and the real protocol doesn't`, () => {
+  Deno.test(`${bug.name} reproducibly violates ${bug.caughtBy}, and the real protocol doesn't`, () => {
     const { seed, witness, violations, result } = findCaught(bug);
     assert.match(witness, WITNESSES.get(bug.name)!);
     const again = simulate(seed, bug);
@@ -134,14 +136,14 @@ for (const bug of ORDER_BUGS.values()) {
     assert.equal(again.result.traceHash, result.traceHash);
     const real = simulateReal(seed, bug);
     assert.deepEqual(real.violations, [], `the real protocol on seed ${seed}`);
-    // What is malformed may change nothing else.
+    // A defect may leave the rest of the run unchanged.
     if (bug.caughtBy !== "defect") assert.notEqual(real.result.traceHash, result.traceHash);
   });
 }
 
-Deno.test("while the members don't change, no mistake shows as garbage or as a broken invariant", () => {
+Deno.test("with fixed membership, no bug shows up as a malformed datagram or a broken invariant", () => {
   for (const bug of ORDER_BUGS.values()) {
-    for (let seed = 1; seed <= DECENT_SEEDS; seed++) {
+    for (let seed = 1; seed <= DEFECT_FREE_SEEDS; seed++) {
       // A broken invariant would be thrown.
       const defects = simulate(seed, bug, NO_CHANGES).result.defects;
       assert.deepEqual(defects, [], `${bug.name}, seed ${seed}`);
@@ -162,7 +164,7 @@ Deno.test("sort-at-end leaves equal logs behind although the deliveries differ",
   for (let seed = 1; seed <= CAUGHT_BY_SEED; seed++) {
     orderings.length = 0;
     const { violations, result } = simulate(seed, bug);
-    if (witnessOf(bug, violations) === undefined || result.run.incomplete.size > 0) continue;
+    if (findWitness(bug, violations) === undefined || result.run.incomplete.size > 0) continue;
     const [first, ...others] = orderings.map(({ sortedLog }) => sortedLog);
     assert.ok(first!.length > 0 && others.length > 0);
     for (const other of others) assert.deepEqual(other, first);

@@ -16,7 +16,7 @@ import { actionsOf } from "../checkers/script.ts";
 import { CALM, everything } from "./runs.ts";
 import { effort } from "../../effort.ts";
 
-Deno.test("the same seed does the same twice, another seed does something else", () => {
+Deno.test("the same seed gives the same run, and another seed a different one", () => {
   for (const order of ["lamport", "none"] as const) {
     const hashes = new Set<string>();
     const runs = effort(10);
@@ -30,7 +30,7 @@ Deno.test("the same seed does the same twice, another seed does something else",
   }
 });
 
-Deno.test("how a run is cut into pieces makes no difference", () => {
+Deno.test("splitting a run into slices doesn't change it", () => {
   const options = drawSwarmRun(4, "lamport");
   const whole = simulateOrder(options);
   const pieces = new OrderSimulation(options);
@@ -42,7 +42,7 @@ Deno.test("how a run is cut into pieces makes no difference", () => {
   assert.equal(pieces.result().events, whole.events);
 });
 
-Deno.test("runs beside each other don't disturb each other", () => {
+Deno.test("interleaved runs don't affect each other", () => {
   const options = [drawSwarmRun(8, "lamport"), drawSwarmRun(9, "none")];
   const alone = options.map((each) => simulateOrder(each).traceHash);
   const worlds = options.map((each) => new OrderSimulation(each));
@@ -50,7 +50,7 @@ Deno.test("runs beside each other don't disturb each other", () => {
   assert.deepEqual(worlds.map((world) => world.result().traceHash), alone);
 });
 
-Deno.test("on a good network all is delivered at once, and nothing goes wrong", () => {
+Deno.test("without faults, everything is delivered promptly", () => {
   const result = simulateOrder(CALM);
   assert.deepEqual(findViolations("lamport", result), []);
   assert.deepEqual(result.unfinished, []);
@@ -84,7 +84,7 @@ for (
   });
 }
 
-Deno.test("after a crash nothing wrong is delivered, and who waits for the dead is excused", () => {
+Deno.test("a crash causes no incorrect delivery, and processes that wait for the crashed one are excused", () => {
   let stuck = 0;
   for (let seed = 0; seed < 10; seed++) {
     const faults = { ...NO_FAULTS, crashes: 1 };
@@ -93,11 +93,11 @@ Deno.test("after a crash nothing wrong is delivered, and who waits for the dead 
     assert.deepEqual(findViolations("lamport", result), []);
     stuck += result.unfinished.length;
   }
-  assert.ok(stuck > 0, "a group of which one is dead can't finish");
+  assert.ok(stuck > 0, "a fixed group with a crashed member can't finish");
 });
 
-/** What each process that lives to the end has delivered. */
-function logsOf({ run }: SimulationResult): string[] {
+/** Returns the deliveries of each process that completes the run. */
+function completeLogs({ run }: SimulationResult): string[] {
   return [...run.journals].filter(([process]) => !run.incomplete.has(process)).map(([, journal]) =>
     actionsOf(journal).flatMap(({ kind, sender, seq }) =>
       kind === "deliver" ? [`${sender}:${seq}`] : []
@@ -109,16 +109,16 @@ const STEADY = { ...CALM, ...LASTING, processes: 5, messages: 100, intervalMinMs
 
 for (
   const [name, changes, views] of [
-    ["one crashes, and the others go on", { crashPlan: [{ process: 2, atMs: 500 }] }, 1],
+    ["one crashes, and the others continue", { crashPlan: [{ process: 2, atMs: 500 }] }, 1],
     ["one crashes when all is delivered", { crashPlan: [{ process: 2, atMs: 60_000 }] }, 1],
-    ["one crashes and comes back", {
+    ["one crashes and restarts", {
       crashPlan: [{ process: 2, atMs: 500 }],
       restartPlan: [{ process: 2, atMs: 900 }],
     }, 2],
-    ["two are cut off, and come back when the network heals", {
+    ["two are cut off, and rejoin when the network heals", {
       cutPlan: [{ parts: [[0, 1], [2, 3, 4]], fromMs: 300, untilMs: 4000 }],
     }, 2],
-    ["one is paused for too long, and comes back", {
+    ["one is paused for too long, and rejoins", {
       stopPlan: [{ process: 0, fromMs: 300, untilMs: 4000 }],
     }, 2],
     ["two join while messages are multicast", { joins: 2 }, 1],
@@ -130,13 +130,13 @@ for (
     assert.deepEqual(findViolations("lamport", result), []);
     assert.deepEqual(result.unfinished, []);
     assert.ok(result.faults.views >= views, `${result.faults.views} changes`);
-    const logs = logsOf(result);
+    const logs = completeLogs(result);
     assert.ok(logs.length >= 4);
     for (const log of logs) assert.equal(log, logs[0]);
   });
 }
 
-Deno.test("a minority stops, and nobody expects more of it", () => {
+Deno.test("a minority blocks, which isn't a violation", () => {
   const crashPlan = [0, 1, 2].map((process) => ({ process, atMs: 500 }));
   const result = simulateOrder({ ...STEADY, crashPlan, silentRate: 1, livenessMs: 5000 });
   assert.deepEqual(result.unfinished.map(({ process }) => process), [3, 4]);
@@ -144,12 +144,12 @@ Deno.test("a minority stops, and nobody expects more of it", () => {
   assert.deepEqual(findViolations("lamport", result), []);
 });
 
-Deno.test("where a process never hears the others, liveness is violated, and the witness says who waits", () => {
+Deno.test("a process that never hears the others violates liveness, and the witness names it", () => {
   const dead = { delayMs: 0, jitterMs: 0, lossRate: 0, duplicateRate: 0, reorderRate: 0 };
   const result = simulateOrder({
     ...CALM,
     livenessMs: 1000,
-    // Process 2 hears nobody: what is sent to it is on its way for an hour.
+    // Datagrams to process 2 take an hour.
     links: (_from, to) => to === 2 ? { ...dead, delayMs: 3_600_000 } : dead,
   });
   const [violation] = findViolations("lamport", result);
@@ -157,7 +157,7 @@ Deno.test("where a process never hears the others, liveness is violated, and the
   assert.match(violation.witness, /^process 0 didn't finish in time .* process 2/);
 });
 
-Deno.test("a load that takes longer than the faults has time for its end", () => {
+Deno.test("a load that outlasts the fault period has time to finish", () => {
   const options = { ...CALM, messages: 100, intervalMinMs: 100, intervalMaxMs: 100 };
   const result = simulateOrder({ ...options, faultPeriodMs: 100, livenessMs: 1000 });
   assert.deepEqual(result.unfinished, []);
@@ -170,18 +170,24 @@ Deno.test("datagrams too small for the group's header still carry messages", () 
   assert.deepEqual(result.unfinished, []);
 });
 
-/** What campaigns have found: each run failed before its fix. The options are written out, so that a
- * change in what a swarm draws doesn't take their meaning away. */
-const FOUND: readonly { readonly story: string; readonly options: Partial<SimulationOptions> }[] = [
+/**
+ * Regression runs that campaigns found. The options are written out, so that they don't depend on
+ * what the swarm draws.
+ */
+const REGRESSIONS: readonly {
+  readonly story: string;
+  readonly options: Partial<SimulationOptions>;
+}[] = [
   {
-    // Swarm seed 1190: what waited for the window counted as known to all, and was thrown away.
+    // Swarm seed 1190: messages that waited for the window counted as acknowledged, and were
+    // discarded.
     story: "a group of one may multicast more than its window at once",
     options: { processes: 1, messages: 39, payloadBytes: 4165, intervalMaxMs: 0 },
   },
   {
-    // Where one was lost, the next was measured, seconds later. So timeouts grew to ten seconds on a
-    // path of 40 ms, and the last message came 23 s late.
-    story: "lost acknowledgements don't spoil the estimate of a round trip",
+    // When an acknowledgement was lost, the next one was sampled, seconds later. Timeouts grew to
+    // ten seconds on a path of 40 ms, and the last message arrived 23 s late.
+    story: "lost acknowledgements don't distort the round-trip estimate",
     options: {
       seed: 107,
       messages: 30,
@@ -193,16 +199,14 @@ const FOUND: readonly { readonly story: string; readonly options: Partial<Simula
     },
   },
   {
-    // As long as no round trip was measured, a repair counted as on its way for ever.
-    story: "a repair that is lost before anything is measured is sent again",
+    // Until a round trip had been measured, a retransmission counted as in flight forever.
+    story: "a retransmission that is lost before the first round-trip sample is repeated",
     options: {
-      ...{
-        seed: 1_000_000_549,
-        processes: 3,
-        messages: 50,
-        intervalMaxMs: 185.17,
-        payloadBytes: 32,
-      },
+      seed: 1_000_000_549,
+      processes: 3,
+      messages: 50,
+      intervalMaxMs: 185.17,
+      payloadBytes: 32,
       maxDatagramBytes: 481,
       sharedBufferBytes: 1600,
       positionLimit: 2,
@@ -224,16 +228,14 @@ const FOUND: readonly { readonly story: string; readonly options: Partial<Simula
     },
   },
   {
-    // Its path seemed to take 71 s there and back, so others sent it a segment an hour.
-    story: "a process that stood still during the handshake doesn't set the pace",
+    // Its round trip seemed to be 71 s, so the others sent it one segment per hour.
+    story: "a process that was paused during the handshake doesn't set the pace",
     options: {
-      ...{
-        seed: 1_000_001_391,
-        processes: 4,
-        messages: 20,
-        intervalMaxMs: 67.123,
-        payloadBytes: 51,
-      },
+      seed: 1_000_001_391,
+      processes: 4,
+      messages: 20,
+      intervalMaxMs: 67.123,
+      payloadBytes: 51,
       sharedBufferBytes: 1024,
       rememberedLimit: 64,
       bytesPerSecond: 25_000,
@@ -257,8 +259,8 @@ const FOUND: readonly { readonly story: string; readonly options: Partial<Simula
     },
   },
   {
-    // Its peer waited at the end for messages that may be lost: for minutes.
-    story: "a process that stood still during the handshake doesn't hold up the end",
+    // At the end, its peer waited minutes for messages that might have been lost.
+    story: "a process that was paused during the handshake doesn't delay the end",
     options: {
       seed: 500_627,
       processes: 2,
@@ -287,8 +289,8 @@ const FOUND: readonly { readonly story: string; readonly options: Partial<Simula
     },
   },
   {
-    // Causal: it asked once for what it had missed, and next after half a minute.
-    story: "a process that stood still for long asks for what it missed as often as others",
+    // In causal order, it requested its missing messages once, and then only after half a minute.
+    story: "a process requests missing messages at the normal rate after a long pause",
     options: {
       seed: 708_014,
       processes: 4,
@@ -317,7 +319,7 @@ const FOUND: readonly { readonly story: string; readonly options: Partial<Simula
     },
   },
   {
-    story: "many messages have the time that a small limit on what is held back makes them take",
+    story: "the time limit allows for many messages with a small hold-back limit",
     options: {
       seed: 1_000_004_699,
       processes: 4,
@@ -330,9 +332,9 @@ const FOUND: readonly { readonly story: string; readonly options: Partial<Simula
   },
 ];
 
-for (const { story, options } of FOUND) {
+for (const { story: title, options } of REGRESSIONS) {
   for (const order of ORDERS) {
-    Deno.test(`${order}: ${story}`, () => {
+    Deno.test(`${order}: ${title}`, () => {
       const result = simulateOrder({ ...CALM, messages: 10, intervalMaxMs: 10, ...options, order });
       assert.deepEqual(findViolations(order, result), []);
       assert.deepEqual(result.unfinished, []);
@@ -340,11 +342,11 @@ for (const { story, options } of FOUND) {
   }
 }
 
-/** What campaigns with changing members have found, in the same form. */
-const FOUND_IN_CHANGES: readonly (typeof FOUND)[number][] = [
+/** Regression runs with changing membership. */
+const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
   {
-    // Answers to old decisions were answered, and a request to be let in was repeated at each answer.
-    story: "nobody answers answers for ever",
+    // Replies to old decisions were replied to, and each reply triggered another join request.
+    story: "replies don't trigger replies forever",
     options: {
       seed: 216,
       processes: 5,
@@ -374,7 +376,7 @@ const FOUND_IN_CHANGES: readonly (typeof FOUND)[number][] = [
     },
   },
   {
-    // The last member wanted to leave, and waited for somebody to follow it.
+    // The last member wanted to leave, and waited for a successor.
     story: "the last member can leave, though others are dead",
     options: {
       seed: 225,
@@ -405,8 +407,9 @@ const FOUND_IN_CHANGES: readonly (typeof FOUND)[number][] = [
     },
   },
   {
-    // Others asked a coordinator for what it didn't have, because it wasn't to stay.
-    story: "whoever decides what belongs to a view has it",
+    // The others asked a coordinator for messages that it didn't have, because it wasn't in the
+    // next view.
+    story: "the member that decides a view's cut has its messages",
     options: {
       seed: 56,
       messages: 22,
@@ -427,8 +430,9 @@ const FOUND_IN_CHANGES: readonly (typeof FOUND)[number][] = [
     },
   },
   {
-    // In Lamport's order, a coordinator that wasn't to stay waited for what nobody keeps.
-    story: "a coordinator that is left out can still end the view",
+    // In Lamport order, a coordinator that wasn't in the next view waited for messages that no
+    // member keeps.
+    story: "an excluded coordinator can still end the view",
     options: {
       seed: 1324,
       messages: 16,
@@ -452,8 +456,8 @@ const FOUND_IN_CHANGES: readonly (typeof FOUND)[number][] = [
     },
   },
   {
-    // It went on asking the coordinator for the rest, who had left.
-    story: "whoever lacks some of a decided view asks those who go on",
+    // It kept asking the coordinator, which had left.
+    story: "a member fetches the missing messages of a decided view from the surviving members",
     options: {
       seed: 303,
       processes: 5,
@@ -478,8 +482,8 @@ const FOUND_IN_CHANGES: readonly (typeof FOUND)[number][] = [
     },
   },
   {
-    // The others were two views ahead, and had forgotten the rest.
-    story: "whoever can't complete a view any more comes back",
+    // The others were two views ahead, and had discarded the messages.
+    story: "a member that can no longer flush a view rejoins",
     options: {
       seed: 344,
       processes: 4,
@@ -509,8 +513,8 @@ const FOUND_IN_CHANGES: readonly (typeof FOUND)[number][] = [
     },
   },
   {
-    // There was no room for the stop marker behind the last message.
-    story: "whoever has multicast as much as fits stops a little later",
+    // There was no room for the stop marker after the last message.
+    story: "a sender with a full window sends its stop marker a little later",
     options: {
       seed: 70_042,
       processes: 8,
@@ -526,8 +530,9 @@ const FOUND_IN_CHANGES: readonly (typeof FOUND)[number][] = [
     },
   },
   {
-    // What it had delivered alone was forgotten when it was left out again before the others had it.
-    story: "whoever is left out twice delivers nothing twice",
+    // It forgot the messages that only it had delivered when it was excluded again before the
+    // others had them.
+    story: "a member that is excluded twice delivers nothing twice",
     options: {
       seed: 20_243,
       processes: 5,
@@ -553,8 +558,8 @@ const FOUND_IN_CHANGES: readonly (typeof FOUND)[number][] = [
     },
   },
   {
-    // Two were left out, and the one that had answered the other came back first.
-    story: "an answer may come back before its question",
+    // Two members were excluded, and the one that had replied to the other rejoined first.
+    story: "a reply's sender may rejoin before the question's",
     options: {
       seed: 21_461,
       processes: 5,
@@ -577,8 +582,8 @@ const FOUND_IN_CHANGES: readonly (typeof FOUND)[number][] = [
     },
   },
   {
-    // Its clock had been ahead of the others' when they went on without it.
-    story: "the clock of who comes back doesn't go back",
+    // Its clock was ahead of the others' when they excluded it.
+    story: "a rejoining member's clock doesn't go back",
     options: {
       seed: 20_828,
       processes: 4,
@@ -601,8 +606,8 @@ const FOUND_IN_CHANGES: readonly (typeof FOUND)[number][] = [
     },
   },
   {
-    // The others went on without it before they had its message. It took that for its goodbye.
-    story: "whoever is left out while it wants to leave comes back with its messages",
+    // The others excluded it before they had its message, and it treated that as a graceful leave.
+    story: "a member that is excluded while leaving rejoins with its messages",
     options: {
       seed: 20_335,
       messages: 1,
@@ -614,8 +619,8 @@ const FOUND_IN_CHANGES: readonly (typeof FOUND)[number][] = [
     },
   },
   {
-    // It was already outside when it wanted to leave, and went at once.
-    story: "whoever wants to leave after it was left out comes back with its messages",
+    // It was already excluded when it wanted to leave, and exited immediately.
+    story: "a member that wants to leave after being excluded rejoins with its messages",
     options: {
       seed: 20_699,
       messages: 1,
@@ -628,8 +633,8 @@ const FOUND_IN_CHANGES: readonly (typeof FOUND)[number][] = [
     },
   },
   {
-    // It had to leave out somebody who lived, and one of those who were to go on died just then.
-    story: "whoever has gone since isn't proposed again",
+    // The coordinator had to exclude a live member, and a member of the next view died just then.
+    story: "a member that has died since isn't proposed again",
     options: {
       seed: 102_050,
       messages: 1,
@@ -644,8 +649,8 @@ const FOUND_IN_CHANGES: readonly (typeof FOUND)[number][] = [
     },
   },
   {
-    // It asked a dead member, because nobody else seemed to be there: the others had moved on.
-    story: "whoever lacks some of a view asks those who are in the next one",
+    // It asked a dead member, because the others had moved on to the next view and seemed absent.
+    story: "a member fetches the missing messages of a view from the members of the next one",
     options: {
       seed: 103_893,
       processes: 5,
@@ -667,8 +672,9 @@ const FOUND_IN_CHANGES: readonly (typeof FOUND)[number][] = [
     },
   },
   {
-    // They waited for most of those who were to go on, though only some of these still lived.
-    story: "a view ends though not all who should go on live",
+    // They waited for a majority of the next view's members, although only some of those were
+    // alive.
+    story: "a view ends although some members of the next one are dead",
     options: {
       seed: 61_125,
       processes: 5,
@@ -692,8 +698,8 @@ const FOUND_IN_CHANGES: readonly (typeof FOUND)[number][] = [
     },
   },
   {
-    // Its pace was what had arrived so far: nothing.
-    story: "a newcomer goes on though its first datagrams are lost before a slow link",
+    // Its sending rate was based on what had arrived so far, which was nothing.
+    story: "a joiner recovers when its first datagrams are lost at a slow link",
     options: {
       seed: 77,
       messages: 17,
@@ -718,9 +724,9 @@ const FOUND_IN_CHANGES: readonly (typeof FOUND)[number][] = [
   },
 ];
 
-for (const { story, options } of FOUND_IN_CHANGES) {
+for (const { story: title, options } of MEMBERSHIP_REGRESSIONS) {
   for (const order of ORDERS) {
-    Deno.test(`${order}: ${story}`, () => {
+    Deno.test(`${order}: ${title}`, () => {
       const result = simulateOrder({ ...CALM, ...options, order });
       assert.deepEqual(findViolations(order, result), []);
       assert.ok(result.events < 100_000, `${result.events} events`);
@@ -728,7 +734,7 @@ for (const { story, options } of FOUND_IN_CHANGES) {
   }
 }
 
-Deno.test("over long distances, what is lost now and then is made up for without repairs", () => {
+Deno.test("over long distances, FEC recovers occasional losses without retransmissions", () => {
   const delayMs = 50;
   const messages = 6000;
   const { run } = simulateOrder({
@@ -752,7 +758,7 @@ Deno.test("over long distances, what is lost now and then is made up for without
       deliveredAt.set(name, Math.max(deliveredAt.get(name) ?? 0, at));
     }
   }
-  // The first thousand leave before anybody knows what the paths are like.
+  // The first thousand are sent before the paths have been measured.
   const later = [...deliveredAt].filter(([name]) => Number(name.split(":")[1]) > 1000);
   const soon = later.filter(([name, at]) => at - multicastAt.get(name)! < 1.5 * 2 * delayMs);
   assert.equal(later.length, 3 * (messages - 1000));

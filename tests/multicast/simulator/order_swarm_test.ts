@@ -28,7 +28,7 @@ Deno.test("each kind of fault is on in some runs and off in others", () => {
   }
 });
 
-Deno.test("each fault that is aimed at membership is on in some runs", () => {
+Deno.test("each membership fault is on in some runs", () => {
   const knobs = ["firewalls", "oneWayFaults", "moveRate", "interruptRate", "staleRate"] as const;
   for (const knob of knobs) {
     const share = RUNS.filter((run) => run[knob]! > 0).length / RUNS.length;
@@ -37,7 +37,7 @@ Deno.test("each fault that is aimed at membership is on in some runs", () => {
   assert.equal(new Set(RUNS.map(({ hosts }) => hosts)).size, 3);
 });
 
-Deno.test("faults stay in their ranges, and come near their ends", () => {
+Deno.test("faults stay within their ranges, and get close to both ends", () => {
   const range = (of: (faults: Faults) => number) => {
     const values = RUNS.filter((run) => trackOf(run) === null).map(({ faults }) => of(faults));
     return [Math.min(...values), Math.max(...values)] as const;
@@ -62,20 +62,20 @@ Deno.test("groups and loads of all sizes are drawn", () => {
   assert.ok(RUNS.some(({ payloadBytes, maxDatagramBytes }) => payloadBytes > maxDatagramBytes * 3));
 });
 
-Deno.test("only a few runs in a thousand can't test much", () => {
+Deno.test("only a few runs in a thousand are trivial", () => {
   const isEmpty = ({ processes, messages }: SimulationOptions) => processes === 1 || messages === 0;
   const empty = RUNS.filter(isEmpty).length;
   assert.ok(empty > 0 && empty < RUNS.length / 100, `${empty} of ${RUNS.length}`);
 });
 
-Deno.test("each limit of the protocol is small in some runs, and each aim is taken", () => {
+Deno.test("each protocol limit is small in some runs, and each aim is used", () => {
   for (const limit of Object.keys(GROUP_LIMITS)) {
     assert.ok(RUNS.some((run) => limit in run), limit);
   }
   for (const aim of AIMS) assert.ok(RUNS.some(({ aims }) => aims?.includes(aim)), aim);
 });
 
-Deno.test("a seed draws the same for every order, and the same each time", () => {
+Deno.test("a seed draws the same run for every order, every time", () => {
   for (const { seed, ...run } of RUNS.slice(0, 50)) {
     for (const order of ORDERS) {
       assert.deepEqual(drawSwarmRun(seed, order), { seed, ...run, order });

@@ -19,7 +19,7 @@ const PATH: PathOptions = {
   lastsMs: 4000,
 };
 
-Deno.test("a run is the same each time, and looking at it changes nothing", () => {
+Deno.test("a seed always gives the same run", () => {
   for (const beside of COMPANIONS) {
     const run = { ...PATH, beside, jitterMs: 2 };
     const first = simulatePath(run);
@@ -37,7 +37,7 @@ Deno.test("no more gets through than the path carries", () => {
   }
 });
 
-Deno.test("nothing gets through a cut, and a run goes on after it", () => {
+Deno.test("nothing gets through a cut, and the group recovers afterwards", () => {
   for (let seed = 1; seed <= 8; seed++) {
     const { measures, seconds, virtualMs } = simulatePath({ ...PATH, seed, cutMs: 3000 });
     assert.equal(virtualMs, 17_000);
@@ -55,7 +55,7 @@ Deno.test("a group recovers from a cut that lets one process send, but not recei
   assert.ok(measures.recoveredMs! < 3000);
 });
 
-Deno.test("a slow receiver reads one datagram after another, and has room for some", () => {
+Deno.test("a slow receiver reads datagrams one at a time from a limited buffer", () => {
   const time = new VirtualTime();
   const buffer = new ReceiveBuffer(time, 2);
   const read: number[] = [];
@@ -87,17 +87,19 @@ Deno.test("a flow is measured from when it is steady to the cut", () => {
   }
   for (let i = 0; i < 125; i++) own.add(5000, 500, "repeated");
   const waitsMs = Array.from({ length: 3800 }, (_, i) => i < 800 ? 50 : i % 100 === 0 ? 9 : 1);
-  const notes = { own, other, waitsMs, busyMs: 0, droppedShare: 0, told: null };
-  const { used, usedByOther, reachedMs, recoveredMs, queueMs, repeated } = measurePath(run, notes);
+  const samples = { own, other, waitsMs, busyMs: 0, droppedShare: 0, told: null };
+  const { used, usedByOther, reachedMs, recoveredMs, queueMs, repeated } = measurePath(
+    run,
+    samples,
+  );
   assert.deepEqual([used, usedByOther], [1, 0]);
   assert.deepEqual(queueMs, { median: 1, p99: 50 });
   assert.ok(reachedMs > 1900 && reachedMs <= 2000, `${reachedMs}`);
   assert.ok(recoveredMs! > 1900 && recoveredMs! <= 2000, `${recoveredMs}`);
   assert.ok(repeated > 0 && repeated < 0.01, `${repeated}`);
-  const seconds = secondsOf(run, notes);
-  assert.deepEqual(seconds.map((second) => second.used).slice(0, 10), [
-    ...[0, 0.5, 1, 1, 1, 1, 1, 1, 0, 0],
-  ]);
+  const seconds = secondsOf(run, samples);
+  const usedPerSecond = seconds.map((second) => second.used).slice(0, 10);
+  assert.deepEqual(usedPerSecond, [0, 0.5, 1, 1, 1, 1, 1, 1, 0, 0]);
 });
 
 Deno.test("a swarm draws paths of all kinds", () => {
@@ -112,10 +114,10 @@ Deno.test("a swarm draws paths of all kinds", () => {
     lossy: ({ faults }) => faults.lossRate > 0,
     cut: ({ cutMs }) => cutMs > 0,
     busy: ({ busyMs }) => busyMs > 0,
-    "with a queue of its own": ({ queueBytes }) => queueBytes !== undefined,
+    "with an explicit queue": ({ queueBytes }) => queueBytes !== undefined,
   };
-  for (const [kind, isSo] of Object.entries(kinds)) {
-    const share = runs.filter(isSo).length / runs.length;
+  for (const [kind, matches] of Object.entries(kinds)) {
+    const share = runs.filter(matches).length / runs.length;
     assert.ok(share > 0.05 && share < 0.9, `${kind}: ${share}`);
   }
 });

@@ -1,8 +1,4 @@
-/**
- * What tests of the simulator have in common.
- *
- * @module
- */
+/** Helpers for the tests of the order simulator. */
 
 import { NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
 import type {
@@ -10,7 +6,7 @@ import type {
   SimulationResult,
 } from "../../../src/multicast/simulator/order_simulation_options.ts";
 
-/** A run in which nothing goes wrong. */
+/** A run without faults. */
 export const CALM: SimulationOptions = {
   seed: 1,
   order: "lamport",
@@ -26,7 +22,7 @@ export const CALM: SimulationOptions = {
   livenessMs: 60_000,
 };
 
-/** Everything that a run leaves behind, in a form that can be compared. */
+/** Returns a run's whole result in a comparable form. */
 export function everything({ run, ...rest }: SimulationResult) {
   return { ...rest, journals: [...run.journals.values()].map((journal) => journal.columns()) };
 }

@@ -11,7 +11,7 @@ import type { PersistentEvent } from "../../../src/persistent/history/persistent
 export const [A, B] = [0, 1];
 export const TD_MS = 100;
 
-/** Writes a history. Times are given; numbers count by themselves. */
+/** Builds a history. The caller supplies times; sequence numbers are assigned automatically. */
 export class HistoryBuilder {
   readonly events: PersistentEvent[] = [];
   protected lastSeq = 0;

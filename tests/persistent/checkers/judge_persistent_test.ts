@@ -1,15 +1,14 @@
-/**
- * The checkers of persistent multicast: a history in which all is well, and one for each thing that
- * may be wrong with it.
- */
+/** The checkers of persistent multicast: a valid history, and one for each kind of violation. */
 
 import assert from "node:assert/strict";
 import { judgePersistent } from "../../../src/persistent/checkers/judge_persistent.ts";
 import type { Wait } from "../../../src/persistent/history/persistent_history.ts";
 import { A, B, HistoryBuilder, TD_MS } from "./history_builder.ts";
 
-/** B registers, goes at 10 after nothing, messages are sent at these times, B is back and gets these
- * numbers. */
+/**
+ * B registers and disconnects at 10, messages are sent at `sentAt`, and B reconnects at `backAt`
+ * and logs `gets`.
+ */
 function away(sentAt: readonly number[], backAt: number, gets: readonly number[]): string[] {
   const run = new HistoryBuilder();
   run.change("register", B, 0);
@@ -20,7 +19,7 @@ function away(sentAt: readonly number[], backAt: number, gets: readonly number[]
   return run.judge();
 }
 
-Deno.test("a history in which all is well", () => {
+Deno.test("a valid history", () => {
   const run = new HistoryBuilder();
   run.change("register", A, 0);
   const seq = run.store(5);
@@ -32,7 +31,7 @@ Deno.test("a history in which all is well", () => {
   assert.deepEqual(run.judge(), []);
 });
 
-Deno.test("acknowledged, but not stored; or something else is", () => {
+Deno.test("an acknowledged message is missing or different in the store", () => {
   const run = new HistoryBuilder();
   run.events.push({ event: "acknowledged", member: A, request: "m1", seq: 1 });
   assert.deepEqual(run.judge(), [
@@ -66,15 +65,15 @@ Deno.test("a message that is in a log twice, also far apart", () => {
   assert.deepEqual(run.judge(), ["once: the log of A has message 1 twice"]);
 });
 
-Deno.test("a violation says which message it is about, and who got it or didn't", () => {
+Deno.test("a violation names its message and the affected member", () => {
   const run = new HistoryBuilder();
   run.store(1);
   run.change("register", B, 2);
   run.log(B, 1);
   run.store(3);
   run.store(4, { request: "m2" });
-  const places = run.violations().map(({ property, place }) => [property, place]);
-  assert.deepEqual(places, [
+  const locations = run.violations().map(({ property, place }) => [property, place]);
+  assert.deepEqual(locations, [
     ["once", { message: "3", processes: [], at: null }],
     ["forbidden", { message: "1", processes: [B], at: null }],
     ["promised", { message: "2", processes: [B], at: null }],
@@ -99,7 +98,7 @@ Deno.test("messages out of order, changed, or with another time", () => {
   }
 });
 
-Deno.test("times that go back, or are not those of the clock; numbers with a gap", () => {
+Deno.test("times that decrease or differ from the clock, and numbers with a gap", () => {
   const back = new HistoryBuilder();
   back.store(5);
   back.store(4);
@@ -112,14 +111,14 @@ Deno.test("times that go back, or are not those of the clock; numbers with a gap
   assert.match(gap.judge()[0]!, /^order: message 2 of A follows message 0$/);
 });
 
-Deno.test("who was away for exactly td must get everything", () => {
+Deno.test("a member that was away for exactly td must get everything", () => {
   assert.deepEqual(away([10, 60], 10 + TD_MS, [1, 2]), []);
   assert.deepEqual(away([10, 60], 10 + TD_MS, [2]), [
     "promised: B is online and never got message 1",
   ]);
 });
 
-Deno.test("who was away for a millisecond more must get what is td old, and nothing older", () => {
+Deno.test("a member that was away a millisecond longer must get the last td, and nothing older", () => {
   const backAt = 10 + TD_MS + 1;
   assert.deepEqual(away([10, 11, 12], backAt, [2, 3]), []);
   assert.deepEqual(away([10, 11, 12], backAt, [1, 2, 3]), [
@@ -130,7 +129,7 @@ Deno.test("who was away for a millisecond more must get what is td old, and noth
   ]);
 });
 
-Deno.test("what was in the log before the absence is neither missing nor forbidden", () => {
+Deno.test("messages logged before the absence are neither missing nor forbidden", () => {
   const run = new HistoryBuilder();
   run.change("register", B, 0);
   run.log(B, run.store(1));
@@ -154,7 +153,7 @@ Deno.test("nothing from before the registration, nor from after the deregistrati
   assert.deepEqual(late.judge(), ["forbidden: B got message 1, which it shouldn't get"]);
 });
 
-Deno.test("who died counts from the last sign of life of its session", () => {
+Deno.test("a dead member is offline since the last heartbeat of its session", () => {
   for (
     const [aliveAt, own, expected] of [
       [20, true, []],
@@ -172,7 +171,7 @@ Deno.test("who died counts from the last sign of life of its session", () => {
   }
 });
 
-Deno.test("who may have counted as alive when the coordinator came back may get it, or not", () => {
+Deno.test("a member that may have counted as alive at a restart may or may not get the message", () => {
   for (const gets of [true, false]) {
     const run = new HistoryBuilder();
     run.change("register", B, 0);
@@ -184,7 +183,7 @@ Deno.test("who may have counted as alive when the coordinator came back may get 
   }
 });
 
-Deno.test("what is missing counts only for who is online, and only if there was time enough", () => {
+Deno.test("a missing message only counts if the member is online and the run has settled", () => {
   const run = new HistoryBuilder();
   run.change("register", B, 0);
   run.store(1);
@@ -194,7 +193,7 @@ Deno.test("what is missing counts only for who is online, and only if there was 
   assert.deepEqual(run.judge(), []);
 });
 
-Deno.test("who has been replaced can't act for a member", () => {
+Deno.test("a replaced process can't act for a member", () => {
   const run = new HistoryBuilder();
   const first = run.change("register", A, 0);
   run.store(5, { session: first });
@@ -208,12 +207,12 @@ Deno.test("who has been replaced can't act for a member", () => {
 });
 
 for (
-  const [what, isWrong, happens] of [
+  const [what, isViolation, happens] of [
     ["was alive", true, () => {}],
     ["couldn't be reached", false, (run, session) => {
       run.events.push({ event: "lost", member: A, session });
     }],
-    ["was silent for long", false, (run) => void run.store(99)],
+    ["was silent for a long time", false, (run) => void run.store(99)],
   ] satisfies [string, boolean, (run: HistoryBuilder, session: string) => void][]
 ) {
   Deno.test(`another process takes the place of one that ${what}`, () => {
@@ -225,12 +224,12 @@ for (
     const change = { event: "reconnect", member: A, request: "r9", lastSeq: 0, at } as const;
     run.events.push({ ...change, log: B, takeOver: false });
     const expected = ["place: another process took the place of A, which was alive"];
-    assert.deepEqual(run.judge(false), isWrong ? expected : []);
+    assert.deepEqual(run.judge(false), isViolation ? expected : []);
   });
 }
 
 Deno.test("waits are compared with what the run explains", () => {
-  const judge = (...waits: Wait[]) =>
+  const check = (...waits: Wait[]) =>
     judgePersistent({
       members: ["A", "B"],
       tdMs: TD_MS,
@@ -242,11 +241,11 @@ Deno.test("waits are compared with what the run explains", () => {
   const wait = { member: B, at: 7 };
   const message = { ...wait, what: "message", tookMs: 30, boundMs: 30 } as const;
   const pause = { ...wait, what: "pause", tookMs: 400, boundMs: 400 } as const;
-  assert.deepEqual(judge(message, pause), []);
-  assert.deepEqual(judge({ ...message, tookMs: 31 }, pause), [
+  assert.deepEqual(check(message, pause), []);
+  assert.deepEqual(check({ ...message, tookMs: 31 }, pause), [
     "pace: B waited 31 ms for the next message, which takes 30 ms at most",
   ]);
-  assert.deepEqual(judge(message, { ...pause, tookMs: 50 }), [
+  assert.deepEqual(check(message, { ...pause, tookMs: 50 }), [
     "pace: the coordinator tried to connect to B again after 50 ms, but should wait for at least " +
     "400 ms",
   ]);

@@ -11,7 +11,7 @@ import { A, B, HistoryBuilder } from "./history_builder.ts";
 
 const FIRST = { type: "store", store: "first", after: 0 } as const;
 
-/** A history whose members ask before a change, and keep remarks in their logs. */
+/** A history builder with requests, remarks and restores. */
 class LossBuilder extends HistoryBuilder {
   ask(member: number, request = "any"): void {
     this.events.push({ event: "asked", member, request });
@@ -29,20 +29,20 @@ class LossBuilder extends HistoryBuilder {
     return event;
   }
 
-  /** Goes back to a backup without messages. */
+  /** Restores a backup without messages. */
   restore(last: PersistentEvent | null, isRecorded: boolean, at: number): void {
     this.events.push({ event: "restored", last, isRecorded }, { event: "restart", at });
     this.lastSeq = 0;
   }
 
-  /** Logs a restore that lost the messages up to this one. */
+  /** Logs a restore that lost the messages up to `upTo`. */
   noteRestore(member: number, upTo: number, after = 0): void {
     this.remark(member, { type: "restored", after: 0, upTo }, { ...FIRST, store: "second", after });
   }
 }
 
 Deno.test("a request may not take effect after a later one, or after it was refused", () => {
-  const judge = (...order: string[]) => {
+  const check = (...order: string[]) => {
     const run = new LossBuilder();
     run.ask(A, "one");
     run.ask(A, "two");
@@ -52,19 +52,19 @@ Deno.test("a request may not take effect after a later one, or after it was refu
     }
     return run.judge();
   };
-  assert.deepEqual(judge("one", "two"), []);
-  assert.deepEqual(judge("two"), []);
-  assert.deepEqual(judge("two", "one"), ["fifo: message 2 of A took effect after a later request"]);
-  assert.deepEqual(judge("two refused", "one"), [
+  assert.deepEqual(check("one", "two"), []);
+  assert.deepEqual(check("two"), []);
+  assert.deepEqual(check("two", "one"), ["fifo: message 2 of A took effect after a later request"]);
+  assert.deepEqual(check("two refused", "one"), [
     "fifo: message 1 of A took effect after a later request",
   ]);
-  assert.deepEqual(judge("one refused", "one"), [
+  assert.deepEqual(check("one refused", "one"), [
     "fifo: message 1 of A took effect after it had been refused",
   ]);
 });
 
-Deno.test("a log that has a lost message must say so, and gets the one that reuses its number", () => {
-  const judge = (upTo: number | null, getsNew: boolean) => {
+Deno.test("a log must record a lost message, and gets the one that reuses its number", () => {
+  const check = (upTo: number | null, getsNew: boolean) => {
     const run = new LossBuilder();
     const backup = run.register(B, 0);
     run.log(B, run.store(5));
@@ -75,14 +75,14 @@ Deno.test("a log that has a lost message must say so, and gets the one that reus
     return run.judge();
   };
   const unrecorded = "loss: the log of B doesn't record that a restore lost its message 1";
-  assert.deepEqual(judge(1, true), []);
-  assert.deepEqual(judge(null, true), [unrecorded]);
-  assert.deepEqual(judge(0, true), [unrecorded]);
-  assert.deepEqual(judge(1, false), ["promised: B is online and never got message 1"]);
+  assert.deepEqual(check(1, true), []);
+  assert.deepEqual(check(null, true), [unrecorded]);
+  assert.deepEqual(check(0, true), [unrecorded]);
+  assert.deepEqual(check(1, false), ["promised: B is online and never got message 1"]);
 });
 
 Deno.test("a recorded restore must be in every log, and a message that survived it only once", () => {
-  const judge = (isRecorded: boolean, then: (run: LossBuilder) => void) => {
+  const check = (isRecorded: boolean, then: (run: LossBuilder) => void) => {
     const run = new LossBuilder();
     run.register(B, 0);
     run.store(5);
@@ -92,58 +92,62 @@ Deno.test("a recorded restore must be in every log, and a message that survived 
     then(run);
     return run.judge();
   };
-  assert.deepEqual(judge(false, () => {}), []);
-  assert.deepEqual(judge(true, () => {}), [
+  assert.deepEqual(check(false, () => {}), []);
+  assert.deepEqual(check(true, () => {}), [
     "loss: the log of B doesn't record a restore that the store knows of",
   ]);
   const repeat = (run: LossBuilder) => {
     run.noteRestore(B, 1);
     run.log(B, 1);
   };
-  assert.deepEqual(judge(true, repeat), ["once: the log of B has message 1 twice"]);
+  assert.deepEqual(check(true, repeat), ["once: the log of B has message 1 twice"]);
 });
 
 Deno.test("without a restore there is no remark, rename, or change of members", () => {
-  const judge = (event: PersistentEvent) => {
+  const check = (event: PersistentEvent) => {
     const run = new LossBuilder();
     run.register(B, 0);
     run.events.push(event);
     return run.judge();
   };
-  const remarked = (remark: Remarked["remark"]) => judge({ event: "remarked", member: B, remark });
+  const remarked = (remark: Remarked["remark"]) => check({ event: "remarked", member: B, remark });
   assert.deepEqual(remarked({ type: "restored", after: 0, upTo: 0 }), [
     "loss: the log of B records a restore, but there was none",
   ]);
   assert.deepEqual(remarked({ ...FIRST, store: "second" }), [
     "loss: the log of B names another store, but no restore",
   ]);
-  assert.deepEqual(judge({ event: "renamed", at: 5 }), [
+  assert.deepEqual(check({ event: "renamed", at: 5 }), [
     "loss: the store was renamed, but there was no restore",
   ]);
-  assert.deepEqual(judge({ event: "removed", member: B, log: B, lastSeq: 0 }), [
+  assert.deepEqual(check({ event: "removed", member: B, log: B, lastSeq: 0 }), [
     "loss: B was removed without cause",
   ]);
 });
 
-Deno.test("a member that the backup lacks is owed what is stored once the restore is recorded", () => {
-  const judge = (isRecorded: boolean) => {
-    const run = new LossBuilder();
-    run.register(B, 0);
-    run.restore(null, isRecorded, 10);
-    run.store(15);
-    run.ask(B);
-    run.change("register", B, 20);
-    run.noteRestore(B, 0, 1);
-    return run.judge();
-  };
-  assert.deepEqual(judge(true), [
-    "promised: B was forgotten in a restore, and never got message 1",
-  ]);
-  assert.deepEqual(judge(false), []);
-});
+Deno.test(
+  "a member that is missing from the backup is owed the messages stored after the restore is " +
+    "recorded",
+  () => {
+    const check = (isRecorded: boolean) => {
+      const run = new LossBuilder();
+      run.register(B, 0);
+      run.restore(null, isRecorded, 10);
+      run.store(15);
+      run.ask(B);
+      run.change("register", B, 20);
+      run.noteRestore(B, 0, 1);
+      return run.judge();
+    };
+    assert.deepEqual(check(true), [
+      "promised: B was forgotten in a restore, and never got message 1",
+    ]);
+    assert.deepEqual(check(false), []);
+  },
+);
 
 Deno.test("a member that a recorded restore has revived gets nothing from its deregistration", () => {
-  const judge = (isRecorded: boolean, isInLog: boolean) => {
+  const check = (isRecorded: boolean, isInLog: boolean) => {
     const run = new LossBuilder();
     const backup = run.register(B, 0);
     run.change("deregister", B, 5);
@@ -156,13 +160,13 @@ Deno.test("a member that a recorded restore has revived gets nothing from its de
     run.log(B, 1);
     return run.judge();
   };
-  assert.deepEqual(judge(true, true), ["forbidden: B got message 1, which it shouldn't get"]);
-  assert.deepEqual(judge(false, true), []);
-  assert.deepEqual(judge(true, false), []);
+  assert.deepEqual(check(true, true), ["forbidden: B got message 1, which it shouldn't get"]);
+  assert.deepEqual(check(false, true), []);
+  assert.deepEqual(check(true, false), []);
 });
 
 Deno.test("a member may skip exactly the deleted messages, with a remark", () => {
-  const judge = (skipped: readonly [first: number, last: number] | null, gets: number[]) => {
+  const check = (skipped: readonly [first: number, last: number] | null, gets: number[]) => {
     const run = new LossBuilder();
     run.register(B, 0);
     for (const at of [1, 2, 3]) run.store(at);
@@ -172,13 +176,13 @@ Deno.test("a member may skip exactly the deleted messages, with a remark", () =>
     for (const seq of gets) run.log(B, seq);
     return run.judge();
   };
-  assert.deepEqual(judge([2, 2], [3]), []);
-  assert.deepEqual(judge(null, [2, 3]), []);
-  assert.deepEqual(judge(null, [3]), ["promised: B is online and never got message 2"]);
-  assert.deepEqual(judge([1, 2], [3]), [
+  assert.deepEqual(check([2, 2], [3]), []);
+  assert.deepEqual(check(null, [2, 3]), []);
+  assert.deepEqual(check(null, [3]), ["promised: B is online and never got message 2"]);
+  assert.deepEqual(check([1, 2], [3]), [
     "loss: the log of B skips message 1 as deleted, but has it",
   ]);
-  assert.deepEqual(judge([2, 3], []), [
+  assert.deepEqual(check([2, 3], []), [
     "promised: B is online and never got message 3",
     "loss: the log of B skips message 3 as deleted, but it wasn't",
   ]);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { judgePersistent } from "../../../src/persistent/checkers/judge_persistent.ts";
 import type { TermRecord } from "../../../src/persistent/history/persistent_history.ts";
 
-/** The verdicts on terms that begin a second apart, each with another leader. */
+/** Returns the violations for terms that start a second apart, each with a different leader. */
 function verdicts(...changes: readonly Partial<TermRecord>[]): string[] {
   const terms = changes.map((change, i) => ({
     leader: i + 1,
@@ -33,7 +33,7 @@ Deno.test("the group's time may jump by the round trip in which it was heard", (
   ]);
 });
 
-Deno.test("a leader that has heard nobody may have any time, and the next may go up to that", () => {
+Deno.test("a leader that has heard no term may have any time, and the next may catch up with it", () => {
   assert.deepEqual(verdicts({}, { aheadMs: 900 }, { aheadMs: 900, heard: HEARD }), []);
   assert.equal(verdicts({}, { aheadMs: 900 }, { aheadMs: 901, heard: HEARD }).length, 1);
 });

@@ -1,6 +1,6 @@
 /**
- * The simulator of persistent multicast: what CI runs of its campaigns, that a seed repeats its run,
- * and that each deliberate mistake is caught.
+ * The simulator of persistent multicast: the campaign that CI runs, determinism, and the detection
+ * of each planted bug.
  */
 
 import assert from "node:assert/strict";
@@ -30,7 +30,7 @@ const PERSISTENT = new SimulatorTests({
   violations: (_, result) => findPersistentViolations(result),
 });
 
-Deno.test("dozens of groups keep what is promised whatever goes wrong", () => {
+Deno.test("dozens of groups keep their guarantees under all faults", () => {
   const faults = noPersistentFaultCounts();
   let stored = 0;
   let logged = 0;
@@ -69,7 +69,7 @@ Deno.test("each crash and pause has its span, and each event its time", () => {
   }
 });
 
-Deno.test("without faults everybody sends everything, and gets what is promised", () => {
+Deno.test("without faults, all messages are sent and delivered", () => {
   const result = finish(
     new PersistentSimulation({
       ...plainPersistentRun(1),
@@ -79,7 +79,7 @@ Deno.test("without faults everybody sends everything, and gets what is promised"
   );
   assert.deepEqual(findPersistentViolations(result), []);
   assert.equal(result.stored, 150);
-  assert.ok(result.logged >= 440, `${result.logged}`); // Those who registered later missed a few.
+  assert.ok(result.logged >= 440, `${result.logged}`); // Members that registered later missed a few.
   assert.deepEqual(result.faults, noPersistentFaultCounts());
 });
 
@@ -126,7 +126,7 @@ PERSISTENT.testMistakes(WITH_FILE, { from: 1, runs: 200 }, ({ makers }) => ({ ma
   "gap-skipped-silently": { witness: /^. is online and never got message \d+$/ },
 });
 
-/** Members are cut off, while the coordinator crashes and finds its clock changed. */
+/** Members are cut off while the coordinator crashes and its clock is stepped. */
 const CUT_AND_CRASHED = {
   ...NO_PERSISTENT_FAULTS,
   cuts: 8,
@@ -135,10 +135,11 @@ const CUT_AND_CRASHED = {
   clockStepMaxMs: 10_000,
 };
 
-const FOUND: readonly FoundRun<PersistentSimulationOptions>[] = [
+const REGRESSIONS: readonly FoundRun<PersistentSimulationOptions>[] = [
   {
-    // What was cleaned away by a clock that a crash and a clock set back made forgotten.
-    story: "the coordinator crashes and clocks are set while members are away",
+    // Messages were pruned by a clock reading that was forgotten after a crash and a backward clock
+    // step.
+    story: "the coordinator crashes and clocks are stepped while members are away",
     seeds: [58, 100, 137],
     options: {
       tdMs: 300,
@@ -147,7 +148,7 @@ const FOUND: readonly FoundRun<PersistentSimulationOptions>[] = [
     },
   },
   {
-    // A sign of life was forgotten with the batch that it came in.
+    // A heartbeat was lost along with its batch.
     story: "connections break while the disk is full",
     seeds: [406],
     options: {
@@ -162,8 +163,9 @@ const FOUND: readonly FoundRun<PersistentSimulationOptions>[] = [
     },
   },
   {
-    // A member's absence, which is forgotten once it is back, was taken for the time.
-    story: "a crash makes the coordinator forget how late it was",
+    // The latest time was derived from a member's absence, which is forgotten once the member
+    // reconnects.
+    story: "a crash makes the coordinator forget the latest time",
     seeds: [45],
     options: {
       tdMs: 400,
@@ -176,7 +178,7 @@ const FOUND: readonly FoundRun<PersistentSimulationOptions>[] = [
     },
   },
   {
-    // Meanwhile it counted as gone, and its messages were cleaned away.
+    // Meanwhile the member counted as gone, and its messages were pruned.
     story: "a member asks to leave, and stays because there is no answer",
     seeds: [31],
     options: {
@@ -189,8 +191,8 @@ const FOUND: readonly FoundRun<PersistentSimulationOptions>[] = [
     },
   },
   {
-    // Who was still away when the others were judged counted as one that gets nothing.
-    story: "everything that fails would do so for longer than the run takes",
+    // A member that was still away at the final check counted as getting nothing.
+    story: "every fault would outlast the run",
     seeds: [2, 3, 4, 5, 6],
     options: {
       tdMs: 120_000,
@@ -211,8 +213,8 @@ const FOUND: readonly FoundRun<PersistentSimulationOptions>[] = [
     },
   },
   {
-    // The first process was told so before the change was stored, and the store failed.
-    story: "a second process takes a place while the first one is being connected",
+    // The first process was dismissed before the change was stored, and the store failed.
+    story: "a second process takes over while the first one is being connected",
     seeds: [1144, 1218],
     options: {
       disconnectRate: 0.4,
@@ -231,4 +233,7 @@ const FOUND: readonly FoundRun<PersistentSimulationOptions>[] = [
   },
 ];
 
-PERSISTENT.testFoundRuns(FOUND, (seed, options) => ({ ...plainPersistentRun(seed), ...options }));
+PERSISTENT.testFoundRuns(
+  REGRESSIONS,
+  (seed, options) => ({ ...plainPersistentRun(seed), ...options }),
+);

@@ -1,6 +1,6 @@
 /**
- * The simulator of persistent multicast with a store on servers: what CI runs of its campaigns, that a
- * seed repeats its run, and that each deliberate mistake is caught.
+ * The simulator of persistent multicast on a replicated store: the campaign that CI runs,
+ * determinism, and the detection of each planted bug.
  */
 
 import assert from "node:assert/strict";
@@ -44,10 +44,13 @@ function plainRun(seed: number, faults: Partial<PersistentFaults>): PersistentSi
   };
 }
 
-/** Faults of a file. Servers also add delays, so that hardly a return takes exactly td. */
-const OF_A_FILE = ["restores", "recordedRestores", "deletions", "returnsAtTd"];
+/**
+ * Faults that only occur with a file. Servers also add delays, so a reconnect almost never takes
+ * exactly td.
+ */
+const FILE_ONLY_FAULTS = ["restores", "recordedRestores", "deletions", "returnsAtTd"];
 
-Deno.test("dozens of groups on servers keep what is promised whatever goes wrong", () => {
+Deno.test("dozens of replicated groups keep their guarantees under all faults", () => {
   const faults = noPersistentFaultCounts();
   const landmarks = Object.values(REPLICATION_LANDMARKS);
   const before = landmarks.map(({ times }) => times);
@@ -55,14 +58,14 @@ Deno.test("dozens of groups on servers keep what is promised whatever goes wrong
     addFaultCounts(faults, REPLICATED.real(seed).faults);
   }
   const never = Object.entries(faults).filter(([, count]) => count === 0).map(([kind]) => kind);
-  assert.deepEqual(never.filter((kind) => !OF_A_FILE.includes(kind)), []);
+  assert.deepEqual(never.filter((kind) => !FILE_ONLY_FAULTS.includes(kind)), []);
   assert.deepEqual(landmarks.filter(({ times }, i) => times === before[i]), []);
 });
 
 REPLICATED.testOtherSeeds(effort(10));
 REPLICATED.testRepetition([1, 2, 3, 4, 5]);
 
-Deno.test("without faults the first leader stays, and everybody sends everything", () => {
+Deno.test("without faults, the first leader stays and all messages are sent", () => {
   const { stored, history } = REPLICATED.keep({ ...plainRun(1, {}), faultPeriodMs: 5000 });
   assert.equal(stored, 150);
   assert.equal(history.terms?.length, 1);

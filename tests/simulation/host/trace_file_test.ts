@@ -83,7 +83,7 @@ Deno.test("format 1 is read and written", () => {
   assert.ok(FORMAT_1.startsWith(TRACE_BEGINNING));
 });
 
-Deno.test("a file that is cut off anywhere is refused, and so is one of something else", () => {
+Deno.test("a truncated or foreign file is refused", () => {
   // Without its last line break it is still complete.
   for (let length = TRACE_BEGINNING.length; length < FORMAT_1.length - 1; length += 7) {
     assert.throws(() => parseRun(FORMAT_1.slice(0, length)), { message: "cut off or damaged" });
@@ -93,7 +93,7 @@ Deno.test("a file that is cut off anywhere is refused, and so is one of somethin
   }
 });
 
-Deno.test("what is wrong with a damaged or newer file is said in one line", () => {
+Deno.test("a damaged or newer file gets a one-line error", () => {
   const cases: readonly (readonly [from: string | RegExp, to: string, message: RegExp])[] = [
     ['"format": 1', '"format": 2', /^saved by a newer mpcomm, in format 2; this one reads 1$/],
     ['"format": 1', '"format": "1"', /^damaged: its format isn't/],
@@ -121,7 +121,7 @@ Deno.test("a later version may add fields", () => {
 });
 
 ioTest(
-  "a run is written as a whole, also through a link, and leaves nothing else behind",
+  "a run is written atomically, also through a link, and leaves no temporary file",
   () =>
     inFolder(async (folder) => {
       const file = `${folder}/run.json`;
@@ -137,7 +137,7 @@ ioTest(
 );
 
 ioTest(
-  "where no file can be written or read, the error names it",
+  "read and write errors name the file",
   () =>
     inFolder(async (folder) => {
       const file = `${folder}/none/run.json`;

@@ -23,16 +23,16 @@ function makeNetwork(capacity: Partial<Capacity>) {
   return { network, counts, send };
 }
 
-Deno.test("packets leave a link one after another, each after the time its bytes take", () => {
+Deno.test("packets leave a link one at a time, at its rate", () => {
   const { network, send } = makeNetwork({});
   assert.deepEqual(send(1000, 0), [2000]);
   assert.deepEqual(send(500, 0), [2500]);
   assert.equal(network.waitMs(0, 1, 0), 1.5);
-  assert.deepEqual(send(1000, 0, 1), [2000], "the other way is another link");
-  assert.deepEqual(send(1000, 10_000), [12_000], "a link that was idle owes nothing");
+  assert.deepEqual(send(1000, 0, 1), [2000], "the reverse direction is a separate link");
+  assert.deepEqual(send(1000, 10_000), [12_000], "an idle link has no backlog");
 });
 
-Deno.test("what doesn't fit into the queue is lost, and there is room again when some has left", () => {
+Deno.test("packets that don't fit into the queue are dropped until it drains", () => {
   const { counts, send } = makeNetwork({});
   for (let i = 0; i < 3; i++) assert.equal(send(1000, 0).length, 1);
   assert.equal(send(1000, 0).length, 0);
@@ -41,12 +41,12 @@ Deno.test("what doesn't fit into the queue is lost, and there is room again when
   assert.deepEqual(send(1000, 1000), [5000]);
 });
 
-Deno.test("an idle link takes a packet that is larger than its queue", () => {
+Deno.test("an idle link accepts a packet that is larger than its queue", () => {
   const { send } = makeNetwork({ queueBytes: 0 });
   assert.deepEqual([send(1000, 0), send(1000, 0), send(1000, 1000)], [[2000], [], [3000]]);
 });
 
-Deno.test("larger packets than a link carries vanish, if need be only from some time on", () => {
+Deno.test("packets above the MTU are dropped, from the time that it applies", () => {
   const { counts, send } = makeNetwork({ mtuFromMs: 5 });
   assert.equal(send(1501, 0).length, 1);
   assert.equal(send(1501, 5000).length, 0);

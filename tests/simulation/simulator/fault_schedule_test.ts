@@ -18,7 +18,7 @@ function draw(faults: Faults, size: number, seed = 1): Fault[] {
   return scheduleFaults(faults, size, PERIOD_MS, new Random(seed));
 }
 
-Deno.test("as many faults are scheduled as there should be, the same for the same seed", () => {
+Deno.test("the requested number of faults is scheduled, the same for the same seed", () => {
   const faults = draw(MANY, 5);
   const count = (kind: Fault["kind"]) => faults.filter((fault) => fault.kind === kind).length;
   assert.deepEqual(
@@ -30,7 +30,7 @@ Deno.test("as many faults are scheduled as there should be, the same for the sam
   assert.deepEqual(draw(NO_FAULTS, 5), []);
 });
 
-Deno.test("all but crashes are over when the network heals, and none is longer than it may", () => {
+Deno.test("all faults but crashes end with the fault period, and none exceeds its maximum", () => {
   const longest = { clog: 300, partition: 200, pause: 100 };
   const faults = { ...MANY, clogMaxMs: 300, partitionMaxMs: 200, pauseMaxMs: 100 };
   for (let seed = 0; seed < 50; seed++) {
@@ -56,7 +56,7 @@ Deno.test("one process survives", () => {
   }
 });
 
-Deno.test("a process alone has no links that could fail", () => {
+Deno.test("a single process has no links that could fail", () => {
   const kinds = new Set(draw(MANY, 1).map(({ kind }) => kind));
   assert.deepEqual(kinds, new Set(["pause"]));
 });
@@ -80,7 +80,7 @@ for (const mode of ["symmetric", "one-way", "isolate"] as const) {
   });
 }
 
-Deno.test("some processes are chosen, each at most once, and every one at times", () => {
+Deno.test("chooseSome draws distinct processes, and can draw each of them", () => {
   const random = new Random(1);
   const seen = new Set<number>();
   for (let i = 0; i < 100; i++) {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { FaultSpans } from "../../../src/simulation/simulator/fault_spans.ts";
 import { VirtualTime } from "../../../src/simulation/simulator/virtual_time.ts";
 
-Deno.test("a fault lasts from its beginning to its end, and is not begun twice", () => {
+Deno.test("a fault spans from its start to its end, and doesn't start twice", () => {
   const time = new VirtualTime();
   const spans = new FaultSpans(time);
   time.at(5, () => spans.begin("pause", 1));
@@ -14,7 +14,7 @@ Deno.test("a fault lasts from its beginning to its end, and is not begun twice",
   time.at(11, () => spans.ofLinks("cut", [{ from: 0, to: 1 }], 20));
   time.at(12, () => spans.begin("leave", 2));
   while (time.step()) {
-    // All of it.
+    // Run all actions.
   }
   assert.deepEqual(spans.all, [
     { kind: "pause", process: 1, links: [], at: 5, end: 9 },

@@ -15,7 +15,7 @@ function makeNetwork(faults: Partial<Faults>, links: SimulatedLinks | null = nul
   return { network: new SimulatedNetwork({ size: 3, faults: all, links, random, counts }), counts };
 }
 
-/** When the copies of a datagram arrive. */
+/** Returns the arrival times of a datagram's copies. */
 function arrivals(network: SimulatedNetwork, from: number, to: number, now: number): number[] {
   const times: number[] = [];
   network.transmit(from, to, now, (at) => times.push(at));
@@ -28,7 +28,7 @@ Deno.test("a good network takes a millisecond, and draws nothing", () => {
   assert.deepEqual(counts, noFaultCounts());
 });
 
-Deno.test("nothing arrives at the time at which it is sent", () => {
+Deno.test("no datagram arrives at the instant that it is sent", () => {
   const { network } = makeNetwork({ delayMinMs: 0, delayMeanMs: 0 });
   assert.deepEqual(arrivals(network, 0, 1, 5), [6]);
 });
@@ -54,7 +54,7 @@ Deno.test("loss and duplication have their rates, and are counted", () => {
   assert.ok(Math.abs(counts.duplicated - 4000) < 250, `${counts.duplicated}`);
 });
 
-Deno.test("what becomes of a datagram is said at once, and which copy is the network's own", () => {
+Deno.test("transmit returns the outcome immediately, and marks the duplicate", () => {
   const { network } = makeNetwork({ lossRate: 0.3, duplicateRate: 0.5 });
   network.cut(1, 0);
   const seen = new Set<string>();
@@ -69,7 +69,7 @@ Deno.test("what becomes of a datagram is said at once, and which copy is the net
   assert.equal(network.transmit(1, 0, 0, () => assert.fail("it is cut")), "cut");
 });
 
-Deno.test("what is cut is lost until it is joined as often, in that direction only", () => {
+Deno.test("a link stays cut until it is joined as often, in that direction only", () => {
   const { network, counts } = makeNetwork({});
   network.cut(0, 1);
   network.cut(0, 1);
@@ -81,7 +81,7 @@ Deno.test("what is cut is lost until it is joined as often, in that direction on
   assert.equal(counts.cut, 1);
 });
 
-Deno.test("what is sent over a clogged link arrives after the end of it", () => {
+Deno.test("datagrams on a clogged link arrive after the clog ends", () => {
   const { network, counts } = makeNetwork({});
   network.clog(0, 1, 50_000);
   network.clog(0, 1, 20_000);
@@ -91,7 +91,7 @@ Deno.test("what is sent over a clogged link arrives after the end of it", () => 
   assert.equal(counts.clogged, 1);
 });
 
-Deno.test("a healed network loses, doubles and holds back nothing any more", () => {
+Deno.test("a healed network no longer loses, duplicates or delays datagrams", () => {
   const { network, counts } = makeNetwork({ lossRate: 1, duplicateRate: 1, reorderRate: 1 });
   assert.deepEqual(arrivals(network, 0, 1, 0), []);
   network.clog(0, 1, 1e9);
@@ -100,7 +100,7 @@ Deno.test("a healed network loses, doubles and holds back nothing any more", () 
   assert.deepEqual([counts.lost, counts.duplicated], [1, 0]);
 });
 
-Deno.test("what is held back takes up to 50 ms longer", () => {
+Deno.test("a reordered datagram takes up to 50 ms longer", () => {
   const { network } = makeNetwork({ reorderRate: 1 });
   const delays = Array.from({ length: 2000 }, () => arrivals(network, 0, 1, 0)[0]! / 1000);
   const least = Math.min(...delays);
@@ -108,7 +108,7 @@ Deno.test("what is held back takes up to 50 ms longer", () => {
   assert.ok(least >= 1 && least < 2 && most > 50 && most <= 51, `${least} to ${most}`);
 });
 
-Deno.test("links of a topology have delays and faults of their own", () => {
+Deno.test("links of a topology have their own delays and faults", () => {
   const { network, counts } = makeNetwork(
     { delayMinMs: 0, delayMeanMs: 0 },
     (from, to) => ({

@@ -13,7 +13,7 @@ const RATE = 2_500_000;
 class Path {
   readonly time = new VirtualTime();
   readonly network: SimulatedNetwork;
-  /** How much each connection has brought there. */
+  /** The bytes that each connection has delivered. */
   readonly bytes: number[];
 
   constructor(connections: number, lossRate = 0) {
@@ -36,7 +36,7 @@ class Path {
     }
   }
 
-  /** Lets time pass, and returns the share of the rate that each connection used. */
+  /** Runs for `ms`, and returns the share of the rate that each connection used. */
   run(ms: number): number[] {
     const before = [...this.bytes];
     const end = this.time.nowMs + ms;
@@ -64,7 +64,7 @@ Deno.test("two connections share a path", () => {
   assert.ok(one! > 0.3 && other! > 0.3 && one! + other! > 0.97, `${one} and ${other}`);
 });
 
-Deno.test("random loss slows a connection down, as the square root of it says", () => {
+Deno.test("random loss slows a connection down by the square-root law", () => {
   const path = new Path(1, 0.01);
   const [used] = path.run(60_000);
   // Mathis et al. 1997: 1.22 / sqrt(loss) segments in each round trip.
@@ -72,7 +72,7 @@ Deno.test("random loss slows a connection down, as the square root of it says", 
   assert.ok(used! > 0.8 * expected && used! < 1.5 * expected, `${used}, not ${expected}`);
 });
 
-Deno.test("a connection goes on after a cut", () => {
+Deno.test("a connection recovers after a cut", () => {
   const path = new Path(1);
   path.run(5000);
   path.network.cut(0, 1);
@@ -83,7 +83,7 @@ Deno.test("a connection goes on after a cut", () => {
   assert.ok(used! > 0.9, `${used}`);
 });
 
-Deno.test("after a loss the window returns to where it was as the RFC says", () => {
+Deno.test("after a loss, the window recovers as the RFC specifies", () => {
   const window = new CubicWindow();
   while (window.segments < 1000) window.acknowledged(0, 0.1);
   window.lost();

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { streamOf } from "../../../src/simulation/simulator/streams.ts";
 import { TraceDraws } from "../../../src/simulation/simulator/trace_draws.ts";
 
-/** What a run draws: from a stream, from a fork of it, and from another stream. */
+/** Draws from a stream, from a fork of it, and from another stream. */
 function draw(seed: number, draws?: TraceDraws): number[] {
   const options = { seed, ...(draws === undefined ? {} : { draws }) };
   const one = streamOf(options, 1, 7);
@@ -10,13 +10,13 @@ function draw(seed: number, draws?: TraceDraws): number[] {
   return [one.uint32(), one.fork(3).fork(4).float(), one.uint32(), other.exponential(5)];
 }
 
-Deno.test("who notes what a run draws changes nothing", () => {
+Deno.test("recording the streams doesn't change them", () => {
   const draws = new TraceDraws(5);
   assert.deepEqual(draw(5, draws), draw(5));
   assert.deepEqual(Object.keys(draws.noted).sort(), ["1,7", "1,7,3", "1,7,3,4", "2"]);
 });
 
-Deno.test("noted streams repeat the numbers under another seed, forks included", () => {
+Deno.test("recorded streams repeat their numbers under another seed, forks included", () => {
   const draws = new TraceDraws(5);
   const drawn = draw(5, draws);
   const again = new TraceDraws(6, draws.noted);
@@ -24,7 +24,7 @@ Deno.test("noted streams repeat the numbers under another seed, forks included",
   assert.deepEqual(again.noted, draws.noted);
 });
 
-Deno.test("streams that weren't noted come from the seed", () => {
+Deno.test("streams that weren't recorded come from the seed", () => {
   const draws = new TraceDraws(5, { "2": "0123456789abcdef0123456789abcdef" });
   const [one, fork, two, other] = draw(5, draws);
   assert.deepEqual([one, fork, two], draw(5).slice(0, 3));

@@ -27,7 +27,7 @@ Deno.test("values, their order and their number make a difference", () => {
   assert.equal(new Set(hashes).size, hashes.length);
 });
 
-Deno.test("looking at a hash doesn't change it", () => {
+Deno.test("reading a hash doesn't change it", () => {
   const hash = new TraceHash();
   hash.add(1);
   assert.equal(hash.hex, hash.hex);
