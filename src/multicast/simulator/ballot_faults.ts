@@ -70,7 +70,7 @@ export class BallotFaults {
     { view, news: payload }: BallotMessage,
     bytes: Uint8Array,
   ): boolean {
-    const { changes: { interruptRate, staleRate }, counts, watch } = this.#world;
+    const { changes: { interruptRate, staleRate }, counts, watch: calmTracker } = this.#world;
     const now = this.#world.time.now;
     if (now >= this.#healsAt || interruptRate + staleRate === 0) return true;
     if (payload.type === "decided") return true; // It has no ballot; `--aim decisions` covers it.
@@ -90,7 +90,7 @@ export class BallotFaults {
     });
     if (now >= until) return true;
     counts.lost++;
-    watch.disturb(now);
+    calmTracker.disturb(now);
     return false;
   }
 
@@ -108,8 +108,8 @@ export class BallotFaults {
   }
 
   #interrupt(coordinator: Body, phase: keyof typeof CRASH_SHARE): void {
-    const { bodies, counts, enter } = this.#world;
-    const alive = bodies.filter(({ gone }) => !gone);
+    const { bodies: nodes, counts, enter: schedule } = this.#world;
+    const alive = nodes.filter(({ gone }) => !gone);
     const victim = this.#random.chance(COORDINATOR_SHARE)
       ? coordinator
       : alive[this.#random.below(alive.length)]!;
@@ -119,8 +119,8 @@ export class BallotFaults {
       CRASH_SHARE[phase],
     );
     counts.interrupted++;
-    enter(fault.at, { kind: "fault", fault });
-    if (fault.end !== Infinity) enter(fault.end, { kind: "recover", fault });
+    schedule(fault.at, { kind: "fault", fault });
+    if (fault.end !== Infinity) schedule(fault.end, { kind: "recover", fault });
   }
 
   #drawFault(process: number, alive: readonly number[], crashShare: number): Fault {

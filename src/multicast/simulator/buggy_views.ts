@@ -128,7 +128,7 @@ export class StubbornSuccession extends Succession {
   }
 }
 
-/** Proposes the cut of the accepted proposal with the members of its own. */
+/** Proposes the cut of the accepted proposal with a member list that it chose itself. */
 export class BlendingSuccession extends Succession {
   override choose(answers: ReadonlyMap<ProcessId, Frozen>): Successor | null {
     const accepted = super.choose(answers);

@@ -164,11 +164,11 @@ export class NetworkRecorder implements GroupObserver {
       if (datagram.passage !== "doubled") continue;
       duplicate.push(this.#addToFlight(datagram, piece, isRetransmission, true, now));
     }
-    const { number, passage } = datagram;
-    if (passage === "cut" || passage === "lost") {
-      for (const flight of original) flight.settle(passage, now);
+    const { number, passage: outcome } = datagram;
+    if (outcome === "cut" || outcome === "lost") {
+      for (const flight of original) flight.settle(outcome, now);
     } else {
-      const copies = passage === "doubled" ? 2 : 1;
+      const copies = outcome === "doubled" ? 2 : 1;
       this.#tracked.set(number, { datagram, sentAt: now, pieces, original, duplicate, copies });
     }
   }

@@ -52,7 +52,7 @@ import { type Fate, ViewWatch } from "./view_watch.ts";
 /** Independent random streams. The numbers are part of what a seed means. */
 const STREAM = { links: 1, faults: 2, workload: 3, changes: 5, attacker: 8, ballots: 9 } as const;
 
-/** This long after the last fault, the run ends if the group has lost its quorum for good. */
+/** This long after the last fault, the run ends if the group has permanently lost its quorum. */
 const QUORUM_CHECK_MS: Millis = 10_000;
 
 /** Runs a simulation to completion. */
@@ -218,7 +218,7 @@ export class OrderSimulation extends Simulation {
       transmit: (to, bytes, isTarget) => this.#traffic.send(node, to, bytes, isTarget),
       watcher: {
         connected: (...connection) => this.#faultInjector.connected(...connection),
-        moved: (...onViewEvent) => this.#onViewEvent(...onViewEvent),
+        moved: (process, event) => this.#onViewEvent(process, event),
         votes: (...vote) => this.#ballotFaults.pass(node, ...vote),
       },
       ballots: this.#ballots,
@@ -322,13 +322,13 @@ export class OrderSimulation extends Simulation {
 
   #fateOf({ id, life }: Member, view: readonly Member[]): Fate {
     const node = this.#nodes[id]!;
-    const { gone, vanished, isStranded, place: slot, process } = node;
+    const { gone, vanished: isSilentCrash, isStranded, place: slot, process } = node;
     if (isStranded) return "vanished";
     if (!gone && process.group.self.life === life) return process.isLeaving ? "leaves" : "lives";
     // A later incarnation, or a new process at the same address, proves the exit by asking to join.
     if (!this.#slots[slot]!.gone) return "ended";
     const survivors = view.map(({ id }) => this.#nodes[id]!).filter(isReachable);
-    const isProven = !vanished &&
+    const isProven = !isSilentCrash &&
       survivors.every((other) => this.#faultInjector.shareHost(other, node));
     return isProven ? "ended" : "vanished";
   }

@@ -109,14 +109,14 @@ export class OrderTraffic {
 
   /** Passes a packet to its receiver. */
   take(packet: Packet): void {
-    const { places: slots, received, time } = this.#world;
+    const { places: slots, received: onReceived, time } = this.#world;
     const { process, number } = slots[packet.to]!;
     this.#reportOutcome(packet, "arrived");
     const bytes = packet.bytes;
     const answer = bytes[0] === PROBE_BEGINS ? answerProbe(bytes) : null;
     if (answer !== null) return this.send(slots[packet.to]!, packet.from, answer, false);
     process.receive(bytes, time.nowMs);
-    received(number);
+    onReceived(number);
   }
 
   /** Drops a packet whose receiver is gone. */

@@ -186,7 +186,9 @@ class TdChecker {
     switch (event.event) {
       case "stored":
         if (this.#timelines.firstRestoreIndex === Infinity) return;
-        for (const { isMember, outside } of this.#ledgers) if (!isMember) outside.add(event);
+        for (const { isMember, outside: storedWhileAbsent } of this.#ledgers) {
+          if (!isMember) storedWhileAbsent.add(event);
+        }
         return;
       case "alive":
         // The member's process still has the session that is in the backup.
@@ -298,9 +300,11 @@ class TdChecker {
     for (const message of this.#storedBefore(index)) {
       if (!kept.has(message)) ledger.waived.add(message);
     }
-    const { contact } = ledger;
-    const earlier = this.#known.findLast(({ knownIndex }) => knownIndex < (contact?.index ?? 0));
-    if (earlier !== undefined && earlier !== contact!.known) ledger.revive();
+    const { contact: lastRequest } = ledger;
+    const earlier = this.#known.findLast(({ knownIndex }) =>
+      knownIndex < (lastRequest?.index ?? 0)
+    );
+    if (earlier !== undefined && earlier !== lastRequest!.known) ledger.revive();
   }
 
   /**

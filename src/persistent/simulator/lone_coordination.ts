@@ -70,14 +70,14 @@ export class LoneCoordination implements Coordination {
   failStore(): void {
     const { store } = this.#coordinator;
     if (store.failure !== null) return;
-    const { spans, watch, time, options } = this.#world;
+    const { spans, watch: waitTracker, time, options } = this.#world;
     store.failure = "the disk is full";
     spans.begin("store", null);
-    watch.hold(null);
+    waitTracker.hold(null);
     time.at(this.#world.endOf(options.faults.storeFailureMaxMs), () => {
       store.failure = null;
       spans.end("store", null);
-      watch.release(null);
+      waitTracker.release(null);
     });
   }
 

@@ -186,7 +186,7 @@ export class SimulatedRequests {
   #awaitAnswer(): void {
     if (this.#isTimerSet) return;
     this.#isTimerSet = true;
-    const { time, watch } = this.#world;
+    const { time, watch: waitTracker } = this.#world;
     time.at(this.#exchange!.sentAt + this.#heartbeatMs, () =>
       this.#asProcess(() => {
         this.#isTimerSet = false;
@@ -194,7 +194,7 @@ export class SimulatedRequests {
         if (exchange === null) return;
         const { sentAt, channel } = exchange;
         if (time.nowMs - sentAt < this.#heartbeatMs - MICRO_MS) return this.#awaitAnswer();
-        if (!channel.connection.isBroken) watch.answered(this.#machine.number, sentAt);
+        if (!channel.connection.isBroken) waitTracker.answered(this.#machine.number, sentAt);
         this.#retry(exchange);
       }));
   }

@@ -93,8 +93,8 @@ export class SimulatedUser {
     const command = this.#chooseCommand();
     if (command === null) return;
     this.#isWaiting = true;
-    const nextPayload = command === "msend" ? this.#nextPayload() : new Uint8Array();
-    this.#participant.command(command, nextPayload, (outcome) => this.#onOutcome(command, outcome));
+    const payload = command === "msend" ? this.#nextPayload() : new Uint8Array();
+    this.#participant.command(command, payload, (outcome) => this.#onOutcome(command, outcome));
   }
 
   #chooseCommand(): CommandName | null {

@@ -89,7 +89,7 @@ export class StoreOperator {
   }
 
   #restore({ copy, last }: Backup, now: Millis): void {
-    const { counts, spans, watch, options: { faults } } = this.#world;
+    const { counts, spans, watch: waitTracker, options: { faults } } = this.#world;
     const store = this.#store;
     const lastSeqBefore = store.lastSeq;
     store.copyFrom(copy);
@@ -111,7 +111,7 @@ export class StoreOperator {
     for (const { first, last } of store.deletions) {
       this.#world.observe({ event: "deleted", first, last });
     }
-    watch.restored(after);
+    waitTracker.restored(after);
     spans.note("restore", null);
   }
 

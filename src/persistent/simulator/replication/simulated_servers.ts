@@ -31,7 +31,7 @@ export interface Server {
 /** A call that has reached a server. */
 export interface Arrived<Type = Write | Read> {
   readonly call: Type;
-  /** Whether the caller has already been told that the call failed. */
+  /** Whether the call has already failed at the caller. */
   readonly hasFailed: boolean;
   answer(outcome: unknown): void;
 }

@@ -180,7 +180,7 @@ export class WatchedCoordinator {
       term,
       event,
       ({ members, removed }) =>
-        removed.includes(id) || members.some((onSaved) => onSaved.id === id),
+        removed.includes(id) || members.some((saved) => saved.id === id),
     );
   }
 
