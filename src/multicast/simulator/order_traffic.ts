@@ -142,7 +142,7 @@ export class OrderTraffic {
    */
   #reserve(node: Body, packet: Packet): boolean {
     const { options, counts, watch: calmTracker, time } = this.#world;
-    const { length } = packet.bytes;
+    const length = packet.bytes.length;
     if (node.waitingBytes + length <= options.faults.bufferBytes) {
       node.waitingBytes += length;
       return true;

@@ -179,8 +179,7 @@ export class WatchedCoordinator {
     termTracker.grant(
       term,
       event,
-      ({ members, removed }) =>
-        removed.includes(id) || members.some((saved) => saved.id === id),
+      ({ members, removed }) => removed.includes(id) || members.some((saved) => saved.id === id),
     );
   }
 
