@@ -11,9 +11,8 @@ export { DELIVER, MULTICAST, RECEIVE } from "../core/history/journal.ts";
  * length. */
 export interface EventColumns {
   readonly kind: Uint8Array;
-  /** The process where it happened. */
   readonly process: Uint32Array;
-  /** Who multicast the message. */
+  /** The process that multicast the message. */
   readonly sender: Uint32Array;
   readonly seq: Uint32Array;
   /** The logical clock; NaN if there is none. */

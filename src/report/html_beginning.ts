@@ -1,11 +1,6 @@
-/**
- * How every page written by mpcomm begins.
- *
- * @module
- */
+/** The prefix of every page that mpcomm writes. */
 
-/** The first lines of every page that mpcomm writes, and of hardly any other file. A file that
- * begins like this may be overwritten. */
+/** Hardly any other file starts with these lines, so mpcomm may overwrite a file that does. */
 export const HTML_BEGINNING = [
   "<!DOCTYPE html>",
   '<html lang="en">',

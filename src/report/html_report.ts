@@ -18,7 +18,7 @@ const PLAIN: TableStyles = {
   green: (text) => text,
 };
 
-/** Makes the file of a report. It loads nothing, and connects to nothing. */
+/** Renders a report as a self-contained HTML file that makes no network requests. */
 export function htmlReport(data: ReportData): string {
   return htmlDocument({
     title: `${data.title} - mpcomm`,
@@ -28,17 +28,22 @@ export function htmlReport(data: ReportData): string {
   });
 }
 
-/** The part of a report that needs no pictures. */
+/** Renders the text that is shown when JavaScript is disabled. */
 function noscriptText({ title, story, orders, ring, gossip, persistent }: ReportData): string {
   const worlds = [ring, gossip?.swarm ?? null, persistent].filter((world) => world !== null);
-  const broken = worlds.flatMap(({ run }) => describeViolations(run));
-  const texts = [title, ...story, ...broken, "The diagrams need JavaScript, which is turned off."];
+  const violations = worlds.flatMap(({ run }) => describeViolations(run));
+  const texts = [
+    title,
+    ...story,
+    ...violations,
+    "The diagrams need JavaScript, which is turned off.",
+  ];
   const table = orders.length === 0 ? "" : formatRuns(orders.map(({ event }) => event), PLAIN);
   const paragraphs = texts.map((text) => `<p>${escapeHtml(text)}</p>`).join("");
   return table === "" ? paragraphs : `${paragraphs}<pre>${escapeHtml(table)}</pre>`;
 }
 
-/** Makes the live page. It connects only to the server that it came from. */
+/** Renders the live page, which connects only to the server that served it. */
 export function htmlLive(): string {
   return htmlDocument({
     title: "mpcomm live",
@@ -48,21 +53,22 @@ export function htmlLive(): string {
   });
 }
 
-/** The parts of a document. */
-interface DocumentParts {
+interface DocumentOptions {
   readonly title: string;
   /** Data for the page's script: JSON text by the id of its element. */
   readonly data: Readonly<Record<string, string>>;
   /** HTML to show when scripts are disabled. */
   readonly noscript: string;
-  /** Whether the page may connect to the server that it came from. Only a live page may. */
+  /** Whether the page may connect to its origin server. Only the live page does. */
   readonly mayConnect: boolean;
 }
 
-/** Makes the document. Nothing in its data can close an element or start a script: the hash allows
- * only the page's own script to run. */
-function htmlDocument({ title, data, noscript, mayConnect }: DocumentParts): string {
-  // HTML_BEGINNING forbids loading anything. The exceptions:
+/**
+ * Renders the document. The data is escaped so that it can't close an element, and the content
+ * security policy's hash allows only the page's own script to run.
+ */
+function htmlDocument({ title, data, noscript, mayConnect }: DocumentOptions): string {
+  // `HTML_PREFIX` forbids loading anything. These are the exceptions.
   const policy = [
     `script-src 'sha256-${createHash("sha256").update(PAGE_SCRIPT).digest("base64")}'`,
     "style-src 'unsafe-inline'",
@@ -92,7 +98,6 @@ function htmlDocument({ title, data, noscript, mayConnect }: DocumentParts): str
   ].join("\n");
 }
 
-/** Escapes text for HTML. */
 function escapeHtml(text: string): string {
   return text.replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`);
 }

@@ -12,37 +12,39 @@ import type { ProcessId } from "../core/protocol/process.ts";
 import { MULTICAST } from "./event_columns.ts";
 import { columnsWithTimes } from "./restored_deliveries.ts";
 
-/** A journal that is being merged. */
+/** A cursor into one of the journals being merged. */
 interface Source {
-  /** Its position among the sources. */
+  /** The index in `#sources`, which breaks ties. */
   readonly index: number;
   readonly process: ProcessId;
   readonly columns: JournalColumns;
-  /** The position of its next event. */
+  /** The position of the next event in the journal. */
   next: number;
-  /** The time of that event, but never earlier than the previous one; without times, the length of
-   * the longest causal chain that leads to it. */
+  /**
+   * The sort key of the next event: its time, clamped so that it never decreases. Without times,
+   * the length of the longest causal chain that leads to the event.
+   */
   key: number;
-  /** The message whose multicast must come first; -1 if there is none. */
+  /** The message whose multicast must be merged first, or -1. */
   waitsFor: number;
 }
 
-/** Merges the journals of a run. Use it once. */
+/** Merges the journals of a run. Each instance can be used only once. */
 export class JournalMerge {
   readonly #isTimed: boolean;
   readonly #sources: Source[];
   readonly #numbers: MessageNumbers;
-  /** By message: 1 while its multicast is in a journal, but not in the order yet. */
+  /** By message: 1 while its multicast is in a journal but not merged yet. */
   readonly #isAwaited: Uint8Array;
-  /** By message: the key of its multicast, once that is in the order. */
+  /** By message: the key of its multicast, once merged. */
   readonly #multicastKeys: Float64Array;
   readonly #waiting = new Map<number, Source[]>();
-  /** Sources whose next event can be taken, by its key and then by position. */
-  readonly #free = new DueQueue<Source>();
-  /** Sources that had to wait; some may have continued since. */
+  /** Sources whose next event can be merged, ordered by key and then by index. */
+  readonly #ready = new DueQueue<Source>();
+  /** Sources that had to wait. Entries may be stale. */
   readonly #blocked = new DueQueue<Source>();
 
-  /** @param sharesClock Whether all clocks are those of one machine. */
+  /** @param sharesClock Whether all processes used the same machine's clock. */
   constructor({ journals }: Run, sharesClock: boolean) {
     this.#sources = [...journals].sort(([a], [b]) => a - b).map(([process, journal], index) => ({
       index,
@@ -55,7 +57,7 @@ export class JournalMerge {
     this.#isTimed = sharesClock && this.#sources.every(({ columns }) => !columns.at.some(isNaN));
     this.#numbers = numberMulticasts(this.#sources);
     this.#isAwaited = new Uint8Array(this.#numbers.size);
-    eachMulticast(this.#sources, (sender, seq) => {
+    forEachMulticast(this.#sources, (sender, seq) => {
       this.#isAwaited[this.#numbers.find(sender, seq)] = 1;
     });
     this.#multicastKeys = new Float64Array(this.#numbers.size);
@@ -65,35 +67,35 @@ export class JournalMerge {
   merge(): Uint32Array {
     const total = this.#sources.reduce((sum, { columns }) => sum + columns.kind.length, 0);
     const processes = new Uint32Array(total);
-    for (const source of this.#sources) this.#lineUp(source);
-    for (let place = 0; place < total; place++) {
+    for (const source of this.#sources) this.#enqueue(source);
+    for (let position = 0; position < total; position++) {
       const source = this.#shift();
-      processes[place] = source.process;
-      this.#pass(source);
-      this.#lineUp(source);
+      processes[position] = source.process;
+      this.#advance(source);
+      this.#enqueue(source);
     }
     return processes;
   }
 
-  /** Removes and returns the source whose next event comes next. */
+  /** Removes and returns the source of the next event. */
   #shift(): Source {
-    const free = this.#free.pop();
-    if (free !== undefined) return free;
-    // They all wait for one another, so the earliest one stops waiting.
+    const ready = this.#ready.pop();
+    if (ready !== undefined) return ready;
+    // The sources are waiting for each other in a cycle. Break it at the earliest one.
     for (;;) {
       const source = this.#blocked.pop()!;
       if (source.waitsFor >= 0) return source;
     }
   }
 
-  /** Moves on after an event was added to the order, and releases the sources that waited for it. */
-  #pass(source: Source): void {
+  /** Advances past the event that was just merged, and releases the sources that waited for it. */
+  #advance(source: Source): void {
     const { process, columns, next } = source;
     source.next++;
     source.waitsFor = -1;
     if (columns.kind[next] !== MULTICAST) return;
     const message = this.#numbers.find(process, columns.seq[next]!);
-    if (this.#isAwaited[message] === 0) return; // Multicast twice: the first time counts.
+    if (this.#isAwaited[message] === 0) return; // A duplicate multicast; the first one counts.
     this.#isAwaited[message] = 0;
     this.#multicastKeys[message] = source.key;
     const waiting = this.#waiting.get(message) ?? [];
@@ -104,7 +106,7 @@ export class JournalMerge {
   }
 
   /** Queues a source for its next event. */
-  #lineUp(source: Source): void {
+  #enqueue(source: Source): void {
     const { columns: { kind, at }, next } = source;
     if (next === kind.length) return;
     source.key = this.#isTimed ? Math.max(source.key, at[next]!) : source.key + 1;
@@ -113,8 +115,9 @@ export class JournalMerge {
     else this.#block(source, message);
   }
 
-  /** The message from another process that must have been multicast before the next event; -1 if
-   * there is none. */
+  /**
+   * Returns the message from another process whose multicast must precede the next event, or -1.
+   */
   #causeOf({ process, columns: { kind, sender, seq }, next }: Source): number {
     // A process's own messages are already in order in its journal.
     const isOwn = kind[next] === MULTICAST || sender[next] === process;
@@ -126,7 +129,7 @@ export class JournalMerge {
     if (!this.#isTimed && message >= 0) {
       source.key = Math.max(source.key, this.#multicastKeys[message]! + 1);
     }
-    this.#free.push(source.key, source, source.index);
+    this.#ready.push(source.key, source, source.index);
   }
 
   #block(source: Source, message: number): void {
@@ -140,13 +143,13 @@ export class JournalMerge {
 
 function numberMulticasts(sources: readonly Source[]): MessageNumbers {
   const numbers = new MessageNumbers();
-  eachMulticast(sources, (sender, seq) => numbers.survey(sender, seq));
+  forEachMulticast(sources, (sender, seq) => numbers.survey(sender, seq));
   numbers.layOut();
-  eachMulticast(sources, (sender, seq) => void numbers.add(sender, seq));
+  forEachMulticast(sources, (sender, seq) => void numbers.add(sender, seq));
   return numbers;
 }
 
-function eachMulticast(
+function forEachMulticast(
   sources: readonly Source[],
   visit: (sender: ProcessId, seq: number) => void,
 ): void {

@@ -1,20 +1,18 @@
 /**
- * The JSON messages that the live page receives while an experiment runs. A viewer who connects
- * late gets everything that still matters, in the same order.
- *
- * @module
+ * The JSON messages that the live page receives while an experiment runs. A viewer that connects
+ * late receives all messages that are still relevant, in the same order.
  */
 
 import type { ViewRecord } from "../core/history/journal.ts";
 import type { ReportData } from "./report_data.ts";
 import type { RunEvent } from "./run_event.ts";
 
-/** An experiment begins; any earlier one is over. */
+/** An experiment starts, replacing any earlier one. */
 export interface LiveBegin {
   readonly type: "begin";
   /** The orders, which run one after the other. */
   readonly orders: readonly string[];
-  /** The number of processes to wait for; null to use those that are registered. */
+  /** The number of processes to wait for; null to use the currently registered ones. */
   readonly wanted: number | null;
   /** How many messages each sender multicasts. */
   readonly messagesPerPeer: number;
@@ -34,11 +32,11 @@ export interface LiveMembers {
   readonly members: readonly LiveMember[];
 }
 
-/** A run begins. */
+/** A run starts. */
 export interface LiveOrder {
   readonly type: "order";
   readonly order: string;
-  /** By number. */
+  /** Indexed by process number. */
   readonly processes: readonly LiveMember[];
   /** The number of messages that all processes will multicast in total. */
   readonly messages: number;
@@ -50,22 +48,24 @@ export interface LiveOrder {
 export interface LiveJoined {
   readonly type: "joined";
   readonly process: number;
-  /** The region that it reported. */
+  /** The region that the process reported. */
   readonly region: string | null;
-  /** A number for the clock that its times come from; processes on one machine share a clock. */
+  /** Identifies the process's clock. Processes on one machine share a clock. */
   readonly clock: number;
 }
 
-/** A process that had ended was started again, and takes part under the next number. It joins like the
- * others. */
+/** A process was restarted under the next free number. A `joined` message follows as usual. */
 export interface LiveReturned extends LiveMember {
   readonly type: "returned";
   readonly process: number;
-  /** The process that it had been. */
+  /** The number of its previous incarnation. */
   readonly formerly: number;
 }
 
-/** A process began a view, after all of its events that have been sent. Times are those of events. */
+/**
+ * A process installed a view, after all of its events sent so far. Times are on the same scale as
+ * event times.
+ */
 export interface LiveView extends ViewRecord {
   readonly type: "view";
   readonly process: number;
@@ -76,12 +76,14 @@ export interface LiveProgress {
   readonly type: "progress";
   readonly multicast: readonly number[];
   readonly delivered: readonly number[];
-  /** Who keeps all others from going faster; only present if somebody does. */
+  /** The process that is slowing down all the others, if any. */
   readonly slowest?: number;
 }
 
-/** The events of one process since the previous message, as columns of the same length. Times count
- * from the same moment in all messages. */
+/**
+ * The events of one process since the previous message, as columns of equal length. All messages
+ * use the same time origin.
+ */
 export interface LiveEvents {
   readonly type: "events";
   readonly process: number;
@@ -95,21 +97,21 @@ export interface LiveEvents {
   readonly at: readonly (number | null)[];
 }
 
-/** A run is over and has been judged. */
+/** A run has finished and has been checked. */
 export interface LiveVerdict {
   readonly type: "verdict";
   readonly run: RunEvent;
-  /** Problems of processes, as sentences without a full stop. */
+  /** Problems of individual processes, as sentences without a full stop. */
   readonly problems: readonly string[];
 }
 
-/** The experiment is over, and this is its report. */
+/** The experiment has finished, and this is its report. */
 export interface LiveReport {
   readonly type: "report";
   readonly report: ReportData;
 }
 
-/** The experiment is over, and there is nothing to report. */
+/** The experiment ended without a report. */
 export interface LiveFailure {
   readonly type: "failure";
   /** The reason, as a sentence without a full stop. */
@@ -121,7 +123,6 @@ export interface LiveEnd {
   readonly type: "end";
 }
 
-/** Any message to the live page. */
 export type LiveMessage =
   | LiveBegin
   | LiveMembers

@@ -1,8 +1,4 @@
-/**
- * A run in progress, as far as the live page has heard of it.
- *
- * @module
- */
+/** The live page's model of a run in progress. */
 
 import { Journal } from "../core/history/journal.ts";
 import { DELIVER, type EventColumns, MULTICAST, RECEIVE } from "./event_columns.ts";
@@ -23,7 +19,7 @@ import { REPORTED_PROPERTIES, type ReportedProperty } from "./run_event.ts";
  * held back, so that events on the screen don't move when the reports of other processes arrive. */
 const SETTLED_MS = 250;
 
-/** The number of events at one process, as far as known. */
+/** The known event counts of one process. */
 export interface LiveCounts {
   readonly multicast: number;
   /** Null if unknown: without logs, and once the process has reached its limit of events. */
@@ -31,38 +27,36 @@ export interface LiveCounts {
   readonly delivered: number;
 }
 
-/** A run and its events so far, in the form that the sections of the page take. */
+/** A run and its events so far, in the form that the page's sections expect. */
 export interface LiveSnapshot {
   readonly report: OrderReport;
   readonly events: EventColumns;
 }
 
-/** A run in progress. */
 export class LiveRun {
   readonly order: LiveOrder;
   /** By process and kind: how many events were reported. */
-  readonly #told: Uint32Array[];
+  readonly #reported: Uint32Array[];
   #progress: Omit<LiveProgress, "type"> = { multicast: [], delivered: [] };
   readonly #journals: Journal[];
   readonly #names: string[];
-  readonly #returns = new Map<number, number>();
+  readonly #previousIncarnations = new Map<number, number>();
   readonly #regions: (string | null)[];
   readonly #clocks = new Set<number>();
   #newestAt = -Infinity;
   #length = 0;
 
-  /** Begins a run without events. */
   constructor(order: LiveOrder) {
     this.order = order;
     this.#journals = order.processes.map((_, process) => new Journal(process));
-    this.#told = order.processes.map(() => new Uint32Array(3));
+    this.#reported = order.processes.map(() => new Uint32Array(3));
     this.#regions = order.processes.map(({ region }) => region);
     this.#names = order.processes.map(({ name }) => name);
   }
 
-  /** What each process is called. */
+  /** The display name of each process. */
   get names(): readonly string[] {
-    return this.#names.map((name, p) => this.#returns.has(p) ? `${name} again` : name);
+    return this.#names.map((name, p) => this.#previousIncarnations.has(p) ? `${name} again` : name);
   }
 
   /** The maximum number of events that each process reports. */
@@ -71,7 +65,7 @@ export class LiveRun {
     return maxEvents === 0 ? 0 : Math.max(1, Math.floor(maxEvents / processes.length));
   }
 
-  /** The number of different clocks that times come from. */
+  /** The number of distinct clocks among the processes. */
   get clocks(): number {
     return this.#clocks.size;
   }
@@ -92,55 +86,58 @@ export class LiveRun {
     this.#clocks.add(clock);
   }
 
-  /** Adds a process that was started again. */
+  /** Adds a restarted process. */
   return({ process, formerly, name, region }: Omit<LiveReturned, "type">): void {
     if (process !== this.#journals.length) return;
     this.#journals.push(new Journal(process));
-    this.#told.push(new Uint32Array(3));
+    this.#reported.push(new Uint32Array(3));
     this.#regions.push(region);
     this.#names.push(name);
-    this.#returns.set(process, formerly);
+    this.#previousIncarnations.set(process, formerly);
   }
 
-  /** Records that a process began a view. */
+  /** Records that a process installed a view. */
   view({ process, ...record }: Omit<LiveView, "type">): void {
     this.#journals[process]?.view(record);
   }
 
-  /** Updates the counts. The events may be ahead of them, or end earlier. */
+  /**
+   * Updates the counts. The reported events may be ahead of them, or may have stopped at the limit.
+   */
   progress(progress: Omit<LiveProgress, "type">): void {
     this.#progress = progress;
   }
 
-  /** The counts of each process, by number. */
+  /** The counts, indexed by process number. */
   get counts(): readonly LiveCounts[] {
     const { multicast, delivered } = this.#progress;
-    return this.#told.map((told, process) => ({
-      multicast: Math.max(told[MULTICAST]!, multicast[process] ?? 0),
-      received: this.#journals[process]!.length < this.maxEventsEach ? told[RECEIVE]! : null,
-      delivered: Math.max(told[DELIVER]!, delivered[process] ?? 0),
+    return this.#reported.map((reported, process) => ({
+      multicast: Math.max(reported[MULTICAST]!, multicast[process] ?? 0),
+      received: this.#journals[process]!.length < this.maxEventsEach ? reported[RECEIVE]! : null,
+      delivered: Math.max(reported[DELIVER]!, delivered[process] ?? 0),
     }));
   }
 
-  /** Adds events of a process. */
   add({ process, kind, sender, seq, time, at }: LiveEvents): void {
     const journal = this.#journals[process];
-    const told = this.#told[process];
-    if (journal === undefined || told === undefined) return;
+    const reported = this.#reported[process];
+    if (journal === undefined || reported === undefined) return;
     for (let i = 0; i < kind.length; i++) {
       const ms = at[i] ?? NaN;
       journal.append(kind[i]!, sender[i]!, seq[i]!, time[i] ?? NaN, ms, -1);
       if (ms > this.#newestAt) this.#newestAt = ms;
-      told[kind[i]!]!++;
+      reported[kind[i]!]!++;
     }
     this.#length += kind.length;
   }
 
-  /** The events so far; without the newest ones, unless `isSettled` says that no older ones are
-   * expected. */
+  /**
+   * Returns the events so far. The newest ones are omitted unless `isSettled` says that no older
+   * ones can still arrive.
+   */
   snapshot(isSettled: boolean): LiveSnapshot {
     const until = isSettled ? Infinity : this.#newestAt - SETTLED_MS;
-    const journals = this.#journals.map((journal) => upTo(journal, until));
+    const journals = this.#journals.map((journal) => truncateAt(journal, until));
     const run = {
       processes: journals.length,
       journals: new Map(journals.map((journal) => [journal.process, journal])),
@@ -151,7 +148,7 @@ export class LiveRun {
     return { report: this.#report(events.kind.length, reportedViews(run, order)), events };
   }
 
-  /** A report without any verdicts yet. */
+  /** Builds a report that has no verdicts yet. */
   #report(count: number, views: readonly ReportedView[] | null): OrderReport {
     const { order } = this.order;
     const unknown = Object.fromEntries(
@@ -184,7 +181,9 @@ export class LiveRun {
         // Beyond the limit, missing events prove nothing.
         isComplete: this.#journals[p]!.length < this.maxEventsEach,
         hasLog: true,
-        ...(this.#returns.has(p) ? { formerly: this.#returns.get(p)! } : {}),
+        ...(this.#previousIncarnations.has(p)
+          ? { formerly: this.#previousIncarnations.get(p)! }
+          : {}),
       })),
       log: {
         total: count,
@@ -202,13 +201,13 @@ export class LiveRun {
   }
 }
 
-/** The events of a journal up to a time; those without a time count as early. */
-function upTo(journal: Journal, until: number): Journal {
+/** Returns the events of a journal up to a time. Events without a time are included. */
+function truncateAt(journal: Journal, until: number): Journal {
   const columns = journal.columns();
   let end = columns.at.length;
   while (end > 0 && columns.at[end - 1]! > until) end--;
   if (end === columns.at.length) return journal;
-  const cut = new Journal(journal.process, {
+  const truncated = new Journal(journal.process, {
     kind: columns.kind.subarray(0, end),
     sender: columns.sender.subarray(0, end),
     seq: columns.seq.subarray(0, end),
@@ -216,6 +215,6 @@ function upTo(journal: Journal, until: number): Journal {
     at: columns.at.subarray(0, end),
     size: columns.size.subarray(0, end),
   });
-  for (const view of journal.views) if (view.after <= end && view.at <= until) cut.view(view);
-  return cut;
+  for (const view of journal.views) if (view.after <= end && view.at <= until) truncated.view(view);
+  return truncated;
 }

@@ -1,10 +1,8 @@
 /**
  * Encodes numbers compactly as text for a report, and decodes them.
  *
- * A whole number takes one byte for each 7 bits, lowest first; all bytes but the last have their
- * highest bit set. Columns of differences compress to almost nothing this way.
- *
- * @module
+ * Integers are LEB128 varints: 7 bits per byte, lowest first, with the high bit set on all bytes
+ * but the last. Delta-encoded columns compress to almost nothing this way.
  */
 
 const TWO_7 = 2 ** 7;
@@ -26,7 +24,7 @@ export class ByteWriter {
     this.#bytes[this.#length++] = rest;
   }
 
-  /** Writes an integer between -2^52 and 2^52; the nearer to 0, the fewer bytes. */
+  /** Writes an integer between -2^52 and 2^52 in zigzag encoding. */
   signed(value: number): void {
     this.whole(value < 0 ? -2 * value - 1 : 2 * value);
   }
@@ -38,21 +36,23 @@ export class ByteWriter {
     this.#length += 8;
   }
 
-  /** A view of everything written so far. */
+  /** Returns a view of everything written so far. */
   bytes(): Uint8Array<ArrayBuffer> {
     return this.#bytes.subarray(0, this.#length);
   }
 
-  #ensure(room: number): void {
-    if (this.#length + room <= this.#bytes.length) return;
+  #ensure(size: number): void {
+    if (this.#length + size <= this.#bytes.length) return;
     const larger = new Uint8Array(2 * this.#bytes.length);
     larger.set(this.#bytes);
     this.#bytes = larger;
   }
 }
 
-/** Reads what a {@linkcode ByteWriter} wrote. Every method throws a RangeError at the end of the
- * data. */
+/**
+ * Reads the output of a {@linkcode ByteWriter}. Every method throws a RangeError at the end of the
+ * data.
+ */
 export class ByteReader {
   readonly #bytes: Uint8Array<ArrayBuffer>;
   #next = 0;
@@ -72,13 +72,13 @@ export class ByteReader {
     }
   }
 
-  /** Reads an integer. */
+  /** Reads a zigzag-encoded integer. */
   signed(): number {
     const value = this.whole();
     return value % 2 === 0 ? value / 2 : -(value + 1) / 2;
   }
 
-  /** Reads a number of 8 bytes. */
+  /** Reads an 8-byte float. */
   float(): number {
     const { buffer, byteOffset, byteLength } = this.#bytes;
     const value = new DataView(buffer, byteOffset, byteLength).getFloat64(this.#next, true);
@@ -87,9 +87,9 @@ export class ByteReader {
   }
 }
 
-/** Compresses bytes (raw deflate) and writes them as base64. */
+/** Compresses bytes with raw deflate and encodes them as base64. */
 export async function compressToBase64(bytes: Uint8Array<ArrayBuffer>): Promise<string> {
-  const packed = await pass(bytes, new CompressionStream("deflate-raw"));
+  const packed = await pipeBytes(bytes, new CompressionStream("deflate-raw"));
   let text = "";
   for (let i = 0; i < packed.length; i += CHUNK_BYTES) {
     text += String.fromCharCode(...packed.subarray(i, i + CHUNK_BYTES));
@@ -97,13 +97,13 @@ export async function compressToBase64(bytes: Uint8Array<ArrayBuffer>): Promise<
   return btoa(text);
 }
 
-/** Reads what {@linkcode compressToBase64} wrote. */
+/** Reverses {@linkcode compressToBase64}. */
 export async function decompressBase64(base64: string): Promise<Uint8Array<ArrayBuffer>> {
   const packed = Uint8Array.from(atob(base64), (letter) => letter.charCodeAt(0));
-  return await pass(packed, new DecompressionStream("deflate-raw"));
+  return await pipeBytes(packed, new DecompressionStream("deflate-raw"));
 }
 
-async function pass(
+async function pipeBytes(
   bytes: Uint8Array<ArrayBuffer>,
   stream: CompressionStream | DecompressionStream,
 ): Promise<Uint8Array<ArrayBuffer>> {

@@ -1,11 +1,9 @@
 /**
  * Packs events and delivery logs for a report.
  *
- * The columns are stored one after the other, as differences from the previous value: sequence
- * numbers from the last one of the same sender, process and kind of event; logical clocks from the
- * last one of the same process; times, in microseconds, from the previous event.
- *
- * @module
+ * The columns are stored one after the other, and are delta-encoded: sequence numbers relative to
+ * the last one with the same sender, process and kind of event; logical clocks relative to the last
+ * one of the same process; times, in microseconds, relative to the previous event.
  */
 
 import type { DeliveredRounds, EventColumns } from "./event_columns.ts";
@@ -13,13 +11,12 @@ import { ByteReader, ByteWriter, compressToBase64, decompressBase64 } from "./pa
 import type { PackedLog, PackedMatrix } from "./report_data.ts";
 
 const MICROS_PER_MS = 1000;
-/** Codes that replace a difference: the number is unknown, or follows as a float. Differences begin
- * after these codes. */
+/** Escape codes: the number is unknown, or follows as a float. Deltas are offset by `CODES`. */
 const UNKNOWN = 0;
-const AS_IT_IS = 1;
+const RAW_FLOAT = 1;
 const CODES = 2;
-/** Larger differences are written as floats. */
-const DIFFERENCE_MAX = 2 ** 50;
+/** A number with a larger delta is written as a float. */
+const DELTA_MAX = 2 ** 50;
 
 /** Packs events; reading them also needs the counts in {@linkcode PackedLog}. Times are rounded to
  * microseconds. */
@@ -45,8 +42,8 @@ export async function packEvents(events: EventColumns): Promise<string> {
 /**
  * Unpacks the events of a report.
  *
- * @throws {RangeError} They end too early.
- * @throws {TypeError} They are not what was packed.
+ * @throws {RangeError} If the data is truncated.
+ * @throws {TypeError} If the data is corrupt.
  */
 export async function unpackLog(
   packed: Pick<PackedLog, "count" | "base64">,
@@ -72,7 +69,7 @@ export async function unpackLog(
   return { kind, process, sender, seq, time, at };
 }
 
-/** Packs the deliveries of each process in some rounds, by process. */
+/** Packs each process's deliveries in a range of rounds. */
 export async function packRounds(processes: readonly DeliveredRounds[]): Promise<string> {
   const writer = new ByteWriter();
   for (const { sender, seq } of processes) {
@@ -85,10 +82,10 @@ export async function packRounds(processes: readonly DeliveredRounds[]): Promise
 }
 
 /**
- * Unpacks the deliveries of each process, by process.
+ * Unpacks the deliveries of each process.
  *
- * @throws {RangeError} They end too early.
- * @throws {TypeError} They are not what was packed.
+ * @throws {RangeError} If the data is truncated.
+ * @throws {TypeError} If the data is corrupt.
  */
 export async function unpackMatrix(
   packed: Pick<PackedMatrix, "base64">,
@@ -111,7 +108,7 @@ export async function unpackMatrix(
 class LastSeqs {
   readonly #seqs = new Map<string, number>();
 
-  /** Replaces the last number, and returns it; 0 if there was none. */
+  /** Stores a new number and returns the previous one, or 0. */
   replace(kind: number, process: number, sender: number, seq: number): number {
     const key = `${kind} ${process} ${sender}`;
     const last = this.#seqs.get(key) ?? 0;
@@ -119,31 +116,31 @@ class LastSeqs {
     return last;
   }
 
-  /** Adds a difference to the last number, and returns the sum. */
-  add(kind: number, process: number, sender: number, difference: number): number {
-    const seq = this.replace(kind, process, sender, 0) + difference;
+  /** Adds a delta to the last number, and returns the sum. */
+  add(kind: number, process: number, sender: number, delta: number): number {
+    const seq = this.replace(kind, process, sender, 0) + delta;
     this.replace(kind, process, sender, seq);
     return seq;
   }
 }
 
-/** Writes a number, or NaN for unknown; returns the number that the next difference refers to. */
+/** Writes a number, where NaN means unknown. Returns the base for the next delta. */
 function writeNumber(writer: ByteWriter, value: number, last: number): number {
   if (Number.isNaN(value)) {
     writer.whole(UNKNOWN);
     return last;
   }
-  const difference = value - last;
-  if (!Number.isSafeInteger(value) || Math.abs(difference) > DIFFERENCE_MAX) {
-    writer.whole(AS_IT_IS);
+  const delta = value - last;
+  if (!Number.isSafeInteger(value) || Math.abs(delta) > DELTA_MAX) {
+    writer.whole(RAW_FLOAT);
     writer.float(value);
     return last;
   }
-  writer.whole(CODES + (difference < 0 ? -2 * difference - 1 : 2 * difference));
+  writer.whole(CODES + (delta < 0 ? -2 * delta - 1 : 2 * delta));
   return value;
 }
 
-/** Reads what {@linkcode writeNumber} wrote. */
+/** Reads the output of {@linkcode writeNumber}. */
 class NumberReader {
   readonly #reader: ByteReader;
   #last = 0;
@@ -155,7 +152,7 @@ class NumberReader {
   next(): number {
     const code = this.#reader.whole();
     if (code === UNKNOWN) return NaN;
-    if (code === AS_IT_IS) return this.#reader.float();
+    if (code === RAW_FLOAT) return this.#reader.float();
     const zigzag = code - CODES;
     return this.#last += zigzag % 2 === 0 ? zigzag / 2 : -(zigzag + 1) / 2;
   }

@@ -1,8 +1,4 @@
-/**
- * The data of a report: the page reads nothing else.
- *
- * @module
- */
+/** The data of a report. The page reads nothing else. */
 
 import type { NetworkTrace } from "../core/history/network_trace.ts";
 import type { LatencyOf } from "../core/history/run.ts";
@@ -13,7 +9,6 @@ import type { SimulatedWorld } from "./simulated_run.ts";
 /** Increased when newer pages can no longer read older data. */
 export const REPORT_FORMAT = 1;
 
-/** A whole report. */
 export interface ReportData {
   readonly format: typeof REPORT_FORMAT;
   /** A short description of what was run: "6 processes, 50 messages each". */
@@ -30,15 +25,16 @@ export interface ReportData {
     | { readonly epidemic: object | null; readonly swarm: SimulatedWorld | null }
     | null;
   readonly persistent: SimulatedWorld | null;
-  /** A run of somebody else's program; only present in a report of `mpcomm test`. */
+  /** The test run of a user's program; only present in a report of `mpcomm test`. */
   readonly trial?: object;
 }
 
 /** How a report was made. */
 export interface Provenance {
-  /** The version of mpcomm. */
   readonly version: string;
-  /** The command that recreates it, beginning with the program's name; null if there is none. */
+  /**
+   * The command that recreates the report, starting with the program's name; null if there is none.
+   */
   readonly command: string | null;
   /** Named facts such as options, seed and topology. */
   readonly facts: readonly (readonly [name: string, value: string])[];
@@ -48,17 +44,17 @@ export interface Provenance {
 export interface OrderReport {
   readonly event: RunEvent;
   readonly verdicts: readonly ReportedVerdict[];
-  /** By number. */
+  /** Indexed by process number. */
   readonly processes: readonly ReportedProcess[];
-  /** Problems of processes, as sentences without a full stop. */
+  /** Problems of individual processes, as sentences without a full stop. */
   readonly problems?: readonly string[];
   /** Null if no logs were kept. */
   readonly log: PackedLog | null;
   readonly matrix: PackedMatrix | null;
   readonly latency: LatencyReport | null;
-  /** What the network did; null if nothing recorded it. */
+  /** Null if the network wasn't traced. */
   readonly trace: NetworkTrace | null;
-  /** The views of the group, in order; only present if its members changed. */
+  /** The views of the group, in order; only present if its membership changed. */
   readonly views?: readonly ReportedView[];
 }
 
@@ -67,13 +63,16 @@ export interface ReportedVerdict {
   readonly property: string;
   readonly outcome: ReportedOutcome;
   readonly isPromised: boolean;
-  /** Whether the run was judged by it; only present if that differs from `isPromised`. */
+  /**
+   * Whether the run was checked against the property; only present if that differs from
+   * `isPromised`.
+   */
   readonly isDemanded?: boolean;
-  /** How it was violated, as a sentence without a full stop; null unless it was. */
+  /** Describes the violation, without a full stop; null unless the property was violated. */
   readonly sentence: string | null;
   /** Why there is no verdict; null unless the outcome is inconclusive. */
   readonly reason: string | null;
-  /** The deliveries that violate it. */
+  /** The deliveries that violate the property. */
   readonly sightings: readonly ReportedSighting[];
 }
 
@@ -87,49 +86,52 @@ export interface ReportedSighting {
   readonly message: string;
 }
 
-/** A process of a run. */
 export interface ReportedProcess {
   readonly name: string;
-  /** What the logs of other programs call it, instead of its number. */
+  /** The process's name in the logs of other programs, used instead of its number. */
   readonly logName?: string;
   readonly region: string | null;
-  /** Whether it finished the run. */
+  /** Whether the process finished the run. */
   readonly isComplete: boolean;
   readonly hasLog: boolean;
   /** Whether some lines of its log were unreadable, so that missing events prove nothing. */
   readonly hasHoles?: boolean;
-  /** The process that it had been before it was started again; only present if it was. */
+  /** The number of its previous incarnation; only present if the process was restarted. */
   readonly formerly?: number;
 }
 
-/** A view of the group: who was in it from its beginning on. */
+/** A view of the group. */
 export interface ReportedView {
-  /** Counts the views of the group from 1. */
+  /** Views are numbered from 1. */
   readonly number: number;
   readonly members: readonly number[];
-  /** Who came with this view, and who was in the last one and isn't in this one. */
+  /** The members that joined and left, relative to the previous view. */
   readonly came: readonly number[];
   readonly left: ViewRecord["left"];
-  /** How it began at each member whose log says so, by number. */
+  /** The installation at each member whose log records it, ordered by process number. */
   readonly starts: readonly ViewStart[];
 }
 
-/** The beginning of a view at one process. Times are relative to the run's first event. */
+/** The installation of a view at one process. Times are relative to the run's first event. */
 export interface ViewStart {
   readonly process: number;
   readonly at: number;
-  /** Whether the process came with it, since it hadn't been in the last view. */
+  /** Whether the process joined with this view. */
   readonly isNew: boolean;
-  /** Since when the process had stood still for the change; the same as `at` if it came. */
+  /** When the process stalled for the view change; equal to `at` for a joiner. */
   readonly since: number;
-  /** How many of the run's events come before it. */
+  /** The number of the run's events that precede the installation. */
   readonly place: number;
-  /** How many messages the process had delivered before it; the last `restored` of these deliveries it
-   * had missed, and got with the group's state. */
+  /**
+   * How many messages the process had delivered before the installation. It received the last
+   * `restored` of them by state transfer.
+   */
   readonly delivered: number;
   readonly restored: number;
-  /** How many messages had come before it, but were delivered only after `since`, and how long one of
-   * them waited at most, from its arrival or the last view on. */
+  /**
+   * How many messages had arrived before the installation but were delivered only after `since`,
+   * and the longest such wait, measured from the arrival or from the previous view.
+   */
   readonly waiting: number;
   readonly longestMs: number;
 }
@@ -151,7 +153,7 @@ export interface PackedLog {
   readonly base64: string;
 }
 
-/** A contiguous part of the rounds, of all processes. */
+/** A contiguous range of rounds, for all processes. */
 export interface PackedMatrix {
   /** The number of rounds in the run. */
   readonly total: number;
@@ -161,7 +163,6 @@ export interface PackedMatrix {
   readonly base64: string;
 }
 
-/** The latencies of a run. */
 export interface LatencyReport {
   readonly of: LatencyOf;
   /** Percentiles 0 to 100 in milliseconds, from multicast to the last delivery; null if not
@@ -173,15 +174,17 @@ export interface LatencyReport {
    * that their senders delivered). Other messages have no latency. */
   readonly lastCount: number;
   readonly ownCount: number;
-  /** Latencies between places; empty if the clocks differ. */
+  /** Latencies between regions or processes; empty if the clocks differ. */
   readonly pairs: readonly PairLatency[];
-  /** The minimum latency of the last delivery, for a message from the farthest sender, if every
-   * process waits for everybody's acknowledgement, as with `lamport`; null if the links' delays
-   * are unknown. */
+  /**
+   * The minimum latency of the last delivery, for a message from the farthest sender, if every
+   * process waits for all acknowledgements, as with `lamport`. Null if the links' delays are
+   * unknown.
+   */
   readonly floorMs: number | null;
 }
 
-/** The latencies from one place to another. */
+/** The latencies from one region or process to another. */
 export interface PairLatency {
   /** A region, or a process's name if there are no regions. */
   readonly from: string;

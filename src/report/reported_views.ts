@@ -1,8 +1,4 @@
-/**
- * The views of a run's group, put together from the journals of its members.
- *
- * @module
- */
+/** Reconstructs the views of a run's group from the journals of its members. */
 
 import { DELIVER, type Departure, type Journal, type ViewRecord } from "../core/history/journal.ts";
 import type { Run } from "../core/history/run.ts";
@@ -11,65 +7,67 @@ import type { ProcessId } from "../core/protocol/process.ts";
 import type { LinearOrder } from "./linear_order.ts";
 import type { ReportedView, ViewStart } from "./report_data.ts";
 
-/** Puts the views together, in order; null if the members never changed. */
+/** Returns the views in order, or null if the membership never changed. */
 export function reportedViews({ journals }: Run, order: LinearOrder): ReportedView[] | null {
   const records = [...journals.values()].flatMap(({ views }) => views);
-  // If members disagree on a view, which is a defect, each version is there.
-  const versions = [...Map.groupBy(records, nameOf).values()]
-    .sort(([one], [other]) => one!.number - other!.number);
+  // If members disagree on a view, which is a bug, all versions are listed.
+  const versions = [...Map.groupBy(records, viewKey).values()]
+    .sort(([a], [b]) => a!.number - b!.number);
   if (versions.length < 2) return null;
-  const starts = [...journals.values()].sort((one, other) => one.process - other.process)
+  const starts = [...journals.values()].sort((a, b) => a.process - b.process)
     .flatMap((journal) => viewStarts(journal, order));
-  const startsOf = Map.groupBy(starts, ({ record }) => nameOf(record));
-  let before = new Set(versions[0]![0]!.members);
+  const startsByView = Map.groupBy(starts, ({ record }) => viewKey(record));
+  let previous = new Set(versions[0]![0]!.members);
   const first = versions[0]![0]!.number;
   return versions.map((version) => {
     const { number } = version[0]!;
-    const members = inOrder(version[0]!.members);
-    const left = departuresOf(version);
-    const gone = new Set(left.map(({ process }) => process));
-    const came = members.filter((process) => !before.has(process) || gone.has(process));
-    before = new Set(members);
+    const members = sortProcesses(version[0]!.members);
+    const left = mergeDepartures(version);
+    const departed = new Set(left.map(({ process }) => process));
+    const joined = members.filter((process) => !previous.has(process) || departed.has(process));
+    previous = new Set(members);
     return {
       number,
       members,
-      came,
+      came: joined,
       left,
-      starts: startsOf.get(nameOf(version[0]!))!.map(({ start, follows }) => {
-        const isNew = came.includes(start.process) || (!follows && number > first);
+      starts: startsByView.get(viewKey(version[0]!))!.map(({ start, follows: hasPrevious }) => {
+        const isNew = joined.includes(start.process) || (!hasPrevious && number > first);
         return { ...start, isNew, since: isNew ? start.at : start.since };
       }),
     };
   });
 }
 
-function nameOf({ number, members }: ViewRecord): string {
-  return `${number}: ${inOrder(members).join()}`;
+function viewKey({ number, members }: ViewRecord): string {
+  return `${number}: ${sortProcesses(members).join()}`;
 }
 
-function inOrder(processes: readonly ProcessId[]): ProcessId[] {
-  return processes.toSorted((one, other) => one - other);
+function sortProcesses(processes: readonly ProcessId[]): ProcessId[] {
+  return processes.toSorted((a, b) => a - b);
 }
 
-/** Who left, as far as anybody noted. Not everybody has heard how somebody went: silence is the least
- * that is known. */
-function departuresOf(version: readonly ViewRecord[]): ViewRecord["left"] {
+/**
+ * Merges the departures that the members recorded. Not every member learns why a process left, so
+ * any other reason takes precedence over "silent".
+ */
+function mergeDepartures(version: readonly ViewRecord[]): ViewRecord["left"] {
   const left = new Map<ProcessId, Departure>();
   for (const { process, why } of version.flatMap((record) => record.left)) {
     if (why !== "silent" || !left.has(process)) left.set(process, why);
   }
-  return inOrder([...left.keys()]).map((process) => ({ process, why: left.get(process)! }));
+  return sortProcesses([...left.keys()]).map((process) => ({ process, why: left.get(process)! }));
 }
 
-/** How a view began at a process. */
+/** The installation of a view at a process. */
 interface ProcessStart {
   readonly record: ViewRecord;
   readonly start: Omit<ViewStart, "isNew">;
-  /** Whether the process had begun the view before, too. */
+  /** Whether the process had also installed the preceding view. */
   readonly follows: boolean;
 }
 
-/** How each view of a process began there. */
+/** Returns the view installations of one process. */
 function viewStarts(
   journal: Journal,
   order: LinearOrder,
@@ -78,13 +76,13 @@ function viewStarts(
   const startAt = order.startAt ?? 0;
   const waits = waitsFor(journal);
   const { kind } = journal.columns();
-let counted = 0;
-let delivered = 0;
+  let counted = 0;
+  let delivered = 0;
   return views.map((record, i) => {
     for (; counted < Math.min(record.after, kind.length); counted++) {
       if (kind[counted] === DELIVER) delivered++;
     }
-    const place = order.placeOf(process, record.after);
+    const position = order.placeOf(process, record.after);
     return {
       record,
       follows: views[i - 1]?.number === record.number - 1,
@@ -92,9 +90,9 @@ let delivered = 0;
         process,
         at: record.at - startAt,
         since: record.since - startAt,
-        place: place < 0 ? order.length : place,
+        place: position < 0 ? order.length : position,
         delivered,
-        // Of a run in progress, not all events may be known.
+        // In a run in progress, some events may not have been reported yet.
         restored: Math.max(0, Math.min(kind.length, record.after) - record.after + record.restored),
         ...waits[i]!,
       },

@@ -1,13 +1,11 @@
 /**
- * Deliveries that a process missed, and got with the group's state. Journals don't say when they
- * happened there; to whoever looks at the run, they did when the process came to its view.
- *
- * @module
+ * Times for deliveries that a process received by state transfer. Journals record no time for them,
+ * so reports use the time at which the process installed its view.
  */
 
 import type { Journal, JournalColumns } from "../core/history/journal.ts";
 
-/** The columns of a journal, in which restored deliveries have the time of their view. */
+/** Returns the columns of a journal, with those times filled in. */
 export function columnsWithTimes(journal: Journal): JournalColumns {
   const columns = journal.columns();
   const restoring = journal.views.filter(({ restored }) => restored > 0);

@@ -25,9 +25,12 @@ export interface TableStyles {
   readonly green: (text: string) => string;
 }
 
-/** Formats the table. An asterisk marks what an order promises, or what was to be checked instead.
+/**
+ * Formats the table. An asterisk marks the properties that an order promises, or those that were
+ * checked instead.
  *
- * @param maxWidth Wider tables go on below. */
+ * @param maxWidth Columns that don't fit continue in a second table below.
+ */
 export function formatRuns(
   runs: readonly RunEvent[],
   styles: TableStyles,
@@ -50,11 +53,11 @@ export function formatRuns(
       row(property, (run) => {
         const outcome = run.properties[property];
         if (outcome === undefined) return "-";
-        const counts = (run.demanded ?? promisesOf(run)).includes(property);
-        const text = `${counts ? "* " : ""}${outcome}`;
-        if (outcome === "holds") return counts ? styles.green(text) : text;
+        const isRequired = (run.demanded ?? promisesOf(run)).includes(property);
+        const text = `${isRequired ? "* " : ""}${outcome}`;
+        if (outcome === "holds") return isRequired ? styles.green(text) : text;
         if (outcome === "violated") {
-          return counts ? styles.bold(styles.red(text)) : styles.red(text);
+          return isRequired ? styles.bold(styles.red(text)) : styles.red(text);
         }
         return styles.dim(text);
       })
@@ -62,19 +65,19 @@ export function formatRuns(
     row("latency p50", (run) => milliseconds(run.latencyMs?.p50)),
     row("latency p99", (run) => milliseconds(run.latencyMs?.p99)),
   ];
-  if (runs.some(({ latencyOf }) => latencyOf === "last-delivery")) {
-    rows.push(row("own delivery p50", (run) => finely(run.ownLatencyMs?.p50)));
-    rows.push(row("own delivery p99", (run) => finely(run.ownLatencyMs?.p99)));
+  if (runs.some(({ latencyOf: describeLatency }) => describeLatency === "last-delivery")) {
+    rows.push(row("own delivery p50", (run) => preciseMilliseconds(run.ownLatencyMs?.p50)));
+    rows.push(row("own delivery p99", (run) => preciseMilliseconds(run.ownLatencyMs?.p99)));
   }
   if (haveViews) {
     const longest = (key: "longestStandstillMs" | "longestWaitMs") => (run: RunEvent) =>
       milliseconds(run.views?.[key] ?? undefined);
-    rows.push(row("longest standstill", longest("longestStandstillMs")));
-    rows.push(row("longest wait for it", longest("longestWaitMs")));
+    rows.push(row("longest stall", longest("longestStandstillMs")));
+    rows.push(row("longest wait for a view", longest("longestWaitMs")));
   }
   if (runs.some(({ datagrams }) => datagrams !== null)) {
-    rows.push(row("datagrams per message", (run) => each(run.datagrams, run, 1)));
-    rows.push(row("bytes per message", (run) => each(run.bytes, run, 0)));
+    rows.push(row("datagrams per message", (run) => perMessage(run.datagrams, run, 1)));
+    rows.push(row("bytes per message", (run) => perMessage(run.bytes, run, 0)));
   }
   if (runs.some(({ deliveredPerSecond }) => deliveredPerSecond !== undefined)) {
     rows.push(row("delivered per second", (run) => perSecond(run.deliveredPerSecond)));
@@ -88,16 +91,19 @@ export function formatRuns(
   const mark = runs.some(({ demanded }) => demanded !== undefined)
     ? "* checked"
     : "* promised by the order";
-  const legend = `${mark}; latency ${latencyOf(runs)}${leftOut(runs)}${unknown}`;
-  const told = [tellViews, tellLimit, tellOverflow, tellClockJump]
-    .flatMap((tell) => runs.flatMap(tell));
-  return [table, styles.dim(legend), ...formatPaths(runs, styles, maxWidth), ...told].join("\n");
+  const legend = `${mark}; latency ${describeLatency(runs)}${describeUncounted(runs)}${unknown}`;
+  const notes = [tellViews, tellLimit, tellOverflow, tellClockJump]
+    .flatMap((describe) => runs.flatMap(describe));
+  return [table, styles.dim(legend), ...formatPaths(runs, styles, maxWidth), ...notes].join("\n");
 }
 
-/** The most paths in the table: those of four processes. */
+/** The maximum number of paths in the table: all those of four processes. */
 const PATHS_SHOWN = 12;
 
-/** The paths of a run whose rate was measured. Who compares several looks at other things first. */
+/**
+ * Formats the paths if exactly one run's rate was measured. In a comparison of several, they would
+ * be a distraction.
+ */
 function formatPaths(runs: readonly RunEvent[], styles: TableStyles, maxWidth: number): string[] {
   const [run, another] = runs.filter(({ paths, deliveredPerSecond }) =>
     paths !== undefined && deliveredPerSecond !== undefined
@@ -118,25 +124,27 @@ function formatPaths(runs: readonly RunEvent[], styles: TableStyles, maxWidth: n
   return ["", table, ...rest, ""];
 }
 
-function latencyOf(runs: readonly RunEvent[]): string {
+function describeLatency(runs: readonly RunEvent[]): string {
   return runs.every((run) => run.latencyOf === "last-delivery")
     ? "from multicast to the last process's delivery"
     : "from multicast to the sender's own delivery (clocks on different machines are not compared)";
 }
 
-/** Says that deliveries are missing because the machine was too busy, if that is known. With an order,
- * what was dropped is sent again. */
+/**
+ * Explains deliveries that were lost because the machine was too busy. This only matters without an
+ * order, because orders retransmit.
+ */
 export function tellOverflow(run: RunEvent): string[] {
   const { order, overflowed } = run;
   if (order !== "none" || overflowed === undefined || lostForGood(run) === 0) return [];
   const dropped = overflowed === 1 ? "1 datagram was" : `${grouped(overflowed)} datagrams were`;
   return [
-    `${runTitle(run)}: the machine was too busy: ${dropped} lost because they came faster than ` +
-    "the processes could read them, and not on the network. Use fewer processes, or a longer --interval.",
+    `${runTitle(run)}: the machine was too busy: ${dropped} lost not on the network, but by ` +
+    "arriving faster than the processes could read. Use fewer processes, or a longer --interval.",
   ];
 }
 
-/** Says that a clock jumped during the run, if one did. */
+/** Warns that a clock jumped during the run, if one did. */
 export function tellClockJump(run: RunEvent): string[] {
   const { clockJumpMs } = run;
   if (clockJumpMs === undefined) return [];
@@ -150,21 +158,21 @@ export function tellClockJump(run: RunEvent): string[] {
 }
 
 /** Says how many messages have a latency, if some weren't delivered everywhere. */
-function leftOut(runs: readonly RunEvent[]): string {
-  const counts = runs.flatMap((run) => {
+function describeUncounted(runs: readonly RunEvent[]): string {
+  const parts = runs.flatMap((run) => {
     const { latencyMessages, messages } = run;
     if (latencyMessages === undefined || messages === null) return [];
     return [`${grouped(latencyMessages)} of ${grouped(messages)} with ${runTitle(run)}`];
   });
-  return counts.length === 0
+  return parts.length === 0
     ? ""
-    : `, counting only messages that got that far: ${counts.join(", ")}`;
+    : `, counting only messages that got that far: ${parts.join(", ")}`;
 }
 
-/** A count that should be 0, unless `mayBe` says that others are fine; a dash if it is unknown. */
-function alarm(count: number | null, styles: TableStyles, mayBe = false): string {
+/** Highlights a non-zero count, unless `isAllowed`. Returns a dash if the count is unknown. */
+function alarm(count: number | null, styles: TableStyles, isAllowed = false): string {
   if (count === null) return "-";
-  return count === 0 || mayBe ? grouped(count) : styles.red(grouped(count));
+  return count === 0 || isAllowed ? grouped(count) : styles.red(grouped(count));
 }
 
 /** Formats a count with thousands separators. */
@@ -176,13 +184,13 @@ function milliseconds(ms: number | undefined): string {
   return ms === undefined ? "-" : `${ms.toFixed(1)} ms`;
 }
 
-/** More precise below 1 ms, since a tenth of that matters on a local network. */
-function finely(ms: number | undefined): string {
+/** Shows more digits below 1 ms, because a tenth of that matters on a local network. */
+function preciseMilliseconds(ms: number | undefined): string {
   return ms === undefined || ms >= 1 ? milliseconds(ms) : `${ms.toFixed(3)} ms`;
 }
 
-/** The average cost of one message. */
-function each(total: number | null, { messages }: RunEvent, digits: number): string {
+/** Formats the average cost per message. */
+function perMessage(total: number | null, { messages }: RunEvent, digits: number): string {
   if (total === null || messages === null || messages === 0) return "-";
   const cost = total / messages;
   return cost < 1 ? cost.toPrecision(2) : cost.toFixed(digits);

@@ -11,16 +11,16 @@ import type { Millis } from "../core/protocol/process.ts";
 /** The verdict on one property. */
 export interface JudgedProperty {
   readonly property: string;
-  /** Its meaning, as a sentence without a full stop. */
+  /** Describes the property, without a full stop. */
   readonly meaning: string;
   readonly isPromised: boolean;
-  /** How it was violated, as a sentence without a full stop; null if it holds. */
+  /** Describes the violation, without a full stop; null if the property holds. */
   readonly sentence: string | null;
-  /** Where it was violated; null if it holds, or if the place is unknown. */
+  /** Where it was violated; null if it holds, or if the location is unknown. */
   readonly place: BreachPlace | null;
 }
 
-/** A campaign, and the run that is shown from it. */
+/** A campaign, and the one run of it that the report shows. */
 export interface ShownRun {
   readonly seed: number;
   /** How many runs the campaign had, and how many of them violated a promised property. */
@@ -28,8 +28,7 @@ export interface ShownRun {
   readonly failedRuns: number;
   /** The verdicts on the run that is shown. */
   readonly properties: readonly JudgedProperty[];
-  /** Counts of what happened in that run. A name that begins with spaces belongs to the one above
-   * it. */
+  /** Event counts of that run. An indented name is a subcategory of the one above it. */
   readonly counts: readonly (readonly [name: string, count: number])[];
 }
 
@@ -42,14 +41,14 @@ export interface FoundViolation {
   readonly place?: BreachPlace;
 }
 
-/** A simulated run: its verdicts and faults. Times are in milliseconds since its beginning. */
+/** The verdicts and faults of a simulated run. Times are in milliseconds since its start. */
 export interface SimulatedWorld {
   readonly run: ShownRun;
   readonly durationMs: Millis;
   /** When the faults ended. */
   readonly healedAt: Millis;
   readonly faults: readonly FaultSpan[];
-  /** The number of faults that were left out. */
+  /** The number of faults that the report omits. */
   readonly faultsLeft: number;
 }
 
@@ -58,27 +57,29 @@ export interface SimulatedRunParts {
   readonly spans: readonly FaultSpan[];
   readonly healedAt: Millis;
   readonly violations: readonly FoundViolation[];
-  /** What doesn't hold, and need not with these settings. */
+  /** Violations of properties that aren't promised with these settings. */
   readonly notPromised?: readonly FoundViolation[];
   readonly campaign: Omit<ShownRun, "properties">;
 }
 
-/** How many characters of a text are kept. */
+/** The maximum number of characters kept of a text. */
 const TEXT_MAX = 80;
 
-/** How many faults a report keeps, from the first one on. */
+/** The maximum number of faults in a report. The earliest are kept. */
 const FAULTS_MAX = 2000;
 
-/** Makes the part that reports of simulated runs share.
+/**
+ * Builds the part that all reports of simulated runs share.
  *
- * @param meanings What the protocol promises, in words. */
+ * @param descriptions The description of each promised property.
+ */
 export function simulatedWorld(
   { spans, healedAt, violations, notPromised = [], campaign }: SimulatedRunParts,
   endAt: Millis,
-  meanings: Readonly<Record<string, string>>,
+  descriptions: Readonly<Record<string, string>>,
 ): SimulatedWorld {
   return {
-    run: { ...campaign, properties: judgedProperties(meanings, violations, notPromised) },
+    run: { ...campaign, properties: judgedProperties(descriptions, violations, notPromised) },
     durationMs: inMicros(endAt),
     healedAt: inMicros(Math.min(healedAt, endAt)),
     ...keepFaults(spans),
@@ -100,53 +101,57 @@ export function keepFaults(
   };
 }
 
-/** Combines the meanings of properties with the violations found. A property with a meaning holds
- * unless a violation says otherwise; the others are listed only if violated. */
+/**
+ * Combines the properties' descriptions with the violations found. A described property holds
+ * unless it has a violation; other properties are listed only if violated.
+ */
 export function judgedProperties(
-  meanings: Readonly<Record<string, string>>,
+  descriptions: Readonly<Record<string, string>>,
   violations: readonly FoundViolation[],
   notPromised: readonly FoundViolation[],
 ): JudgedProperty[] {
   const found = [...violations, ...notPromised];
-  const others = found.filter(({ property }) => !Object.hasOwn(meanings, property));
-  const names = [...Object.keys(meanings), ...others.map(({ property }) => property)];
+  const others = found.filter(({ property }) => !Object.hasOwn(descriptions, property));
+  const names = [...Object.keys(descriptions), ...others.map(({ property }) => property)];
   return names.map((property) => {
     const breach = found.find((violation) => violation.property === property);
     return {
       property,
-      meaning: meanings[property] ?? "",
+      meaning: descriptions[property] ?? "",
       isPromised: !notPromised.some((violation) => violation.property === property),
       sentence: breach?.witness ?? null,
-      place: breach?.place === undefined ? null : timed(breach.place),
+      place: breach?.place === undefined ? null : roundLocation(breach.place),
     };
   });
 }
 
-/** Rounds the time as the end of the run is rounded, so that it can't be later. */
-function timed(place: BreachPlace): BreachPlace {
+/** Rounds the time in the same way as the end of the run, so that it can't end up later. */
+function roundLocation(place: BreachPlace): BreachPlace {
   return { ...place, at: place.at === null ? null : inMicros(place.at) };
 }
 
 /** Describes the violations, or says that there are none. */
 export function describeViolations({ properties }: ShownRun): string[] {
-  const broken = properties.flatMap(({ property, sentence, isPromised }) =>
+  const violated = properties.flatMap(({ property, sentence, isPromised }) =>
     sentence === null ? [] : [
       `${property} ${isPromised ? "was violated" : "does not hold (not promised)"}: ${sentence}.`,
     ]
   );
-  return broken.length === 0 ? ["No violations."] : broken;
+  return violated.length === 0 ? ["No violations."] : violated;
 }
 
 /** A contiguous part of a list. */
 export interface Excerpt<T> {
   readonly items: readonly T[];
-  /** The length of the whole list, and where in it the part begins. */
+  /** The length of the whole list, and the index at which the part starts. */
   readonly total: number;
   readonly first: number;
 }
 
-/** Takes at most `max` items: from the beginning or, if `isFocus` matches one, around the first
- * match, with a quarter of the items before it. */
+/**
+ * Takes at most `max` items from the start or, if `isFocus` matches, around the first match, with a
+ * quarter of the items before it.
+ */
 export function excerpt<T>(
   all: readonly T[],
   max: number,
@@ -159,7 +164,7 @@ export function excerpt<T>(
   return { items: all.slice(first, first + max), total, first };
 }
 
-/** The beginning of a long text, or all of a short one. Characters are never cut in two. */
+/** Truncates a text to `TEXT_MAX` characters, without splitting a surrogate pair. */
 export function beginningOf(text: string): string {
   return [...text.slice(0, 2 * TEXT_MAX)].slice(0, TEXT_MAX).join("");
 }
@@ -169,7 +174,7 @@ export function inMicros(ms: Millis): Millis {
   return Math.round(ms * 1000) / 1000;
 }
 
-/** A rounded time; null if it never came. */
+/** Rounds a time; returns null for Infinity, which means never. */
 export function timeOrNull(ms: Millis): Millis | null {
   return Number.isFinite(ms) ? inMicros(ms) : null;
 }

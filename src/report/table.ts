@@ -13,20 +13,21 @@
  * @module
  */
 
-/** Options of a table. */
 export interface TableOptions {
   /** Columns, counted from 0, whose cells are right-aligned, such as numbers. */
   readonly alignRight?: readonly number[];
   /** Styles each cell of the header after alignment, for example as bold. */
   readonly styleHeader?: (text: string) => string;
-  /** A wider table goes on below, with the first column repeated.
+  /**
+   * Columns that don't fit continue in another table below, with the first column repeated.
    *
-   * @default {Infinity} */
+   * @default {Infinity}
+   */
   readonly maxWidth?: number;
 }
 
 const GAP = "  ";
-// ANSI styles take no room on the screen.
+// ANSI styles take no space on the screen.
 // deno-lint-ignore no-control-regex
 const STYLE = /\x1b\[[\d;]*m/g;
 
@@ -62,13 +63,13 @@ export function formatTable(
       const styled = cell === "" ? "" : style(cell);
       return right.has(column) ? padding + styled : styled + padding;
     }).join(GAP).trimEnd();
-  return partsOf(widths, options.maxWidth ?? Infinity).map((part) =>
+  return splitColumns(widths, options.maxWidth ?? Infinity).map((part) =>
     [layOut(header, part, options.styleHeader), ...rows.map((row) => layOut(row, part))].join("\n")
   ).join("\n\n");
 }
 
-/** The columns of each part: the first one, and as many others as there is room for. */
-function partsOf(widths: readonly number[], maxWidth: number): number[][] {
+/** Splits the columns into parts that fit. Each part starts with column 0. */
+function splitColumns(widths: readonly number[], maxWidth: number): number[][] {
   const parts = [[0]];
   let used = widths[0]!;
   for (let column = 1; column < widths.length; column++) {

@@ -1,16 +1,12 @@
-/**
- * Who came and went in a run, in a sentence.
- *
- * @module
- */
+/** Summarizes a run's membership changes in a sentence. */
 
 import type { Departed } from "../core/history/view_changes.ts";
 import { type RunEvent, runTitle } from "./run_event.ts";
 
-/** So many are named one by one. */
-const NAMED = 6;
+/** The maximum number of departures to list. */
+const LISTED_MAX = 6;
 
-/** Says who left a group and who came back; nothing if that never happened. */
+/** Describes which processes left the group and which rejoined. Returns nothing if none did. */
 export function tellViews(run: RunEvent): string[] {
   const { views } = run;
   if (views === undefined || views.count === 1) return [];
@@ -20,20 +16,20 @@ export function tellViews(run: RunEvent): string[] {
       `${runTitle(run)}: the group was interrupted ${times(count - 1)}, and is complete again.`,
     ];
   }
-  const told = departures.slice(0, NAMED).map(tellDeparture);
-  const more = departures.length - told.length;
-  if (more > 0) told.push(`and so on, ${more} more times`);
-  return [`${runTitle(run)}: the members changed ${times(count - 1)}: ${told.join("; ")}.`];
+  const listed = departures.slice(0, LISTED_MAX).map(describeDeparture);
+  const more = departures.length - listed.length;
+  if (more > 0) listed.push(`and so on, ${more} more times`);
+  return [`${runTitle(run)}: the membership changed ${times(count - 1)}: ${listed.join("; ")}.`];
 }
 
-function tellDeparture({ process, why, returned }: Departed): string {
-  const went = { left: "left", ended: "crashed", silent: "fell silent" }[why];
-  const came = returned === null
-    ? why === "silent" ? " and was left out" : ""
+function describeDeparture({ process, why, returned }: Departed): string {
+  const departure = { left: "left", ended: "crashed", silent: "fell silent" }[why];
+  const outcome = returned === null
+    ? why === "silent" ? " and was excluded" : ""
     : returned === process
-    ? " and came back"
-    : ` and came back as process ${returned}`;
-  return `process ${process} ${went}${came}`;
+    ? " and rejoined"
+    : ` and rejoined as process ${returned}`;
+  return `process ${process} ${departure}${outcome}`;
 }
 
 function times(count: number): string {

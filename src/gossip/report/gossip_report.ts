@@ -1,33 +1,30 @@
 /**
- * The gossip part of a report: epidemics in cycles, or a network of whole nodes.
- *
- * @module
+ * The gossip part of a report: either cycle-based epidemics or a simulated network of full nodes.
  */
 
 import type { GossipSwarmReport } from "./gossip_swarm_report.ts";
 
-/** One of them; the other is null. */
+/** Exactly one of the two fields is non-null. */
 export interface GossipReport {
   readonly epidemic: EpidemicReport | null;
   readonly swarm: GossipSwarmReport | null;
 }
 
-/** Epidemics of one kind, or those of a paper's tables. */
+/** The results of one epidemic variant, or of all variants in the tables of Demers et al. 1987. */
 export interface EpidemicReport {
   readonly nodes: number;
   readonly tables: readonly EpidemicTable[];
-  /** How close they are to the paper's figures, in a sentence; null if not compared. */
+  /** One sentence on how close the results are to the paper's; null if they weren't compared. */
   readonly summary: string | null;
 }
 
-/** The same epidemic with different k. */
+/** One epidemic variant, with a row for each k. */
 export interface EpidemicTable {
-  /** "push, feedback, counter". */
+  /** For example "push, feedback, counter". */
   readonly title: string;
   readonly rows: readonly EpidemicRow[];
 }
 
-/** The results for one k. */
 export interface EpidemicRow {
   readonly k: number;
   readonly trials: number;
@@ -41,49 +38,49 @@ export interface EpidemicRow {
 /** A mean over all trials. */
 export interface MeasuredFigure {
   readonly mean: number;
-  /** Its likely error; null where unknown. */
+  /** Null if unknown. */
   readonly standardError: number | null;
-  /** The paper's figure; null if not compared. */
+  /** The published value; null if not compared. */
   readonly paper: PaperFigure | null;
 }
 
-/** The paper's figure beside ours. */
+/** A value from the paper, compared with the measured one. */
 export interface PaperFigure {
   readonly value: number;
-  /** Of ours: a share of the paper's residue or traffic, or cycles. */
+  /** Relative to the paper's value for residue and traffic; in cycles for delays. */
   readonly deviation: number;
   readonly verdict: "within" | "beyond" | "undecided";
 }
 
-/** How the rumor spread, cycle by cycle from 0 on, as shares of all nodes. */
+/** How the rumor spread. Arrays are indexed by cycle and hold fractions of all nodes. */
 export interface EpidemicCourse {
-  /** How many trials it covers. */
+  /** The number of trials that the curves cover. */
   readonly trials: number;
-  /** Nodes that had heard it: the mean, and bounds with 5 % of the trials beyond each. */
+  /** Nodes that had heard the rumor: the mean, and the 5th and 95th percentiles over the trials. */
   readonly heard: readonly number[];
   readonly low: readonly number[];
   readonly high: readonly number[];
-  /** Nodes spreading it: the mean. */
+  /** The mean fraction of nodes that were spreading the rumor. */
   readonly spreading: readonly number[];
 }
 
-/** One cycle's data, in nodes. */
+/** The node counts for one cycle. */
 export interface CyclePoint {
   readonly heard: { readonly mean: number; readonly low: number; readonly high: number };
   readonly spreading: number;
 }
 
-/** Six decimals resolve a node in a million. */
+/** Six decimals are enough to resolve one node in a million. */
 const DIGITS = 1e6;
 
-/** Converts numbers of nodes to shares. */
+/** Converts node counts to fractions of all nodes. */
 export function epidemicCourse(
   points: readonly CyclePoint[],
   nodes: number,
   trials: number,
 ): EpidemicCourse {
-  const shares = (take: (point: CyclePoint) => number) =>
-    points.map((point) => Math.round(DIGITS * take(point) / nodes) / DIGITS);
+  const shares = (select: (point: CyclePoint) => number) =>
+    points.map((point) => Math.round(DIGITS * select(point) / nodes) / DIGITS);
   return {
     trials,
     heard: shares(({ heard }) => heard.mean),

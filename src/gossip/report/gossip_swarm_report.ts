@@ -1,8 +1,4 @@
-/**
- * What a report shows of a gossip network, and how it follows from the history.
- *
- * @module
- */
+/** Builds the report data for a simulated gossip network from its history. */
 
 import {
   GOSSIP_MEANINGS,
@@ -23,99 +19,103 @@ import {
 
 /** A run of a gossip network. Times are in milliseconds since its start. */
 export interface GossipSwarmReport extends SimulatedWorld {
-  /** The names of the nodes. */
   readonly nodes: readonly string[];
-  /** When the nodes had found one another; null if never. */
+  /** When the nodes had discovered each other; null if they never did. */
   readonly settledAt: Millis | null;
-  /** When all nodes had everything and it was quiet; null if never. */
+  /** When all nodes had every rumor and the network went quiet; null if that never happened. */
   readonly stillAt: Millis | null;
-  /** When each process ran. */
   readonly lives: readonly NodeLife[];
-  /** In the order they were said; if very many, a sample of the whole run. */
+  /** In order of creation. If there are too many, this is an even sample of the whole run. */
   readonly rumors: readonly RumorReach[];
-  /** How many rumors were left out. */
+  /** The number of rumors that the sample omits. */
   readonly rumorsLeft: number;
-  /** What nodes believed of one another, in order; if very much, the part around a violation. */
+  /** Membership updates in order. If there are too many, only those around a violation are kept. */
   readonly beliefs: readonly Belief[];
 }
 
-/** From then on, a node took another one for up, or for down. */
+/** At time `at`, `node` marked `other` as up or down. */
 export type Belief = readonly [at: Millis, node: ProcessId, other: ProcessId, isUp: boolean];
 
-/** A node's process, from start to end. */
+/** One incarnation of a node, from start to exit. */
 export interface NodeLife {
   readonly node: ProcessId;
   readonly from: Millis;
   readonly to: Millis;
 }
 
-/** A rumor's spread. */
+/** How one rumor spread. */
 export interface RumorReach {
-  /** Its origin, and its number there. */
+  /** The origin node. With `run` and `seq`, it identifies the rumor. */
   readonly node: ProcessId;
   readonly run: number;
   readonly seq: number;
-  /** Its text, or the beginning. */
+  /** Truncated if long. */
   readonly text: string;
   readonly saidAt: Millis;
-  /** Each change of the numbers: when, how many of the running processes had heard it, and how many
-   * ran. */
+  /**
+   * One entry per change: the time, the running processes that had heard the rumor, and all running
+   * processes.
+   */
   readonly steps: readonly (readonly [at: Millis, heard: number, up: number])[];
-  /** When each process heard it, including its origin, and whether anti-entropy supplied it. */
+  /**
+   * When each process (including the origin) heard the rumor, and whether anti-entropy supplied it.
+   */
   readonly hearings: readonly (readonly [node: ProcessId, at: Millis, isSupplied?: true])[];
-  /** When half of the running processes had first heard it, and when all had; null for never. */
+  /**
+   * When the rumor first reached half of the running processes, and all of them; null if it never
+   * did.
+   */
   readonly halfAt: Millis | null;
   readonly allAt: Millis | null;
 }
 
-/** The most steps and hearings to keep, in all. */
+/** The maximum total of `steps` and `hearings` entries over all rumors. */
 export const REACH_STEPS_MAX = 20_000;
 
-/** The most beliefs to keep. */
 export const BELIEFS_MAX = 2000;
 
-/** What to show of a run. */
 export interface GossipReportParts extends SimulatedRunParts {
   readonly history: GossipHistory;
 }
 
-/** Makes the report of a run. */
-export function gossipSwarmReport(parts: GossipReportParts): GossipSwarmReport {
-  const { history } = parts;
+export function gossipSwarmReport(input: GossipReportParts): GossipSwarmReport {
+  const { history } = input;
   const { nodes, events, endAt } = history;
-  const reaches = rumorReaches(events);
-  const rumors = affordable(reaches);
+  const spreads = collectSpreads(events);
+  const rumors = sampleToFit(spreads);
   return {
-    ...simulatedWorld(parts, endAt, GOSSIP_MEANINGS),
+    ...simulatedWorld(input, endAt, GOSSIP_MEANINGS),
     nodes: Array.from({ length: nodes }, (_, node) => `n${node}`),
     settledAt: timeOrNull(history.settledAt),
     stillAt: timeOrNull(history.stillAt),
-    lives: nodeLives(history),
+    lives: collectIncarnations(history),
     rumors,
-    rumorsLeft: reaches.length - rumors.length,
-    beliefs: beliefsOf(parts),
+    rumorsLeft: spreads.length - rumors.length,
+    beliefs: collectPeerUpdates(input),
   };
 }
 
-function beliefsOf({ history: { events }, violations }: GossipReportParts): readonly Belief[] {
+function collectPeerUpdates(
+  { history: { events }, violations }: GossipReportParts,
+): readonly Belief[] {
   const all = events.flatMap((event): Belief[] =>
     event.event === "peer" ? [[inMicros(event.at), event.node, event.other, event.isUp]] : []
   );
-  const brokenAt = violations.find(({ place }) => typeof place?.at === "number")?.place?.at;
-  return excerpt(all, BELIEFS_MAX, ([at]) => at >= (brokenAt ?? Infinity)).items;
+  const violatedAt = violations.find(({ place }) => typeof place?.at === "number")?.place?.at;
+  return excerpt(all, BELIEFS_MAX, ([at]) => at >= (violatedAt ?? Infinity)).items;
 }
 
-function nodeLives({ events, endAt }: GossipHistory): NodeLife[] {
-  const lives = new Map<number, { node: ProcessId; from: Millis; to: Millis }>();
+function collectIncarnations({ events, endAt }: GossipHistory): NodeLife[] {
+  const incarnations = new Map<number, { node: ProcessId; from: Millis; to: Millis }>();
   for (const { event, node, run, at } of events) {
-    if (event === "began") lives.set(run, { node, from: inMicros(at), to: inMicros(endAt) });
-    if (event === "ended") lives.get(run)!.to = inMicros(at);
+    if (event === "began") incarnations.set(run, { node, from: inMicros(at), to: inMicros(endAt) });
+    if (event === "ended") incarnations.get(run)!.to = inMicros(at);
   }
-  return [...lives.values()];
+  return [...incarnations.values()];
 }
 
-/** A spreading rumor. */
-type Spreading =
+/** A `RumorSpread` under construction. */
+type MutableSpread =
   & { -readonly [Key in keyof RumorReach]: RumorReach[Key] }
   & {
     readonly steps: [Millis, number, number][];
@@ -123,22 +123,22 @@ type Spreading =
     readonly heardBy: Set<number>;
   };
 
-function rumorReaches(events: readonly GossipEvent[]): RumorReach[] {
+function collectSpreads(events: readonly GossipEvent[]): RumorReach[] {
   const up = new Set<number>();
-  const rumors = new Map<string, Spreading>();
-  const note = (rumor: Spreading, at: Millis) => noteStep(rumor, inMicros(at), up.size);
+  const rumors = new Map<string, MutableSpread>();
+  const record = (rumor: MutableSpread, at: Millis) => recordStep(rumor, inMicros(at), up.size);
   for (const event of events) {
     const { node, run, at } = event;
     switch (event.event) {
       case "began":
         up.add(run);
-        for (const rumor of rumors.values()) note(rumor, at);
+        for (const rumor of rumors.values()) record(rumor, at);
         break;
       case "ended":
         up.delete(run);
         for (const rumor of rumors.values()) {
           rumor.heardBy.delete(run);
-          note(rumor, at);
+          record(rumor, at);
         }
         break;
       case "said":
@@ -157,22 +157,22 @@ function rumorReaches(events: readonly GossipEvent[]): RumorReach[] {
         break;
       case "heard": {
         const rumor = rumors.get(rumorKey(event.rumor));
-        if (rumor === undefined) break; // Nobody said it: the verdict says so.
+        if (rumor === undefined) break; // An unknown rumor, which the checker reports.
         rumor.hearings.push(
           event.by === "supply" ? [node, inMicros(at), true] : [node, inMicros(at)],
         );
         if (up.has(run)) rumor.heardBy.add(run);
-        note(rumor, at);
+        record(rumor, at);
         break;
       }
       case "peer":
-        break; // Reported as up isn't the same as up.
+        break; // A node's opinion of a peer doesn't change which nodes are running.
     }
   }
-  return [...rumors.values()].map(({ heardBy: _, ...reach }) => reach);
+  return [...rumors.values()].map(({ heardBy: _, ...spread }) => spread);
 }
 
-function noteStep(rumor: Spreading, at: Millis, up: number): void {
+function recordStep(rumor: MutableSpread, at: Millis, up: number): void {
   const heard = rumor.heardBy.size;
   const last = rumor.steps.at(-1);
   if (last?.[1] === heard && last[2] === up) return;
@@ -183,13 +183,13 @@ function noteStep(rumor: Spreading, at: Millis, up: number): void {
   if (heard > 0 && heard === up) rumor.allAt ??= at;
 }
 
-/** All of them, or every second, third and so on, to fit the limit. */
-function affordable(rumors: readonly RumorReach[]): RumorReach[] {
-  const cost = (some: readonly RumorReach[]) =>
-    some.reduce((sum, { steps, hearings }) => sum + steps.length + hearings.length, 0);
-  for (let each = Math.max(1, Math.ceil(cost(rumors) / REACH_STEPS_MAX));; each++) {
-    const some = rumors.filter((_, i) => i % each === 0);
-    if (cost(some) <= REACH_STEPS_MAX) return some;
-    if (each >= rumors.length) return [];
+/** Keeps every Nth rumor, with N as small as `SPREAD_STEPS_MAX` allows. */
+function sampleToFit(rumors: readonly RumorReach[]): RumorReach[] {
+  const cost = (sample: readonly RumorReach[]) =>
+    sample.reduce((sum, { steps, hearings }) => sum + steps.length + hearings.length, 0);
+  for (let stride = Math.max(1, Math.ceil(cost(rumors) / REACH_STEPS_MAX));; stride++) {
+    const sample = rumors.filter((_, i) => i % stride === 0);
+    if (cost(sample) <= REACH_STEPS_MAX) return sample;
+    if (stride >= rumors.length) return [];
   }
 }

@@ -1,8 +1,4 @@
-/**
- * What a report shows of a persistent multicast, and how that is derived.
- *
- * @module
- */
+/** Builds the report data for a persistent multicast run from its history. */
 
 import type {
   MemberNumber,
@@ -30,107 +26,109 @@ export interface PersistentReport extends SimulatedWorld {
   readonly tdMs: Millis;
   /** Deliveries within this time count as immediate. */
   readonly momentMs: Millis;
-  /** When each member was in which state, according to the coordinator. */
+  /** The online and offline periods of each member, according to the coordinator. */
   readonly stays: readonly MemberStay[];
-  /** In the order in which they were stored. After a restore, numbers are reused. */
+  /** In storage order. Sequence numbers are reused after a restore. */
   readonly messages: readonly MulticastMessage[];
-  /** How many more messages were stored. */
+  /** The number of stored messages that the report omits. */
   readonly messagesLeft: number;
-  /** When senders were told that a message is stored; the first ones, if there are very many. */
+  /** When senders received acknowledgements; at most the first `MESSAGES_MAX`. */
   readonly acknowledged: readonly (readonly [at: Millis, member: MemberNumber, seq: number])[];
-  /** Of all messages: how many deliveries were immediate, and how many later. */
+  /** The numbers of immediate and later deliveries, including those of omitted messages. */
   readonly atOnce: number;
   readonly later: number;
 }
 
-/** A member in one state. Unregistered ones have none. */
+/** A period in which a registered member stayed in one state. */
 export interface MemberStay {
   readonly member: MemberNumber;
   readonly state: "online" | "offline";
   readonly from: Millis;
   readonly to: Millis;
-  /** It never gets messages sent during this stay before this moment; null if the td rule withholds
-   * nothing, as when it is online. */
+  /**
+   * The member never gets the messages sent in this period before this time. Null if the td rule
+   * withholds nothing, for example while the member is online.
+   */
   readonly missesUntil: Millis | null;
-  /** What began it, or ended it, if that was no request of the member. */
+  /** The cause of the period's start or end, unless it was the member's own request. */
   readonly begunBy?: "restore" | "readmission";
   readonly endedBy?: "restore" | "removal";
 }
 
-/** A message, and who got it when. */
+/** A stored message and its deliveries. */
 export interface MulticastMessage {
   readonly seq: number;
-  /** What violations call it, if an earlier message had the same number. */
+  /** Identifies the message in violations if an earlier message had the same number. */
   readonly key?: string;
   readonly sender: MemberNumber;
-  /** Its text, or the beginning. */
+  /** Truncated if long. */
   readonly text: string;
-  /** When it was stored. */
   readonly storedAt: Millis;
-  /** In the order it came into logs. */
+  /** In the order in which the members logged the message. */
   readonly deliveries: readonly (readonly [member: MemberNumber, at: Millis])[];
 }
 
-/** The most deliveries and messages to keep. */
+/** The maximum numbers of deliveries and messages in a report. */
 export const DELIVERIES_MAX = 20_000;
 export const MESSAGES_MAX = 5000;
 
-/** What a persistent multicast promises, in words. */
+/** The description of each property, as shown in the report. */
 export const PERSISTENT_MEANINGS: Readonly<Record<string, string>> = {
   durable:
     "Messages that were acknowledged to their senders stay stored, except in a restore or deletion",
   once: "No request is stored twice, and no message is in a log twice",
   order: "All logs follow the same sequence, and contain what was sent",
-  forbidden: "Nobody gets what the td rule withholds, or what was sent while they weren't a member",
+  forbidden:
+    "No member gets messages that the td rule withholds, or that were sent while it wasn't " +
+    "registered",
   promised: "Members that are online get everything that the td rule promises",
   fifo: "A participant's requests take effect in its own order or not at all",
   loss: "Logs record what restores and deletions have lost, and nothing else",
-  place: "Who has been replaced by another process of the same member can't act for it",
-  pace: "Nobody waits longer than the network, the disks and the faults of the run explain",
+  place:
+    "A process that was replaced by another process of the same member can't act for that member",
+  pace: "No member waits longer than the network, the disks and the faults of the run explain",
   liveness: "After the faults end, the run finishes in time",
 };
 
-/** What coordinators that take turns promise besides. */
+/** The additional properties of replicated coordinators. */
 export const TERM_MEANINGS: Readonly<Record<string, string>> = {
-  leader: "No coordinator answers what it was asked after another one had taken over",
-  time: "A new leader continues the time that it has heard from an earlier one",
+  leader: "No coordinator answers a request that it received after another one had taken over",
+  time: "A new leader's clock continues from the time that it received from an earlier leader",
 };
 
-/** What to show of a run. */
 export interface PersistentReportParts extends SimulatedRunParts {
   readonly history: PersistentHistory;
-  /** When each event in the history was seen. */
+  /** When each event of the history happened, on the observer's clock. */
   readonly seenAt: readonly Millis[];
   readonly endAt: Millis;
   readonly momentMs: Millis;
 }
 
-/** Makes the report of a run. */
-export function persistentReport(parts: PersistentReportParts): PersistentReport {
-  const { history, endAt, momentMs } = parts;
+export function persistentReport(input: PersistentReportParts): PersistentReport {
+  const { history, endAt, momentMs: immediateMs } = input;
   const timelines = new Timelines(history.events);
-  const all = multicasts(parts, timelines);
-  const messages = affordable(all);
+  const all = collectMessages(input, timelines);
+  const messages = truncateToFit(all);
   const delays = all.flatMap(({ storedAt, deliveries }) =>
     deliveries.map(([, at]) => at - storedAt)
   );
-  const atOnce = delays.filter((delayMs) => delayMs <= momentMs).length;
+  const immediate = delays.filter((delayMs) => delayMs <= immediateMs).length;
   return {
-    ...simulatedWorld(parts, endAt, meaningsOf(history)),
+    ...simulatedWorld(input, endAt, propertyDescriptions(history)),
     members: history.members,
     tdMs: history.tdMs,
-    momentMs,
-    stays: memberStays(parts, timelines),
+    momentMs: immediateMs,
+    stays: memberPeriods(input, timelines),
     messages,
     messagesLeft: all.length - messages.length,
-    acknowledged: acknowledgements(parts),
-    atOnce,
-    later: delays.length - atOnce,
+    acknowledged: acknowledgements(input),
+    atOnce: immediate,
+    later: delays.length - immediate,
   };
 }
 
-/** The pace isn't judged where the store is on servers. */
-function meaningsOf({ terms }: PersistentHistory): Readonly<Record<string, string>> {
+/** The `pace` property isn't checked if the store is on external servers. */
+function propertyDescriptions({ terms }: PersistentHistory): Readonly<Record<string, string>> {
   const { pace: _, ...others } = PERSISTENT_MEANINGS;
   return terms === undefined ? PERSISTENT_MEANINGS : { ...others, ...TERM_MEANINGS };
 }
@@ -143,59 +141,59 @@ const STATE_AFTER: Readonly<Record<MembershipChange["event"], MemberStay["state"
   deregister: null,
 };
 
-/** A stay that hasn't ended yet. */
-interface OpenStay extends Pick<MemberStay, "state" | "from" | "begunBy"> {
-  /** Since when it counts, on the coordinator's clock. */
+/** A period that hasn't ended yet. */
+interface OpenPeriod extends Pick<MemberStay, "state" | "from" | "begunBy"> {
+  /** The start, on the coordinator's clock. */
   readonly since: Millis;
 }
 
-function memberStays(
+function memberPeriods(
   { history, seenAt, endAt }: PersistentReportParts,
   timelines: Timelines,
 ): MemberStay[] {
-  const current = new Map<MemberNumber, OpenStay>();
+  const current = new Map<MemberNumber, OpenPeriod>();
   const sent: SentMessage[] = [];
-  const stays: MemberStay[] = [];
-  const leave = (member: MemberNumber, to: Millis, end: PersistentEvent | null) => {
-    const began = current.get(member);
+  const periods: MemberStay[] = [];
+  const closePeriod = (member: MemberNumber, to: Millis, end: PersistentEvent | null) => {
+    const opened = current.get(member);
     current.delete(member);
-    if (began === undefined) return;
-    const { since, ...stay } = began;
-    const away = { since, from: stay.from, to, end, tdMs: history.tdMs };
-    const missesUntil = stay.state === "online" ? null : missedUntil(away, sent);
+    if (opened === undefined) return;
+    const { since, ...period } = opened;
+    const offline = { since, from: period.from, to, end, tdMs: history.tdMs };
+    const missesUntil = period.state === "online" ? null : missedUntil(offline, sent);
     const endedBy = end?.event === "restored" ? "restore" : "removal";
     const cause = end === null || isChange(end) ? {} : { endedBy } as const;
-    stays.push({ member, ...stay, to, missesUntil, ...cause });
+    periods.push({ member, ...period, to, missesUntil, ...cause });
   };
   for (const [i, event] of history.events.entries()) {
     const at = inMicros(seenAt[i]!);
     if (event.event === "stored") sent.push({ sentAt: event.at, seenAt: at });
     if (event.event === "restored") {
-      const changes = timelines.at(i).inherited.filter(changesStay);
+      const changes = timelines.at(i).inherited.filter(changesState);
       for (const member of history.members.keys()) {
         const change = changes.findLast((each) => each.member === member);
-        const stay = change === undefined ? null : stayAfter(change, at);
+        const period = change === undefined ? null : periodAfter(change, at);
         const open = current.get(member);
-        if (stay?.state === open?.state && stay?.since === open?.since) continue;
-        leave(member, at, event);
-        if (stay !== null) current.set(member, { ...stay, begunBy: "restore" });
+        if (period?.state === open?.state && period?.since === open?.since) continue;
+        closePeriod(member, at, event);
+        if (period !== null) current.set(member, { ...period, begunBy: "restore" });
       }
-    } else if (changesStay(event)) {
-      leave(event.member, at, event);
-      const stay = stayAfter(event, at);
-      if (stay !== null) current.set(event.member, stay);
+    } else if (changesState(event)) {
+      closePeriod(event.member, at, event);
+      const period = periodAfter(event, at);
+      if (period !== null) current.set(event.member, period);
     }
   }
-  for (const member of [...current.keys()]) leave(member, inMicros(endAt), null);
-  return stays.sort((one, other) => one.from - other.from || one.member - other.member);
+  for (const member of [...current.keys()]) closePeriod(member, inMicros(endAt), null);
+  return periods.sort((a, b) => a.from - b.from || a.member - b.member);
 }
 
-function changesStay(event: PersistentEvent): event is MembershipChange | Reconciled {
+function changesState(event: PersistentEvent): event is MembershipChange | Reconciled {
   return isChange(event) || event.event === "readmitted" || event.event === "removed";
 }
 
-/** Null if it is no member then. */
-function stayAfter(event: MembershipChange | Reconciled, from: Millis): OpenStay | null {
+/** Returns the period that the event starts, or null if the event ends the membership. */
+function periodAfter(event: MembershipChange | Reconciled, from: Millis): OpenPeriod | null {
   if (event.event === "removed") return null;
   if (event.event === "readmitted") {
     return { state: "offline", from, since: event.since, begunBy: "readmission" };
@@ -214,28 +212,31 @@ interface SentMessage {
   readonly seenAt: Millis;
 }
 
-/** A time offline between two changes of membership, on the observer's clock. */
-interface TimeAway {
-  /** Its beginning on the coordinator's clock. */
+/** An offline period. `from` and `to` are on the observer's clock. */
+interface OfflinePeriod {
+  /** The start, on the coordinator's clock. */
   readonly since: Millis;
   readonly from: Millis;
   readonly to: Millis;
-  /** What ended it; null if the run ended first. */
+  /** The event that ended the period; null if the run ended first. */
   readonly end: PersistentEvent | null;
   readonly tdMs: Millis;
 }
 
-/** Up to when the td rule, which uses the coordinator's clock, withholds messages from an absent
- * member; null if it withholds none. A member still away at the end of the run may yet come
- * back. */
-function missedUntil(away: TimeAway, sent: readonly SentMessage[]): Millis | null {
-  const { since, from, to, end, tdMs } = away;
+/**
+ * Returns the time until which the td rule withholds messages from an offline member, or null if it
+ * withholds none. The rule uses the coordinator's clock. A member that is still offline at the end
+ * of the run is treated as if it might reconnect.
+ */
+function missedUntil(offline: OfflinePeriod, sent: readonly SentMessage[]): Millis | null {
+  const { since, from, to, end, tdMs } = offline;
   if (end !== null && end.event !== "reconnect") return to;
-  const awayMs = end === null ? to - from : end.at - since;
-  if (awayMs <= tdMs) return null;
+  const offlineMs = end === null ? to - from : end.at - since;
+  if (offlineMs <= tdMs) return null;
   const oldest = Math.max(from, to - tdMs);
   if (end === null) return oldest;
-  // If the coordinator's clock was set meanwhile, the messages show on which side they are.
+  // The coordinator's clock may have jumped, so adjust the boundary to the messages' own
+  // timestamps.
   const meanwhile = sent.filter(({ seenAt }) => seenAt >= from);
   const kept = meanwhile.find(({ sentAt }) => sentAt >= end.at - tdMs);
   const missed = meanwhile.findLast(({ sentAt }) => sentAt < end.at - tdMs);
@@ -251,7 +252,7 @@ function acknowledgements(
   return all.slice(0, MESSAGES_MAX);
 }
 
-function multicasts(
+function collectMessages(
   { history, seenAt }: PersistentReportParts,
   timelines: Timelines,
 ): MulticastMessage[] {
@@ -264,7 +265,7 @@ function multicasts(
       const names = key === String(seq) ? { seq } : { seq, key };
       messages.set(event, { ...names, sender, text: beginningOf(text), storedAt, deliveries: [] });
     } else if (event.event === "logged") {
-      // The verdict reports what was never stored, or differs.
+      // The checker reports messages that were never stored or that differ.
       const { member, seq, at, text } = event;
       const message = timelines.find(i, seq, at, text) ?? timelines.find(i, seq);
       if (message !== undefined) {
@@ -275,8 +276,8 @@ function multicasts(
   return [...messages.values()];
 }
 
-/** The first ones, as far as there is room. */
-function affordable(messages: readonly MulticastMessage[]): MulticastMessage[] {
+/** Returns the longest prefix within `MESSAGES_MAX` and `DELIVERIES_MAX`. */
+function truncateToFit(messages: readonly MulticastMessage[]): MulticastMessage[] {
   let left = DELIVERIES_MAX;
   const count = messages.findIndex(({ deliveries }, i) =>
     i >= MESSAGES_MAX || (left -= deliveries.length) < 0

@@ -1,8 +1,4 @@
-/**
- * Writes a report, and says where it is.
- *
- * @module
- */
+/** Writes report files, after checking that they won't overwrite anything else. */
 
 import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { handOverReport, isRelayed } from "../../core/cli/lab_relay.ts";
@@ -13,54 +9,52 @@ import { checkWritable, makeFolders } from "../../core/host/new_paths.ts";
 import { HTML_BEGINNING } from "../html_beginning.ts";
 import type { ReportData } from "../report_data.ts";
 
-/** What a file of a kind is like, so that no other one is written over. */
+/** Identifies a type of output file, so that files of other types are never overwritten. */
 export interface FileKind {
-  /** Each such file begins so. */
+  /** Every file of this type starts with this text. */
   readonly beginning: string;
-  /** What it is called, with its article. */
+  /** The name for error messages, with its article. */
   readonly name: string;
 }
 
 const REPORT: FileKind = { beginning: HTML_BEGINNING, name: "an mpcomm report" };
 
 /**
- * Opens the file that an option names for writing, for a moment. What is in it stays, and a file
- * that wasn't there is not there afterwards.
+ * Checks that an output file can be written, without changing it or leaving a new file behind.
  *
- * @throws {UsageError} naming the file, if that isn't possible, or if it is there and is something
- * else than what is to be written.
+ * @throws {UsageError} If the file isn't writable, or exists and is of another type.
  */
 export async function refuseUnwritableFile(
   file: string,
   option = "--report",
   kind = REPORT,
 ): Promise<void> {
-  const isThere = await refuseForeignFile(file, option, kind);
+  const exists = await checkOverwritable(file, option, kind);
   try {
     (await Deno.open(file, { write: true, create: true })).close();
-    // If the path is a symbolic link, it is the target that is new.
-    if (!isThere) await Deno.remove(await Deno.realPath(file));
+    // If the path is a symbolic link, the newly created file is its target.
+    if (!exists) await Deno.remove(await Deno.realPath(file));
   } catch (error) {
     throw inputError(error, option, `Cannot write ${file}: ${fileReason(error)}`);
   }
 }
 
-/** A file with something in it that we haven't written would be lost. Returns whether it is there. */
-async function refuseForeignFile(
+/** Throws if the file has content that mpcomm didn't write. Returns whether the file exists. */
+async function checkOverwritable(
   file: string,
   option: string,
   { beginning, name }: FileKind,
 ): Promise<boolean> {
-  const info = await Deno.stat(file).catch(() => null); // What is the matter shows soon.
+  const info = await Deno.stat(file).catch(() => null); // Opening the file reports any error.
   if (info === null || !info.isFile || info.size === 0) return info !== null;
-  if (await beginningOf(file, option, beginning.length) === beginning) return true;
+  if (await readPrefix(file, option, beginning.length) === beginning) return true;
   throw new UsageError(
     `${option}: ${file} already exists and is not ${name}, so it won't be overwritten`,
   );
 }
 
-/** The first characters of a file, of those that take a byte each. */
-async function beginningOf(file: string, option: string, length: number): Promise<string> {
+/** Reads and decodes the first `length` bytes of a file. */
+async function readPrefix(file: string, option: string, length: number): Promise<string> {
   try {
     using handle = await Deno.open(file);
     const bytes = new Uint8Array(length);
@@ -77,9 +71,9 @@ async function beginningOf(file: string, option: string, length: number): Promis
 }
 
 /**
- * Writes a report as one file of HTML: here, or on the machine of the lab that wants it.
+ * Writes a report as a single HTML file, or hands it to the remote lab that requested it.
  *
- * @throws {Error} naming the file, if that isn't possible.
+ * @throws {Error} If that fails. The message names the file.
  */
 export async function writeReport(
   file: string,
@@ -88,7 +82,7 @@ export async function writeReport(
 ): Promise<void> {
   const { htmlReport } = await import("../html_report.ts");
   try {
-    // The lab says so when it has it.
+    // The lab announces the report once it has written it.
     if (isRelayed()) return handOverReport(htmlReport(data));
     const page = htmlReport(data);
     await overwrite(file, () => Deno.writeTextFile(file, page));
@@ -98,17 +92,17 @@ export async function writeReport(
   tellOfReport(file, terminal);
 }
 
-/** Says that a report is there. */
+/** Prints the path of a finished report. */
 export function tellOfReport(file: string, terminal: Terminal): void {
   terminal.event({ event: "report", file });
   terminal.say(`Report: ${file}`);
 }
 
 /**
- * Creates the folder that an option names if necessary, and briefly a file in it. If the command fails
- * and leaves a new folder empty, that is removed.
+ * Creates an output folder if necessary and checks that it is writable. If the command fails and
+ * leaves the new folder empty, the folder is removed.
  *
- * @throws {UsageError} naming the folder, if that isn't possible.
+ * @throws {UsageError} If the folder can't be created or written to.
  */
 export async function makeOutputFolder(
   folder: string,

@@ -11,10 +11,9 @@
 
 import { type EventIndex, NONE } from "./event_index.ts";
 
-/** The two ways to lay out time. */
 export type AxisKind = "order" | "time";
 
-/** An axis. Its unit is a column, or a millisecond. */
+/** The horizontal axis. Its unit is a column or a millisecond, depending on `kind`. */
 export interface Axis {
   readonly kind: AxisKind;
   /** By event: its position. Positions never decrease along a lane. */
@@ -22,99 +21,105 @@ export interface Axis {
   /** The lowest and highest position. */
   readonly start: number;
   readonly end: number;
-  /** The position of a time, in milliseconds since the run's first event. Only meaningful if times
-   * are known. */
+  /**
+   * Converts a time, in milliseconds since the run's first event, to a position. Only meaningful if
+   * times are known.
+   */
   placeOf(atMs: number): number;
 }
 
 /** The distance between an arrival and the delivery that immediately follows it. */
-const BESIDE = 0.5;
+const IMMEDIATE_OFFSET = 0.5;
 
-/** Lays events out by their order. Those that aren't shown take no room.
+/**
+ * Lays out events by their order. Hidden events take no space.
  *
- * @param roomBefore How many columns to leave free before an event. */
+ * @param gapBefore How many columns to leave free before an event.
+ */
 export function orderAxis(
   index: EventIndex,
   isShown: (event: number) => boolean = () => true,
-  roomBefore: ReadonlyMap<number, number> = new Map(),
+  gapBefore: ReadonlyMap<number, number> = new Map(),
 ): Axis {
-  const places = new Float64Array(index.length);
+  const positions = new Float64Array(index.length);
   const latest = new Float64Array(index.processes).fill(-1);
   let column = 0;
   for (let e = 0; e < index.length; e++) {
     const p = index.columns.process[e]!;
-    column += roomBefore.get(e) ?? 0;
+    column += gapBefore.get(e) ?? 0;
     if (!isShown(e)) {
-      places[e] = Math.max(latest[p]!, column);
+      positions[e] = Math.max(latest[p]!, column);
       continue;
     }
     const cause = index.causeOf[e]!;
     const arrival = index.arrivalOf[e]!;
-    const isBeside = arrival !== NONE && !index.isHeldBack(e);
-    if (isBeside && places[arrival] === column && latest[p] === column) {
-      places[e] = latest[p] = column + BESIDE;
+    const isImmediate = arrival !== NONE && !index.isHeldBack(e);
+    if (isImmediate && positions[arrival] === column && latest[p] === column) {
+      positions[e] = latest[p] = column + IMMEDIATE_OFFSET;
       continue;
     }
-    if (latest[p]! >= column || (cause !== NONE && places[cause]! >= column)) column++;
-    places[e] = latest[p] = column;
+    if (latest[p]! >= column || (cause !== NONE && positions[cause]! >= column)) column++;
+    positions[e] = latest[p] = column;
   }
-  const end = column + BESIDE;
+  const end = column + IMMEDIATE_OFFSET;
   return {
     kind: "order",
-    places,
+    places: positions,
     start: 0,
     end,
-    placeOf: timeTable(index.columns.at, places, end),
+    placeOf: timeInterpolator(index.columns.at, positions, end),
   };
 }
 
-/** Lays events out by time; null if a time is missing. */
+/** Lays out events by time. Returns null if a time is missing. */
 export function timeAxis(index: EventIndex): Axis | null {
   const { at, process } = index.columns;
-  const places = new Float64Array(index.length);
+  const positions = new Float64Array(index.length);
   const latest = new Float64Array(index.processes).fill(-Infinity);
   let start = Infinity;
   let end = -Infinity;
   for (let e = 0; e < index.length; e++) {
     const p = process[e]!;
     if (Number.isNaN(at[e]!)) return null;
-    // If a clock was set back, time stands still here, so that lanes run from left to right.
-    const place = places[e] = latest[p] = Math.max(latest[p]!, at[e]!);
-    if (place < start) start = place;
-    if (place > end) end = place;
+    // If a clock was set back, clamp the position so that lanes still run from left to right.
+    const position = positions[e] = latest[p] = Math.max(latest[p]!, at[e]!);
+    if (position < start) start = position;
+    if (position > end) end = position;
   }
   if (index.length === 0) return null;
-  return { kind: "time", places, start, end, placeOf: (atMs) => atMs };
+  return { kind: "time", places: positions, start, end, placeOf: (atMs) => atMs };
 }
 
-/** Whether the processes may share one clock: no message arrived before its multicast. */
+/**
+ * Whether the times are consistent with one shared clock: no message arrived before its multicast.
+ */
 export function clocksAgree({ columns: { at }, causeOf }: EventIndex): boolean {
   return causeOf.every((cause, e) => cause === NONE || at[e]! >= at[cause]!);
 }
 
-/** Creates the function from times to positions, which interpolates between events. */
-function timeTable(
+/** Returns a function that maps times to positions by interpolating between events. */
+function timeInterpolator(
   at: Float64Array,
-  places: Float64Array,
+  positions: Float64Array,
   end: number,
 ): (atMs: number) => number {
   const times = new Float64Array(at.length);
   let latest = -Infinity;
   for (let e = 0; e < at.length; e++) {
-    if (at[e]! > latest) latest = at[e]!; // False where it is unknown.
+    if (at[e]! > latest) latest = at[e]!; // False for NaN, an unknown time.
     times[e] = latest;
   }
   return (atMs) => {
     const next = firstAbove(times, atMs);
     if (next === 0) return 0;
-    const before = places[next - 1]!;
+    const before = positions[next - 1]!;
     if (next === times.length) return atMs > times[next - 1]! ? end : before;
-    const share = (atMs - times[next - 1]!) / (times[next]! - times[next - 1]!);
-    return before + share * Math.max(0, places[next]! - before);
+    const fraction = (atMs - times[next - 1]!) / (times[next]! - times[next - 1]!);
+    return before + fraction * Math.max(0, positions[next]! - before);
   };
 }
 
-/** The first index in a sorted list whose value is greater than `value`. */
+/** Returns the first index in a sorted list whose value is greater than `value`. */
 export function firstAbove(values: ArrayLike<number>, value: number): number {
   let low = 0;
   let high = values.length;

@@ -10,19 +10,21 @@
 
 import { type EventIndex, NONE } from "./event_index.ts";
 
-/** Relations of an event to the selected one. Neither could have caused the other. */
+/** The event is concurrent with the selected one: neither could have caused the other. */
 export const CONCURRENT = 0;
 /** The event could have caused the selected one. */
 export const PAST = 1;
-/** The selected event could have caused it. */
+/** The selected event could have caused the event. */
 export const FUTURE = 2;
-/** It is the selected event itself. */
+/** The event is the selected one. */
 export const ITSELF = 3;
 
 /** The relation of every event to the selected one. */
 export interface CausalCones {
   readonly event: number;
-  /** By event: {@linkcode CONCURRENT}, {@linkcode PAST}, {@linkcode FUTURE} or {@linkcode ITSELF}. */
+  /**
+   * By event: {@linkcode CONCURRENT}, {@linkcode PAST}, {@linkcode FUTURE} or {@linkcode SELECTED}.
+   */
   readonly relations: Uint8Array;
   /** The number of events for each relation. */
   readonly counts: readonly number[];

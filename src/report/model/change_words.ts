@@ -1,59 +1,55 @@
-/**
- * Describes views, and what their changes meant, in words.
- *
- * @module
- */
+/** Describes views and view changes in English. */
 
 import type { Departure } from "../../core/history/journal.ts";
 import type { ReportedView, ViewStart } from "../report_data.ts";
 import { milliseconds } from "./event_words.ts";
 import { counted } from "./formats.ts";
 
-/** What one process did, and what several did. */
-const DEPARTURES: Readonly<Record<Departure, readonly [one: string, several: string]>> = {
+/** The verb for each reason for leaving, in the singular and the plural. */
+const DEPARTURES: Readonly<Record<Departure, readonly [singular: string, plural: string]>> = {
   left: ["left", "left"],
   ended: ["crashed", "crashed"],
   silent: ["was silent", "were silent"],
 };
 
-/** Who left and why, and who came: "p2 crashed", "p0 and p1 came back". */
+/** Describes the members that left or joined: "p2 crashed", "p0 and p1 rejoined". */
 export function changesOf(
   { left, came, number }: ReportedView,
   views: readonly ReportedView[],
   names: readonly string[],
 ): string[] {
-  const isBack = (process: number) =>
+  const isRejoining = (process: number) =>
     views.some((view) => view.number < number && view.members.includes(process));
-  const list = (processes: readonly number[], [one, several]: readonly [string, string]) =>
-    `${listed(processes.map((process) => nameOf(names, process)))} ${
-      processes.length === 1 ? one : several
+  const list = (processes: readonly number[], [singular, plural]: readonly [string, string]) =>
+    `${joinWithAnd(processes.map((process) => processName(names, process)))} ${
+      processes.length === 1 ? singular : plural
     }`;
   return [
     ...Map.groupBy(left, ({ why }) => why).entries()
       .map(([why, all]) => list(all.map(({ process }) => process), DEPARTURES[why])),
-    ...Map.groupBy(came, isBack).entries()
-      .map(([back, all]) => list(all, back ? ["came back", "came back"] : ["came", "came"])),
+    ...Map.groupBy(came, isRejoining).entries()
+      .map(([rejoined, all]) => list(all, rejoined ? ["rejoined", "rejoined"] : ["came", "came"])),
   ];
 }
 
-function listed(words: readonly string[]): string {
-  return words.length < 2 ? words.join("") : `${words.slice(0, -1).join(", ")} and ${words.at(-1)}`;
+function joinWithAnd(items: readonly string[]): string {
+  return items.length < 2 ? items.join("") : `${items.slice(0, -1).join(", ")} and ${items.at(-1)}`;
 }
 
-/** The members by name. */
+/** Returns the members' names, separated by commas. */
 export function memberNames({ members }: ReportedView, names: readonly string[]): string {
-  return members.map((process) => nameOf(names, process)).join(", ");
+  return members.map((process) => processName(names, process)).join(", ");
 }
 
-/** Sums up what all changes cost, in a sentence without a full stop; null if that isn't known. */
+/** Summarizes the cost of all view changes, without a full stop. Returns null if it is unknown. */
 export function describeCosts(views: readonly ReportedView[]): string | null {
   const costs = views.slice(1).flatMap((view) => costOf(view) ?? []);
   if (costs.length === 0) return null;
-  const most = (key: keyof ViewCost) => Math.max(...costs.map((cost) => cost[key]));
-  return `the longest standstill was ${milliseconds(most("standstillMs"))}` +
-    (most("waiting") === 0
+  const max = (select: (cost: ViewCost) => number) => Math.max(...costs.map(select));
+  return `the longest stall was ${milliseconds(max((cost) => cost.standstillMs))}` +
+    (max((cost) => cost.waiting) === 0
       ? ""
-      : `, and messages waited for up to ${milliseconds(most("longestMs"))}`);
+      : `, and messages waited for up to ${milliseconds(max((cost) => cost.longestMs))}`);
 }
 
 /** Describes a view, in a sentence without a full stop. */
@@ -67,49 +63,47 @@ export function describeView(
     (changes.length === 0 ? "" : ` (${changes.join(", ")})`);
 }
 
-/** Describes how a view began at one process, in a sentence without a full stop. */
+/** Describes how one process installed a view, in a sentence without a full stop. */
 export function describeStart(
   { process, isNew, at, since, restored, waiting, longestMs }: ViewStart,
   view: ReportedView,
   views: readonly ReportedView[],
   names: readonly string[],
 ): string {
-  const name = nameOf(names, process);
+  const name = processName(names, process);
   if (isNew) {
     const state = restored === 0
       ? "had missed nothing"
-      : `got ${
-        counted(restored, "delivery", "deliveries")
-      } that it had missed with the group's state`;
-    return `${name} came with view ${view.number}, and ${state}`;
+      : `recovered ${counted(restored, "missed delivery", "missed deliveries")} by state transfer`;
+    return `${name} joined in view ${view.number}, and ${state}`;
   }
   const changes = changesOf(view, views, names);
   const waited = waiting === 0
     ? "no message waited for it"
     : `${counted(waiting, "message")} waited for it, for up to ${milliseconds(longestMs)}`;
-  return `${name} stood still for ${milliseconds(at - since)} before view ${view.number}` +
-    `${changes.length === 0 ? "" : `, because ${changes.join(" and ")}`}; ${waited}`;
+  return `${name} stalled for ${milliseconds(at - since)} before view ` +
+    `${view.number}${changes.length === 0 ? "" : `, because ${changes.join(" and ")}`}; ${waited}`;
 }
 
-/** The longest standstill before a view, and what waited for it. */
+/** The longest stall before a view, and the messages that it delayed. */
 export interface ViewCost {
   readonly standstillMs: number;
-  /** Messages at one process: the most. */
+  /** The largest number of waiting messages at any one process. */
   readonly waiting: number;
   readonly longestMs: number;
 }
 
-/** What a change cost those who stayed; null if no log says so. */
+/** Returns the cost of a view change to the surviving members, or null if no log records it. */
 export function costOf({ starts }: ReportedView): ViewCost | null {
-  const stayed = starts.filter(({ isNew }) => !isNew);
-  if (stayed.length === 0) return null;
+  const survivors = starts.filter(({ isNew }) => !isNew);
+  if (survivors.length === 0) return null;
   return {
-    standstillMs: Math.max(...stayed.map(({ at, since }) => at - since)),
-    waiting: Math.max(...stayed.map(({ waiting }) => waiting)),
-    longestMs: Math.max(...stayed.map(({ longestMs }) => longestMs)),
+    standstillMs: Math.max(...survivors.map(({ at, since }) => at - since)),
+    waiting: Math.max(...survivors.map(({ waiting }) => waiting)),
+    longestMs: Math.max(...survivors.map(({ longestMs }) => longestMs)),
   };
 }
 
-function nameOf(names: readonly string[], process: number): string {
+function processName(names: readonly string[], process: number): string {
   return names[process] ?? `p${process}`;
 }

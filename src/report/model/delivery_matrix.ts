@@ -10,24 +10,23 @@ import type { DeliveredRounds } from "../event_columns.ts";
 import type { PackedMatrix, ReportedProcess, ReportedView } from "../report_data.ts";
 import { senderNames } from "./formats.ts";
 
-/** A message: its sender, and its sequence number there, from 1. */
+/** Identifies a message by its sender and its sequence number, which starts at 1. */
 export interface MessageId {
   readonly sender: number;
   readonly seq: number;
 }
 
-/** Rounds, by process and column. */
+/** The delivered messages, by process and column. */
 export class DeliveryMatrix {
   readonly #rounds: readonly DeliveredRounds[];
   readonly #hasLog: readonly boolean[];
   readonly #senderNames: readonly string[];
-  /** By process: the rounds that came with the group's state. */
+  /** By process: the ranges of rounds that it received by state transfer. */
   readonly #restored: readonly (readonly (readonly [from: number, to: number])[])[];
-  readonly #isGone: readonly boolean[];
+  readonly #hasLeft: readonly boolean[];
   readonly #differs: Uint8Array;
   /** The number of processes, including those without a log. */
   readonly processes: number;
-  /** The number of columns. */
   readonly columns: number;
   /** The round of the first column, from 0. */
   readonly first: number;
@@ -49,7 +48,7 @@ export class DeliveryMatrix {
         .map(({ delivered, restored }) => [delivered - restored, delivered])
     );
     const last = views.at(-1);
-    this.#isGone = processes.map((_, process) => last?.members.includes(process) === false);
+    this.#hasLeft = processes.map((_, process) => last?.members.includes(process) === false);
     this.processes = rounds.length;
     this.columns = count;
     this.first = first;
@@ -57,62 +56,63 @@ export class DeliveryMatrix {
     this.#differs = this.#findDifferences();
   }
 
-  /** Whether the process has a log. */
   hasLog(process: number): boolean {
     return this.#hasLog[process] ?? false;
   }
 
-  /** Whether the process was no longer in the group, so that it had nothing to deliver. */
+  /** Whether the process had left the group by this column, and so had nothing to deliver. */
   isGone(process: number, column: number): boolean {
-    return this.#isGone[process] === true && column >= this.#rounds[process]!.sender.length;
+    return this.#hasLeft[process] === true && column >= this.#rounds[process]!.sender.length;
   }
 
-  /** Whether the process had missed the delivery, and got it with the group's state. */
+  /** Whether the process missed this delivery and received it by state transfer. */
   isRestored(process: number, column: number): boolean {
     const round = this.first + column;
     return this.#restored[process]?.some(([from, to]) => from <= round && round < to) ?? false;
   }
 
-  /** The message that a process delivered; null if none. */
+  /** Returns the message that a process delivered in a column, or null. */
   at(process: number, column: number): MessageId | null {
     const { sender, seq } = this.#rounds[process]!;
     return column < sender.length ? { sender: sender[column]!, seq: seq[column]! } : null;
   }
 
-  /** The name of that message, such as "2:17"; null if none. */
+  /** Returns the name of that message, such as "2:17", or null. */
   nameAt(process: number, column: number): string | null {
     const message = this.at(process, column);
     return message && `${this.#senderNames[message.sender] ?? message.sender}:${message.seq}`;
   }
 
-  /** A name as long as that of any message here. */
+  /** Returns a name at least as long as any message's, for sizing cells. */
   longestName(): string {
-    const most = this.#rounds.reduce(
+    const maxSeq = this.#rounds.reduce(
       (max, { seq }) => seq.reduce((a, b) => Math.max(a, b), max),
       0,
     );
     const longest = this.#senderNames.reduce((a, b) => b.length > a.length ? b : a, "");
-    return `${longest}:${most}`;
+    return `${longest}:${maxSeq}`;
   }
 
-  /** The sender of that message; -1 if none. */
+  /** Returns the sender of the message in a cell, or -1. */
   senderAt(process: number, column: number): number {
     return this.#rounds[process]!.sender[column] ?? -1;
   }
 
-  /** Whether the processes delivered different messages; those without a log don't count. */
+  /**
+   * Whether the processes delivered different messages in a column. Ignores those without a log.
+   */
   isOutOfOrder(column: number): boolean {
     return this.#differs[column] === 1;
   }
 
-  /** The number of columns out of order, from `from` to before `to`. */
+  /** Counts the out-of-order columns from `from` up to but excluding `to`. */
   countOutOfOrder(from = 0, to = this.columns): number {
     let count = 0;
     for (let column = from; column < to; column++) count += this.#differs[column]!;
     return count;
   }
 
-  /** The column in which a process first delivered a message; -1 if it didn't. */
+  /** Returns the column in which a process first delivered a message, or -1. */
   find(process: number, { sender, seq }: MessageId): number {
     const rounds = this.#rounds[process]!;
     for (let column = 0; column < rounds.sender.length; column++) {
@@ -124,15 +124,15 @@ export class DeliveryMatrix {
   #findDifferences(): Uint8Array {
     const differs = new Uint8Array(this.columns);
     const logged = [...this.#rounds.keys()].filter((process) => this.hasLog(process));
-    // Whoever stayed until the end has the longest log.
-    const [first, ...others] = logged.sort((one, other) =>
-      Number(this.#isGone[one]) - Number(this.#isGone[other])
+    // Use a process that stayed until the end as the reference, because its log is the longest.
+    const [first, ...others] = logged.sort((a, b) =>
+      Number(this.#hasLeft[a]) - Number(this.#hasLeft[b])
     );
     if (first === undefined) return differs;
     const reference = this.#rounds[first]!;
     for (const process of others) {
       const { sender, seq } = this.#rounds[process]!;
-      const end = this.#isGone[process] ? Math.min(sender.length, this.columns) : this.columns;
+      const end = this.#hasLeft[process] ? Math.min(sender.length, this.columns) : this.columns;
       // Beyond its end, a typed array returns undefined, which stands for no delivery.
       for (let column = 0; column < end; column++) {
         if (sender[column] !== reference.sender[column] || seq[column] !== reference.seq[column]) {

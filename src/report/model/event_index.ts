@@ -2,10 +2,8 @@
  * An index of a run's events by process, message and cause.
  *
  * Events and messages are numbers: an event is its index in the columns, and `messageOf` numbers
- * the messages. Logs may come from anywhere, so they may be inconsistent: an effect that comes
- * before its cause has none.
- *
- * @module
+ * the messages. Logs may come from anywhere, so they may be inconsistent. An event that precedes
+ * its cause is treated as having no cause.
  */
 
 import { MessageNumbers } from "../../core/history/message_numbers.ts";
@@ -14,15 +12,14 @@ import { DELIVER, type EventColumns, MULTICAST, RECEIVE } from "../event_columns
 /** No event. */
 export const NONE = -1;
 
-/** Whoever delivers at once notes both events at the same time, or almost. */
-const AT_ONCE_MS = 1;
+/** A delivery within this time of the arrival counts as immediate. */
+const IMMEDIATE_MS = 1;
 
-/** The index. */
 export class EventIndex {
   readonly columns: EventColumns;
   /** The number of events. */
   readonly length: number;
-  /** The number of processes; their numbers are smaller. */
+  /** The number of processes. Process numbers start at 0. */
   readonly processes: number;
   /** By event: its message. */
   readonly messageOf: Int32Array;
@@ -32,7 +29,7 @@ export class EventIndex {
   /** By event: for a delivery, the event with which the message became available: its receipt, or
    * its multicast by the same process. {@linkcode NONE} for other events, and if unknown. */
   readonly arrivalOf: Int32Array;
-  /** By event: the delivery whose arrival this is; otherwise {@linkcode NONE}. */
+  /** By event: for an arrival, the matching delivery; otherwise {@linkcode NONE}. */
   readonly deliveryOf: Int32Array;
   /** By event: for a delivery, its position in the process's delivery log, from 0; otherwise -1. */
   readonly positionOf: Int32Array;
@@ -45,18 +42,17 @@ export class EventIndex {
   readonly #senders: Uint32Array;
   readonly #seqs: Uint32Array;
   readonly #multicasts: Int32Array;
-  /** The events of message m are those at `#firstOf[m]` to before `#firstOf[m + 1]` in `#grouped`. */
+  /**
+   * The events of message m are `#grouped[#firstOf[m]]` up to but excluding `#grouped[#firstOf[m +
+   * 1]]`.
+   */
   readonly #firstOf: Uint32Array;
   readonly #grouped: Int32Array;
 
-  /** What the processes are called in the names of messages, if not by their numbers. */
+  /** The sender part of message names, by process. Defaults to the process number. */
   readonly senderNames: readonly string[];
 
-  /**
-   * @param deliveredBefore How many messages each process had delivered before the first event.
-   * @param senderNames What the processes are called in the names of messages, if not by their
-   * numbers.
-   */
+  /** @param deliveredBefore How many messages each process had delivered before the first event. */
   constructor(
     columns: EventColumns,
     processes: number,
@@ -86,38 +82,36 @@ export class EventIndex {
     return this.#senders.length;
   }
 
-  /** The events of a process, in order. */
+  /** Returns the events of a process, in order. */
   lane(process: number): Int32Array {
     return this.#lanes[process] ?? new Int32Array(0);
   }
 
-  /** The events of a message, in order. */
+  /** Returns the events of a message, in order. */
   eventsOf(message: number): Int32Array {
     return this.#grouped.subarray(this.#firstOf[message]!, this.#firstOf[message + 1]!);
   }
 
-  /** The event that multicast a message; {@linkcode NONE} if it is missing. */
+  /** Returns the event that multicast a message, or {@linkcode NONE}. */
   multicastOf(message: number): number {
     return this.#multicasts[message]!;
   }
 
-  /** The sender of a message. */
   senderOf(message: number): number {
     return this.#senders[message]!;
   }
 
-  /** The sequence number of a message. */
   seqOf(message: number): number {
     return this.#seqs[message]!;
   }
 
-  /** The name of a message, such as "2:17". */
+  /** Returns the name of a message, such as "2:17". */
   nameOf(message: number): string {
     const sender = this.#senders[message]!;
     return `${this.senderNames[sender] ?? sender}:${this.#seqs[message]}`;
   }
 
-  /** The number of a message; -1 if it has no events. */
+  /** Returns the number of a message, or -1 if it has no events. */
   find(sender: number, seq: number): number {
     const message = this.#numbers.find(sender, seq);
     return message >= 0 && this.eventsOf(message).length > 0 ? message : -1;
@@ -129,14 +123,16 @@ export class EventIndex {
     return senders.some((each, e) => each === sender && first <= seq[e]! && seq[e]! <= last);
   }
 
-  /** The delivery at a position in a process's delivery log; {@linkcode NONE} if it is missing. */
+  /** Returns the delivery at a position in a process's delivery log, or {@linkcode NONE}. */
   deliveryAt(process: number, position: number): number {
     const before = this.#deliveredBefore[process] ?? 0;
     return this.#deliveries[process]?.[position - before] ?? NONE;
   }
 
-  /** The event `step` events later in the same process, or earlier if negative; {@linkcode NONE} if
-   * there is none. */
+  /**
+   * Returns the event `step` events later in the same process (earlier if negative), or {@linkcode
+   * NONE}.
+   */
   neighbourOf(event: number, step: number): number {
     return this.lane(this.columns.process[event]!)[this.rankOf[event]! + step] ?? NONE;
   }
@@ -148,7 +144,7 @@ export class EventIndex {
     if (arrival === NONE) return false;
     const { at } = this.columns;
     return this.rankOf[delivery]! > this.rankOf[arrival]! + 1 ||
-      at[delivery]! - at[arrival]! >= AT_ONCE_MS; // False where a time is unknown.
+      at[delivery]! - at[arrival]! >= IMMEDIATE_MS; // False for NaN, an unknown time.
   }
 
   #numberMessages(): Int32Array {

@@ -1,8 +1,4 @@
-/**
- * Describes events in words: what happened, when, and how long it took.
- *
- * @module
- */
+/** Describes events in English: what happened, when, and how long it took. */
 
 import { DELIVER, MULTICAST, RECEIVE } from "../event_columns.ts";
 import type { CausalCones } from "./causal_cones.ts";
@@ -14,7 +10,7 @@ import type { GroupHistory } from "./group_history.ts";
 /** Whether the events are a whole run, a part of one, or those of a run in progress. */
 export type RunExtent = "whole" | "part" | "growing";
 
-/** What the descriptions depend on. */
+/** The information that event descriptions need. */
 export interface Speaker {
   readonly index: EventIndex;
   /** The processes' names, by number. */
@@ -22,14 +18,16 @@ export interface Speaker {
   /** Whether times of different processes can be compared. */
   readonly sharesClock: boolean;
   readonly extent: RunExtent;
-  /** What deliveries also depend on, but logs don't contain, such as acknowledgements; null if
-   * there is nothing like that. */
+  /**
+   * Names other causes of deliveries that logs don't record, such as acknowledgements; null if
+   * there are none.
+   */
   readonly unlogged: string | null;
-  /** Who was in the group when; null if its members never changed. */
+  /** The views; null if the membership never changed. */
   readonly group: GroupHistory | null;
 }
 
-/** Qualifies counts, if the events aren't the whole run. */
+/** The suffix for counts that don't cover a whole run. */
 export const WITHIN: Readonly<Record<RunExtent, string>> = {
   whole: "",
   part: " in this part of the run",
@@ -37,18 +35,18 @@ export const WITHIN: Readonly<Record<RunExtent, string>> = {
 };
 
 /** Describes an event, in one sentence without a full stop. */
-export function describeEvent(speaker: Speaker, event: number): string {
-  const { columns: { kind, time } } = speaker.index;
-  const words = kind[event] === MULTICAST
-    ? describeMulticast(speaker, event)
+export function describeEvent(context: Speaker, event: number): string {
+  const { columns: { kind, time } } = context.index;
+  const remarks = kind[event] === MULTICAST
+    ? describeMulticast(context, event)
     : kind[event] === RECEIVE
-    ? describeReceipt(speaker, event)
-    : describeDelivery(speaker, event);
+    ? describeReceipt(context, event)
+    : describeDelivery(context, event);
   const clock = Number.isNaN(time[event]!) ? [] : [`logical time ${time[event]}`];
-  return `${headOf(speaker, event)} ${join([...words, ...clock])}`.trim();
+  return `${headOf(context, event)} ${parenthesize([...remarks, ...clock])}`.trim();
 }
 
-/** "p3 delivered 2:17". */
+/** Returns a headline such as "p3 delivered 2:17". */
 export function headOf({ index, names }: Speaker, event: number): string {
   const { kind, process } = index.columns;
   const verb = ["multicast", "received", "delivered"][kind[event]!]!;
@@ -56,24 +54,27 @@ export function headOf({ index, names }: Speaker, event: number): string {
   return `${name} ${verb} ${index.nameOf(index.messageOf[event]!)}`;
 }
 
-/** Counts the related events, in sentences without the last full stop. */
+/** Describes the sizes of the causal past and future, without the final full stop. */
 export function describeCones(
   { extent, unlogged }: Pick<Speaker, "extent" | "unlogged">,
   { counts }: CausalCones,
 ): string {
-  return `Causal past: ${inWords(counts[PAST]!)}, future: ${inWords(counts[FUTURE]!)}, ` +
-    `concurrent: ${inWords(counts[CONCURRENT]!)}${WITHIN[extent] && `,${WITHIN[extent]}`}` +
+  return `Causal past: ${formatEventCount(counts[PAST]!)}, future: ${
+    formatEventCount(counts[FUTURE]!)
+  }, ` +
+    `concurrent: ${formatEventCount(counts[CONCURRENT]!)}${
+      WITHIN[extent] && `,${WITHIN[extent]}`
+    }` +
     (unlogged === null
       ? ""
       : `. This counts only messages, since logs don't contain ${unlogged}, which deliveries also depend on`);
 }
 
-/** "1 event", "1,234 events". */
-function inWords(count: number): string {
+function formatEventCount(count: number): string {
   return count === 1 ? "1 event" : `${grouped(count)} events`;
 }
 
-/** A whole number with thousands separators: "18,000". */
+/** Formats an integer with thousands separators: "18,000". */
 export function grouped(value: number): string {
   return String(value).replace(/\B(?=(\d{3})+$)/g, ",");
 }
@@ -81,9 +82,9 @@ export function grouped(value: number): string {
 const DAY_MS = 86_400_000;
 const IN_TENTHS = { minimumFractionDigits: 1, maximumFractionDigits: 1 };
 
-/** Formats a duration for people. */
+/** Formats a duration with a suitable unit and precision. */
 export function milliseconds(ms: number): string {
-  // Nothing takes that long, but clocks may be wrong.
+  // Durations this long come from incorrect clocks.
   if (Math.abs(ms) >= 2 * DAY_MS) return `${grouped(Math.round(ms / DAY_MS))} days`;
   if (Math.abs(ms) >= 10_000) return `${(ms / 1000).toLocaleString("en-US", IN_TENTHS)} s`;
   return Math.abs(ms) < 100
@@ -91,64 +92,67 @@ export function milliseconds(ms: number): string {
     : `${grouped(Math.round(ms))} ms`;
 }
 
-function describeMulticast(speaker: Speaker, event: number): string[] {
-  const { index, sharesClock, extent, group } = speaker;
+function describeMulticast(context: Speaker, event: number): string[] {
+  const { index, sharesClock, extent, group } = context;
   const { kind, process, at } = index.columns;
   const message = index.messageOf[event]!;
   const deliveries = index.eventsOf(message).filter((e) =>
-    kind[e] === DELIVER && !isRestored(speaker, e)
+    kind[e] === DELIVER && !isRestored(context, e)
   );
   const delivered = new Set(Array.from(deliveries, (e) => process[e]!)).size;
   const isAll = delivered === index.processes;
-  const within = isAll ? "" : WITHIN[extent];
-  // Not all processes were in the group at the same time.
+  const suffix = isAll ? "" : WITHIN[extent];
+  // Omit the total, because not all processes were in the group at the same time.
   const processes = group !== null
     ? `${delivered} ${delivered === 1 ? "process" : "processes"}`
     : `${delivered} of ${index.processes} processes`;
-  const words = [`delivered by ${processes}${within}`];
+  const remarks = [`delivered by ${processes}${suffix}`];
   const last = deliveries.at(-1);
-  const took = last === undefined ? NaN : at[last]! - at[event]!;
-  if (sharesClock && took >= 0) words.push(`the last one ${milliseconds(took)} later`);
-  return words;
+  const elapsedMs = last === undefined ? NaN : at[last]! - at[event]!;
+  if (sharesClock && elapsedMs >= 0) remarks.push(`the last one ${milliseconds(elapsedMs)} later`);
+  return remarks;
 }
 
-function describeReceipt(speaker: Speaker, event: number): string[] {
-  const { index, extent } = speaker;
+function describeReceipt(context: Speaker, event: number): string[] {
+  const { index, extent } = context;
   const { at } = index.columns;
   const delivery = index.deliveryOf[event]!;
-  const words = sinceMulticast(speaker, event);
-  if (delivery === NONE) return [...words, `no delivery follows${WITHIN[extent]}`];
-  if (isRestored(speaker, delivery)) return [...words, "its delivery was missed"];
-  const took = at[delivery]! - at[event]!;
+  const remarks = sinceMulticast(context, event);
+  if (delivery === NONE) return [...remarks, `no delivery follows${WITHIN[extent]}`];
+  if (isRestored(context, delivery)) return [...remarks, "its delivery was missed"];
+  const elapsedMs = at[delivery]! - at[event]!;
   const wait = !index.isHeldBack(delivery)
     ? "delivered immediately"
-    : Number.isNaN(took)
+    : Number.isNaN(elapsedMs)
     ? "held back until delivery"
-    : `held back for ${milliseconds(took)}`;
-  return [...words, wait];
+    : `held back for ${milliseconds(elapsedMs)}`;
+  return [...remarks, wait];
 }
 
-function describeDelivery(speaker: Speaker, event: number): string[] {
-  const { index } = speaker;
+function describeDelivery(context: Speaker, event: number): string[] {
+  const { index } = context;
   const { at, kind } = index.columns;
   const arrival = index.arrivalOf[event]!;
   const round = `round ${grouped(index.positionOf[event]! + 1)}`;
-  if (isRestored(speaker, event)) return [round, "missed, and got with the group's state"];
-  const words = [
+  if (isRestored(context, event)) return [round, "missed, and recovered by state transfer"];
+  const remarks = [
     round,
-    ...sinceMulticast(speaker, event),
+    ...sinceMulticast(context, event),
   ];
-  if (arrival === NONE || kind[arrival] === MULTICAST) return words;
-  const took = at[event]! - at[arrival]!;
-  if (!index.isHeldBack(event)) return [...words, "not held back"];
-  return [...words, Number.isNaN(took) ? "held back" : `held back for ${milliseconds(took)}`];
+  if (arrival === NONE || kind[arrival] === MULTICAST) return remarks;
+  const elapsedMs = at[event]! - at[arrival]!;
+  if (!index.isHeldBack(event)) return [...remarks, "not held back"];
+  return [
+    ...remarks,
+    Number.isNaN(elapsedMs) ? "held back" : `held back for ${milliseconds(elapsedMs)}`,
+  ];
 }
 
 function isRestored({ group }: Speaker, event: number): boolean {
   return group !== null && group.isRestored[event] === 1;
 }
 
-/** The time since the message was multicast, if clocks allow. */
+/** Describes the time since the message was multicast, if the clocks are comparable. */
 function sinceMulticast({ index, sharesClock }: Speaker, event: number): string[] {
   const { at, process } = index.columns;
   const multicast = index.multicastOf(index.messageOf[event]!);
@@ -157,11 +161,11 @@ function sinceMulticast({ index, sharesClock }: Speaker, event: number): string[
   if (index.neighbourOf(event, -1) === multicast && !index.isHeldBack(event)) {
     return ["immediately after its multicast"];
   }
-  const took = at[event]! - at[multicast]!;
-  return Number.isNaN(took) ? [] : [`${milliseconds(took)} after its multicast`];
+  const elapsedMs = at[event]! - at[multicast]!;
+  return Number.isNaN(elapsedMs) ? [] : [`${milliseconds(elapsedMs)} after its multicast`];
 }
 
-/** Joins remarks in brackets, if there are any. */
-function join(words: readonly string[]): string {
-  return words.length === 0 ? "" : `(${words.join(", ")})`;
+/** Joins the remarks and puts them in brackets, if there are any. */
+function parenthesize(remarks: readonly string[]): string {
+  return remarks.length === 0 ? "" : `(${remarks.join(", ")})`;
 }

@@ -1,7 +1,6 @@
 /**
- * The processes and messages with which a diagram begins if a run has too many to tell apart.
- *
- * @module
+ * Chooses the processes and messages that a diagram shows initially if the run is too large to
+ * read.
  */
 
 import { MULTICAST } from "../event_columns.ts";
@@ -9,34 +8,38 @@ import { type EventIndex, NONE } from "./event_index.ts";
 import type { Scene } from "./scene.ts";
 import { namedWith } from "./violation_events.ts";
 
-/** An excerpt of a run. */
 export interface Excerpt {
   /** The processes that have no lane. */
   readonly hidden: ReadonlySet<number>;
   /** The messages that are shown. */
   readonly messages: readonly number[];
-  /** What it was chosen for, after "an excerpt". */
+  /** Says where the excerpt is from, such as "around a violation". */
   readonly place: string;
 }
 
-/** The maximum number of processes. */
 const PROCESSES_MAX = 12;
-/** The maximum number of message lines of a run that is shown as a whole. It depends only on the
- * numbers of processes and messages, so that all orders of a report begin alike. */
+/**
+ * The maximum number of message lines for showing a run in full. The count depends only on the
+ * numbers of processes and messages, so all orders of a report open with the same extent.
+ */
 const LINES_MAX = 400;
-/** The maximum number of events in an excerpt: those of a dozen messages among six processes, which
- * can be followed on a projector. */
+/**
+ * The maximum number of events in an excerpt. A dozen messages among six processes can still be
+ * followed on a projector.
+ */
 const EVENTS_MAX = 150;
 
-/** The excerpt around an event ({@linkcode NONE} for the beginning): first what its violation names,
- * then whatever is near. Null if the whole run can be shown. */
+/**
+ * Returns the excerpt around an event ({@linkcode NONE} for the start of the run), or null if the
+ * whole run fits. Events that a violation names take priority over nearby ones.
+ */
 export function excerptAround(
   { index, violations }: Pick<Scene, "index" | "violations">,
   event: number,
 ): Excerpt | null {
   const violation = namedWith(index, violations, event);
   const named = event === NONE ? [] : [...violation, event];
-  const place = event === NONE
+  const description = event === NONE
     ? "from the beginning"
     : violation.size > 0
     ? "around a violation"
@@ -52,11 +55,13 @@ export function excerptAround(
       .filter((each) => each < index.processes).slice(0, PROCESSES_MAX),
   );
   const hidden = new Set(all.filter((each) => !shown.has(each)));
-  return { hidden, messages: messagesNear(index, named, shown), place };
+  return { hidden, messages: messagesNear(index, named, shown), place: description };
 }
 
-/** As many messages of the shown processes as have room: the named ones, and those multicast soonest
- * before and after. */
+/**
+ * Selects as many messages of the shown processes as fit: the named ones, then those multicast
+ * closest to them.
+ */
 function messagesNear(
   index: EventIndex,
   named: readonly number[],
@@ -74,6 +79,6 @@ function messagesNear(
   const others = [...multicasts.keys()].sort((a, b) => distance(a) - distance(b))
     .map((rank) => index.messageOf[multicasts[rank]!]!);
   // Each message has a receipt and a delivery at each process.
-  const room = Math.max(wanted.size, Math.floor(EVENTS_MAX / (2 * shown.size)));
-  return [...new Set([...wanted, ...others])].slice(0, room);
+  const capacity = Math.max(wanted.size, Math.floor(EVENTS_MAX / (2 * shown.size)));
+  return [...new Set([...wanted, ...others])].slice(0, capacity);
 }

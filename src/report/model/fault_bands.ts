@@ -1,7 +1,5 @@
 /**
- * Faults with a duration: their labels, and rows in which they don't overlap.
- *
- * @module
+ * Prepares faults for drawing as bands: gives them labels, and rows in which they don't overlap.
  */
 
 import type { NetworkTrace, TracedFault } from "../../core/history/network_trace.ts";
@@ -15,7 +13,7 @@ export interface FaultBand {
   readonly to: number;
   /** "p2 paused", "p0, p1 | p2 cut off". */
   readonly label: string;
-  /** Faults of links have rows of their own, from 0; those of processes are drawn on their lanes. */
+  /** The row of a link fault, from 0. Process faults are drawn on the process's lane instead. */
   readonly row: number;
 }
 
@@ -33,11 +31,11 @@ export function faultBands(
     const from = fault.at - startAt;
     const to = fault.end === null ? Infinity : fault.end - startAt;
     const row = fault.process === null ? takeRow(rows, from, to) : 0;
-    return { fault, from, to, label: nameFault(fault, names), row };
+    return { fault, from, to, label: faultLabel(fault, names), row };
   });
 }
 
-/** The number of rows for faults of links. */
+/** Counts the rows that link faults occupy. */
 export function rowsOf(bands: readonly FaultBand[]): number {
   return Math.max(0, ...bands.map(({ fault, row }) => fault.process === null ? row + 1 : 0));
 }
@@ -64,11 +62,11 @@ const STATES: Readonly<Record<TracedFault["kind"], string>> = {
   partition: "cut",
 };
 
-function nameFault(fault: TracedFault, names: readonly string[]): string {
+function faultLabel(fault: TracedFault, names: readonly string[]): string {
   return `${affected(fault, names)} ${STATES[fault.kind]}`;
 }
 
-/** Names the process or the links concerned: "p2", "p0 → p1", "p0, p1 | p2", "4 links". */
+/** Names the affected process or links: "p2", "p0 → p1", "p0, p1 | p2", "4 links". */
 export function affected({ process, links }: TracedFault, names: readonly string[]): string {
   const nameOf = (p: number) => names[p] ?? `p${p}`;
   if (process !== null) return nameOf(process);
@@ -80,8 +78,10 @@ export function affected({ process, links }: TracedFault, names: readonly string
   return `${list(sides.here)} ${sides.isOneWay ? "→" : "|"} ${list(sides.there)}`;
 }
 
-/** Finds two groups of processes between which the links are exactly all links, in both directions
- * or in one. */
+/**
+ * Splits the processes into two sides such that the links are exactly those between the sides, in
+ * one direction or both. Returns null if that is impossible.
+ */
 function findSides(
   links: TracedFault["links"],
   processes: number,
@@ -93,9 +93,12 @@ function findSides(
   const here = all.filter((p) => !there.includes(p));
   const between = (from: readonly number[], to: readonly number[]) =>
     from.flatMap((p) => to.filter((q) => isLink.has(p * processes + q))).length;
-const ways = between(here, there);
-const back = between(there, here);
+  const forward = between(here, there);
+  const backward = between(there, here);
   const pairs = here.length * there.length;
-  if (ways !== pairs || ways + back !== isLink.size || (back !== 0 && back !== pairs)) return null;
-  return { here, there, isOneWay: back === 0 };
+  if (
+    forward !== pairs || forward + backward !== isLink.size ||
+    (backward !== 0 && backward !== pairs)
+  ) return null;
+  return { here, there, isOneWay: backward === 0 };
 }

@@ -10,7 +10,7 @@ import { DELIVER, RECEIVE } from "../event_columns.ts";
 import type { Axis } from "./axis.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 
-/** How to draw a copy. */
+/** The style in which a copy is drawn. */
 export type FlightSign =
   | "message"
   | "retransmission"
@@ -29,21 +29,23 @@ export interface FlightLine {
   readonly message: number;
   /** The multicast that sent it; {@linkcode NONE} if it was sent later. */
   readonly from: number;
-  /** The receipt (or delivery) that it caused; {@linkcode NONE} if none. */
+  /** The receipt (or delivery) that the copy caused, or {@linkcode NONE}. */
   readonly to: number;
-  /** When it was sent, and when it arrived or would have arrived: after the usual time for the
-   * link, but no later than the end of the partition that cut it. In milliseconds since the run's
-   * first event. */
+  /**
+   * When the copy was sent, and when it arrived, in milliseconds since the run's first event. A
+   * lost copy is due after the link's typical delay, but no later than the end of the partition
+   * that dropped it.
+   */
   readonly sentAt: number;
   readonly dueAt: number;
-  /** Whether it arrived without causing an event. */
+  /** Whether the copy arrived without causing an event. */
   readonly isIgnored: boolean;
 }
 
-/** Equal times in a trace and in logs may differ by rounding. */
-const SAME_MS = 0.002;
-/** This share of the copies on a link are considered fast. */
-const SHORT_SHARE = 0.1;
+/** The tolerance for comparing trace times with log times, which are rounded differently. */
+const TOLERANCE_MS = 0.002;
+/** The quantile that serves as a link's typical delay. */
+const TYPICAL_QUANTILE = 0.1;
 
 /** Prepares the copies. `startAt` is the time of the run's first event, and `isPart` says whether
  * the events are only a part of the run. */
@@ -55,21 +57,21 @@ export function flightLines(
 ): FlightLine[] {
   // In a part of a run, later events are unknown.
   const until = isPart ? index.columns.at.reduce((a, b) => Math.max(a, b), -Infinity) : Infinity;
-  const usual = new UsualDurations(trace.flights);
-  const dueOf = (flight: Flight) =>
-    flight.arrivedAt ?? Math.min(flight.sentAt + usual.of(flight), endOfCut(trace, flight));
+  const typical = new TypicalDelays(trace.flights);
+  const dueTime = (flight: Flight) =>
+    flight.arrivedAt ?? Math.min(flight.sentAt + typical.of(flight), partitionEnd(trace, flight));
   return trace.flights.map((flight) => {
     const sentAt = flight.sentAt - startAt;
-    const dueAt = dueOf(flight) - startAt;
+    const dueAt = dueTime(flight) - startAt;
     const message = index.find(flight.sender, flight.seq);
     const multicast = message < 0 ? NONE : index.multicastOf(message);
     const isFirst = multicast !== NONE && index.columns.process[multicast] === flight.from &&
-      Math.abs(index.columns.at[multicast]! - sentAt) < SAME_MS;
+      Math.abs(index.columns.at[multicast]! - sentAt) < TOLERANCE_MS;
     const hasArrived = flight.fate === "arrived";
     const to = hasArrived ? findArrival(index, message, flight.to, dueAt) : NONE;
     return {
       flight,
-      sign: signOf(flight),
+      sign: flightStyle(flight),
       message,
       from: isFirst ? multicast : NONE,
       to,
@@ -81,21 +83,21 @@ export function flightLines(
 }
 
 /** Whether a copy never arrived, so that it is drawn as a stub. */
-export function isStub({ sign }: FlightLine): boolean {
-  return sign === "lost" || sign === "cut" || sign === "underway";
+export function isStub({ sign: style }: FlightLine): boolean {
+  return style === "lost" || style === "cut" || style === "underway";
 }
 
-/** Where a copy's line begins on an axis. */
+/** Returns the axis position at which a copy's line starts. */
 export function startOf({ from, sentAt }: FlightLine, axis: Axis): number {
   return from === NONE ? axis.placeOf(sentAt) : axis.places[from]!;
 }
 
-/** Where it ends, or would have ended. */
+/** Returns the axis position at which the line ends, or would have ended. */
 export function endOf({ to, dueAt }: FlightLine, axis: Axis): number {
   return to === NONE ? axis.placeOf(dueAt) : axis.places[to]!;
 }
 
-function signOf({ fate, isDuplicate, isRetransmission }: Flight): FlightSign {
+function flightStyle({ fate, isDuplicate, isRetransmission }: Flight): FlightSign {
   if (fate !== "arrived") return fate;
   return isDuplicate ? "duplicate" : isRetransmission ? "retransmission" : "message";
 }
@@ -106,40 +108,45 @@ function findArrival(index: EventIndex, message: number, to: number, atMs: numbe
   return index.eventsOf(message).find((e) =>
     process[e] === to &&
     (kind[e] === RECEIVE || (kind[e] === DELIVER && index.causeOf[e] !== NONE)) &&
-    Math.abs(at[e]! - atMs) < SAME_MS
+    Math.abs(at[e]! - atMs) < TOLERANCE_MS
   ) ?? NONE;
 }
 
-/** The usual duration of a flight. Pauses and blocked links delay most copies, so it is the 10th
- * percentile of those that arrived: on the same link or, if there are none, on any. */
-class UsualDurations {
-  readonly #ofLink = new Map<string, number>();
-  readonly #ofAny: number;
+/**
+ * The typical delay of each link. Pauses and blocked links delay most copies, so this is the 10th
+ * percentile of the copies that arrived on the link or, if none did, on any link.
+ */
+class TypicalDelays {
+  readonly #byLink = new Map<string, number>();
+  readonly #overall: number;
 
   constructor(flights: readonly Flight[]) {
     const arrived = flights.filter(({ arrivedAt }) => arrivedAt !== null);
-    for (const [link, group] of Map.groupBy(arrived, linkOf)) {
-      this.#ofLink.set(link, shortDuration(group)!);
+    for (const [link, group] of Map.groupBy(arrived, linkKey)) {
+      this.#byLink.set(link, typicalDelay(group)!);
     }
-    this.#ofAny = shortDuration(arrived) ?? 1;
+    this.#overall = typicalDelay(arrived) ?? 1;
   }
 
   of(flight: Flight): number {
-    return this.#ofLink.get(linkOf(flight)) ?? this.#ofAny;
+    return this.#byLink.get(linkKey(flight)) ?? this.#overall;
   }
 }
 
-function linkOf({ from, to }: Flight): string {
+function linkKey({ from, to }: Flight): string {
   return `${from} ${to}`;
 }
 
-function shortDuration(arrived: readonly Flight[]): number | undefined {
+function typicalDelay(arrived: readonly Flight[]): number | undefined {
   const durations = arrived.map(({ sentAt, arrivedAt }) => arrivedAt! - sentAt);
-  return durations.sort((a, b) => a - b)[Math.floor(durations.length * SHORT_SHARE)];
+  return durations.sort((a, b) => a - b)[Math.floor(durations.length * TYPICAL_QUANTILE)];
 }
 
-/** The end of the partition that cut a copy; Infinity for other copies, and if it never ended. */
-function endOfCut({ faults }: NetworkTrace, { fate, from, to, sentAt }: Flight): number {
+/**
+ * Returns the end of the partition that dropped a copy; Infinity for other copies, or if it never
+ * ended.
+ */
+function partitionEnd({ faults }: NetworkTrace, { fate, from, to, sentAt }: Flight): number {
   if (fate !== "cut") return Infinity;
   const ends = faults.filter(({ kind, at, end, links }) =>
     kind === "partition" && at <= sentAt && sentAt <= (end ?? Infinity) &&

@@ -1,15 +1,11 @@
-/**
- * How numbers, shares, times, words and processes are written on the page.
- *
- * @module
- */
+/** Formats numbers, percentages, times and process names for the page. */
 
 import type { ReportedProcess } from "../report_data.ts";
 import { grouped, milliseconds } from "./event_words.ts";
 
 const UNKNOWN = "–";
 
-/** Formats milliseconds, more precisely if they are few; a dash if unknown. */
+/** Formats a duration in milliseconds; a dash if unknown. */
 export function formatMs(ms: number | null | undefined): string {
   return ms === null || ms === undefined ? UNKNOWN : milliseconds(ms);
 }
@@ -20,23 +16,25 @@ export function formatCount(count: number | null): string {
 }
 
 /** Formats an average, such as bytes per message; a dash if unknown. */
-export function formatEach(total: number | null, among: number | null): string {
-  if (total === null || among === null || among === 0) return UNKNOWN;
-  const each = total / among;
-  if (each === 0) return "0";
-  if (each < 1) return each.toPrecision(2);
-  return each < 100 ? each.toFixed(1) : grouped(Math.round(each));
+export function formatEach(total: number | null, count: number | null): string {
+  if (total === null || count === null || count === 0) return UNKNOWN;
+  const average = total / count;
+  if (average === 0) return "0";
+  if (average < 1) return average.toPrecision(2);
+  return average < 100 ? average.toFixed(1) : grouped(Math.round(average));
 }
 
-/** `1 round`, `2 rounds`. */
-export function counted(count: number, one: string, many = `${one}s`): string {
-  return `${grouped(count)} ${count === 1 ? one : many}`;
+/** Formats a count with its noun: `1 round`, `2 rounds`. */
+export function counted(count: number, singular: string, plural = `${singular}s`): string {
+  return `${grouped(count)} ${count === 1 ? singular : plural}`;
 }
 
-/** `3 processes, 20 messages each`: who multicasts how much.
+/**
+ * Describes the size of a run, such as `3 processes, 20 messages each`.
  *
- * @param processes Null if it isn't known how many there will be.
- * @param senders How many of them multicast, counted from the first; null for all. */
+ * @param processes Null if not known yet.
+ * @param senders How many of them multicast, counted from the first; null for all.
+ */
 export function describeSize(
   processes: number | null,
   messagesEach: number,
@@ -51,12 +49,11 @@ export function describeSize(
     : `${messages} from each of the first ${senders}`;
 }
 
-/** Capitalises the first letter. */
 export function capital(text: string): string {
   return text.slice(0, 1).toUpperCase() + text.slice(1);
 }
 
-/** Formats a share as a percentage with three significant digits, and never with an exponent. */
+/** Formats a fraction as a percentage with three significant digits and no exponent. */
 export function formatShare(share: number): string {
   const percent = 100 * share;
   if (percent === 0) return "0 %";
@@ -65,17 +62,17 @@ export function formatShare(share: number): string {
   return `${text.includes(".") ? text.replace(/\.?0+$/, "") : text} %`;
 }
 
-/** Formats a time since the beginning of the run in seconds, as on the axes. */
+/** Formats a time since the start of the run in seconds, as on the axes. */
 export function formatAt(ms: number): string {
   return `${(ms / 1000).toFixed(ms >= 1000 ? 3 : 4)} s`;
 }
 
-/** The same; a dash for a time that never came. */
+/** Like `formatAt`, but returns a dash for null. */
 export function formatMaybe(ms: number | null): string {
   return ms === null ? "–" : formatAt(ms);
 }
 
-/** Formats a duration, with as many digits as a reader needs. */
+/** Formats a duration with about three significant digits. */
 export function formatSpan(ms: number): string {
   if (ms === 0) return "0 ms";
   if (ms >= 10_000) return `${(ms / 1000).toFixed(1)} s`;
@@ -83,14 +80,16 @@ export function formatSpan(ms: number): string {
   return `${ms.toFixed(ms < 10 ? 2 : ms < 100 ? 1 : 0)} ms`;
 }
 
-/** What each process is called in the names of messages: 0 in 0:3. */
+/** Returns the sender part of message names (the 0 in 0:3) for each process. */
 export function senderNames(processes: readonly Pick<ReportedProcess, "logName">[]): string[] {
   return processes.map(({ logName }, process) => logName ?? `${process}`);
 }
 
-/** A label for each process: "p0", "p1" and so on or, if processes have other names, the name with
- * the number, as in "berlin (0)": that explains why 0:3 is Berlin's message. One that was started
- * again is "p2 again (5)". */
+/**
+ * Returns a label for each process: "p0", "p1" and so on. If processes have other names, the label
+ * includes the number, as in "berlin (0)", which explains why 0:3 is Berlin's message. A restarted
+ * process is "p2 again (5)".
+ */
 export function processLabels(
   processes: readonly Pick<ReportedProcess, "name" | "logName" | "formerly">[],
 ): string[] {
@@ -108,26 +107,28 @@ export function processLabels(
   };
   return processes.map(({ formerly }, i) => {
     if (formerly === undefined) return labelOf(i);
-    const first = firstOf(processes, i);
+    const first = firstIncarnation(processes, i);
     return `${isPlain ? labelOf(first) : processes[first]!.name} again (${senders[i]})`;
   });
 }
 
-/** All processes, each that was started again after its former ones. */
+/**
+ * Returns the processes in lane order, with each restarted process after its earlier incarnations.
+ */
 export function laneOrder(
   processes: readonly Pick<ReportedProcess, "name" | "formerly">[],
 ): number[] {
-  const first = processes.map((_, process) => firstOf(processes, process));
-  return [...processes.keys()].sort((one, other) => first[one]! - first[other]! || one - other);
+  const first = processes.map((_, process) => firstIncarnation(processes, process));
+  return [...processes.keys()].sort((a, b) => first[a]! - first[b]! || a - b);
 }
 
-/** Which process it had been at first. */
-function firstOf(
+/** Returns the number of a process's first incarnation. */
+function firstIncarnation(
   processes: readonly Pick<ReportedProcess, "name" | "formerly">[],
   process: number,
 ): number {
   let first = process;
-  // Later processes have higher numbers, whatever a file says.
+  // Later incarnations must have higher numbers, so a malformed file can't cause an endless loop.
   for (let next = processes[first]?.formerly; next !== undefined && next < first;) {
     first = next;
     next = processes[first]?.formerly;
@@ -135,7 +136,7 @@ function firstOf(
   return first;
 }
 
-/** The colour of a process, as a CSS variable. */
+/** Returns the colour of a process, as a CSS variable. */
 export function processColor(process: number): string {
   return `var(--s${process % 8})`;
 }

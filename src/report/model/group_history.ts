@@ -1,20 +1,15 @@
-/**
- * Who was in the group when: the views of a run, linked to its events.
- *
- * @module
- */
+/** The membership of the group over time: the views of a run, linked to its events. */
 
 import type { OrderReport, ReportedView, ViewStart } from "../report_data.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 
-/** Lets the order axis show that processes stood still. */
+/** The number of columns that the order axis leaves free to show a stall. */
 export const STANDSTILL_STEPS = 3;
 
-/** The beginning of a view at a process. */
+/** The installation of a view at one process. */
 export interface LinkedStart extends ViewStart {
   readonly view: ReportedView;
-  /** The process's last event before it, and its first one after it; {@linkcode NONE} if there is
-   * none. */
+  /** The process's events just before and just after the installation, or {@linkcode NONE}. */
   readonly before: number;
   readonly after: number;
 }
@@ -23,16 +18,18 @@ export interface LinkedStart extends ViewStart {
 export interface LinkedView {
   readonly view: ReportedView;
   readonly starts: readonly LinkedStart[];
-  /** The first event after its members began to stand still; {@linkcode NONE} if there is none, and for
-   * the first view. */
+  /**
+   * The first event after the members started to stall; {@linkcode NONE} if there is none, and for
+   * the first view.
+   */
   readonly pause: number;
 }
 
-/** The views of a run whose members changed. */
+/** The views of a run whose membership changed. */
 export class GroupHistory {
-  /** Those that began during these events or before, in order. */
+  /** The views installed before or during these events, in order. */
   readonly views: readonly LinkedView[];
-  /** By event: 1 for a delivery that came with the group's state. */
+  /** By event: 1 for a delivery that was received by state transfer. */
   readonly isRestored: Uint8Array;
   readonly #index: EventIndex;
   readonly #startsOf: readonly (readonly LinkedStart[])[];
@@ -41,7 +38,7 @@ export class GroupHistory {
     this.#index = index;
     const first = log?.first ?? 0;
     const end = first + index.length;
-    // Later views are in no picture of a part of a run.
+    // An excerpt doesn't show views that were installed after it.
     const isLater = ({ starts }: ReportedView) =>
       end < (log?.total ?? end) && starts.every(({ place }) => place >= end);
     this.views = views.filter((view) => !isLater(view)).map((view, i) => ({
@@ -57,7 +54,7 @@ export class GroupHistory {
     this.isRestored = this.#findRestored(all);
   }
 
-  /** How a process came to each of its views, in order. */
+  /** Returns the view installations of a process, in order. */
   startsOf(process: number): readonly LinkedStart[] {
     return this.#startsOf[process] ?? [];
   }
@@ -67,7 +64,7 @@ export class GroupHistory {
     return this.views.at(-1)?.view.members.includes(process) ?? true;
   }
 
-  /** Whether the group went on without a process that didn't end. */
+  /** Whether a process was excluded from a view although it was still running. */
   wasOutside(process: number): boolean {
     const departed = this.views.findIndex(({ view }) =>
       view.left.some((each) => each.process === process)
@@ -75,7 +72,7 @@ export class GroupHistory {
     return departed >= 0 && this.endOf(process) === null;
   }
 
-  /** How a process ended that is no longer in the group; null if it may be back some day. */
+  /** Returns why a process left the group permanently; null if it is a member or might rejoin. */
   endOf(process: number): "crashed" | "left" | null {
     if (this.isIn(process)) return null;
     const departures = this.views.flatMap(({ view }) => view.left);
@@ -83,9 +80,11 @@ export class GroupHistory {
     return why === "ended" ? "crashed" : why === "left" ? "left" : null;
   }
 
-  /** If a message that had come to a process was of no use there from some view on, because nobody
-   * could deliver it any more or because the process had missed that: its first event in that view.
-   * Otherwise {@linkcode NONE}. */
+  /**
+   * Returns the event at which a process discarded a message that had arrived, or {@linkcode NONE}.
+   * That is its first event in a view that excludes the sender, or in which the process itself
+   * rejoined.
+   */
   droppedAt(arrival: number): number {
     const { process } = this.#index.columns;
     const sender = this.#index.senderOf(this.#index.messageOf[arrival]!);
@@ -118,7 +117,7 @@ export class GroupHistory {
   }
 }
 
-/** The first event after a time; {@linkcode NONE} if there is none. */
+/** Returns the first event after a time, or {@linkcode NONE}. */
 function firstAfter({ columns: { at } }: EventIndex, time: number): number {
   return at.findIndex((each) => each > time);
 }

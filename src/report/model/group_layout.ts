@@ -1,8 +1,6 @@
 /**
- * Where a diagram shows the views of a group, the standstills before them, and who was in it. All
- * positions are those of an axis.
- *
- * @module
+ * Lays out a group's views, the stalls before them, and each process's membership. All positions
+ * are axis positions.
  */
 
 import type { ReportedView } from "../report_data.ts";
@@ -11,67 +9,64 @@ import { NONE } from "./event_index.ts";
 import { type LinkedStart, type LinkedView, STANDSTILL_STEPS } from "./group_history.ts";
 import type { Scene } from "./scene.ts";
 
-/** A part of an axis. */
 export interface AxisSpan {
   readonly from: number;
   readonly to: number;
 }
 
-/** A view, from its first beginning at a member to that of the next one. */
+/** A view, from its first installation at any member until that of the next view. */
 export interface ViewBand extends AxisSpan {
   readonly view: ReportedView;
 }
 
-/** How a view began at a process, and where it had stood still for that. */
+/** The installation of a view at a process. The span is the stall that preceded it. */
 export interface ShownStart extends AxisSpan {
   readonly start: LinkedStart;
   readonly at: number;
 }
 
-/** A part of a lane. */
+/** A segment of a lane. */
 export interface LanePart extends AxisSpan {
   /** Whether the process was in the group. */
   readonly isInside: boolean;
 }
 
-/** The end of a lane. */
 export interface LaneEnd {
   readonly at: number;
   readonly why: "crashed" | "left";
 }
 
-/** A process's part in the group. */
+/** One process's membership over time. */
 export interface LaneHistory {
-  /** In order; nothing is known of the process outside of them. */
+  /** In order. Nothing is known about the process outside these segments. */
   readonly parts: readonly LanePart[];
   readonly end: LaneEnd | null;
 }
 
-/** The whole picture. */
 export interface GroupLayout {
   readonly bands: readonly ViewBand[];
-  /** Those of all views but the first. */
+  /** The installations of all views except the first. */
   readonly starts: readonly ShownStart[];
   /** By process. */
   readonly lanes: readonly LaneHistory[];
 }
 
-/** Lays out the views; null if the members never changed. */
+/** Lays out the views. Returns null if the membership never changed. */
 export function layOutGroup(scene: Scene, axis: Axis): GroupLayout | null {
   const { group, index } = scene;
   if (group === null) return null;
   const shown = group.views.map((linked) =>
-    linked.starts.map((start) => placeStart(axis, linked, start))
+    linked.starts.map((start) => layOutStart(axis, linked, start))
   );
-  const begins = group.views.map(({ view }, i) =>
+  const bandStarts = group.views.map(({ view }, i) =>
     i === 0
       ? -Infinity
       : Math.min(...shown[i]!.map(({ at }) => at), view.starts.length === 0 ? axis.end : Infinity)
   );
   const bands = group.views.map(({ view }, i) => ({
     view,
-    from: begins[i]!,
-    to: begins[i + 1] ?? Infinity,
+    from: bandStarts[i]!,
+    to: bandStarts[i + 1] ?? Infinity,
   }));
   return {
     bands,
@@ -83,16 +78,16 @@ export function layOutGroup(scene: Scene, axis: Axis): GroupLayout | null {
   };
 }
 
-function placeStart(axis: Axis, { pause }: LinkedView, start: LinkedStart): ShownStart {
+function layOutStart(axis: Axis, { pause }: LinkedView, start: LinkedStart): ShownStart {
   if (axis.kind === "time") {
     return { start, from: start.since, to: start.at, at: start.at };
   }
   const { places } = axis;
-  // What the last view still delivered comes after the room that the axis leaves, and before `at`.
+  // The old view's last deliveries lie between the gap in the axis and `at`.
   const to = pause === NONE ? axis.placeOf(start.since) : places[pause]! - 0.5;
-  const least = Math.max(to, start.before === NONE ? -Infinity : places[start.before]!);
-  const most = start.after === NONE ? Infinity : places[start.after]! - 0.5;
-  const at = Math.max(least, Math.min(axis.placeOf(start.at), most));
+  const min = Math.max(to, start.before === NONE ? -Infinity : places[start.before]!);
+  const max = start.after === NONE ? Infinity : places[start.after]! - 0.5;
+  const at = Math.max(min, Math.min(axis.placeOf(start.at), max));
   return start.isNew
     ? { start, from: at, to: at, at }
     : { start, from: to - STANDSTILL_STEPS + 1, to, at };
@@ -105,34 +100,34 @@ function laneHistory(
   starts: readonly ShownStart[],
   process: number,
 ): LaneHistory {
-  const own = new Map(
+  const startsByView = new Map(
     starts.filter(({ start }) => start.process === process)
       .map((shown) => [shown.start.view, shown]),
   );
-  const parts: LanePart[] = [];
+  const segments: LanePart[] = [];
   for (const { view, from, to } of bands) {
-    const last = parts.at(-1);
-    const start = own.get(view);
-    // Whoever is let in isn't in before it has the group's state.
-    const isInside = view.members.includes(process) &&
+    const last = segments.at(-1);
+    const start = startsByView.get(view);
+    // A joiner counts as a member only after its state transfer.
+    const isMember = view.members.includes(process) &&
       (start !== undefined || last?.isInside !== false);
-    if (last === undefined && !isInside) continue; // It wasn't there yet.
-    const begin = isInside && from !== -Infinity ? start?.at ?? from : from;
-    if (last !== undefined) parts[parts.length - 1] = { ...last, to: begin };
-    if (last?.isInside === isInside && start?.start.isNew !== true) {
-      parts[parts.length - 1] = { ...last, to };
-    } else parts.push({ from: begin, to, isInside });
+    if (last === undefined && !isMember) continue; // The process hadn't started yet.
+    const segmentStart = isMember && from !== -Infinity ? start?.at ?? from : from;
+    if (last !== undefined) segments[segments.length - 1] = { ...last, to: segmentStart };
+    if (last?.isInside === isMember && start?.start.isNew !== true) {
+      segments[segments.length - 1] = { ...last, to };
+    } else segments.push({ from: segmentStart, to, isInside: isMember });
   }
   const end = laneEnd(scene, axis, process);
-  if (end === null) return { parts, end };
+  if (end === null) return { parts: segments, end };
   return {
-    parts: parts.filter(({ from }) => from < end.at)
-      .map((part) => ({ ...part, to: Math.min(part.to, end.at) })),
+    parts: segments.filter(({ from }) => from < end.at)
+      .map((segment) => ({ ...segment, to: Math.min(segment.to, end.at) })),
     end,
   };
 }
 
-/** Where the process ended, if it did during the run. */
+/** Returns where the process exited, if it did during the run. */
 function laneEnd({ faults, group, index }: Scene, axis: Axis, process: number): LaneEnd | null {
   const crash = faults.find(({ fault }) => fault.kind === "crash" && fault.process === process);
   if (crash !== undefined) return { at: axis.placeOf(crash.from), why: "crashed" };

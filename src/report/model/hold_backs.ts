@@ -1,10 +1,8 @@
 /**
  * Finds the messages that a process held back between their arrival and their delivery.
  *
- * A message that is delivered at once, in the very next step, wasn't held back. A process has its
- * own messages from their multicast on.
- *
- * @module
+ * A message that is delivered in the very next step wasn't held back. A process's own messages
+ * arrive when it multicasts them.
  */
 
 import { DELIVER } from "../event_columns.ts";
@@ -19,8 +17,10 @@ export interface HoldBack {
   readonly from: number;
   /** Its delivery; {@linkcode NONE} if it is missing. */
   readonly to: number;
-  /** If that is missing: the event by which nobody could deliver the message any more;
-   * {@linkcode NONE} if it waited until the end. */
+  /**
+   * For an undelivered message, the event at which it was discarded; {@linkcode NONE} if it waited
+   * until the end.
+   */
   readonly droppedAt: number;
   /** The row of its bar, from 0. Bars in a row never overlap, and there are as few rows as
    * possible. */
@@ -31,13 +31,15 @@ export interface HoldBack {
 export interface HoldBackLane {
   /** In order of arrival. */
   readonly holdBacks: readonly HoldBack[];
-  /** The number of rows: the maximum number of messages that waited at once. */
+  /** The number of rows, which is the maximum number of messages waiting simultaneously. */
   readonly rows: number;
 }
 
-/** Finds the messages that each process held back, in O(E log E) time for E events.
+/**
+ * Finds the messages that each process held back, in O(E log E) time for E events.
  *
- * @param droppedAt Where the wait for a missing delivery ended, by its arrival. */
+ * @param droppedAt Maps the arrival of an undelivered message to the event that discarded it.
+ */
 export function holdBacks(
   index: EventIndex,
   isWanted: (message: number) => boolean = () => true,
@@ -56,18 +58,18 @@ function holdBacksAt(
   droppedAt: (arrival: number) => number,
 ): HoldBackLane {
   const held: HoldBack[] = [];
-  /** By event that ends waits: the rows of their bars. */
-  const rowsOf = new Map<number, number[]>();
+  /** By event: the rows that become free at that event. */
+  const rowsFreedAt = new Map<number, number[]>();
   const free: number[] = [];
   let rows = 0;
   for (const e of index.lane(process)) {
-    for (const row of rowsOf.get(e) ?? []) insertSorted(free, row);
+    for (const row of rowsFreedAt.get(e) ?? []) insertSorted(free, row);
     if (!isWanted(index.messageOf[e]!) || !isHeldBack(index, e)) continue;
     const to = index.deliveryOf[e]!;
     const taken = free.shift() ?? rows++;
     const dropped = to === NONE ? droppedAt(e) : NONE;
     const end = to === NONE ? dropped : to;
-    if (end !== NONE) rowsOf.set(end, [...rowsOf.get(end) ?? [], taken]);
+    if (end !== NONE) rowsFreedAt.set(end, [...rowsFreedAt.get(end) ?? [], taken]);
     held.push({ message: index.messageOf[e]!, from: e, to, droppedAt: dropped, row: taken });
   }
   return { holdBacks: held, rows };
@@ -81,7 +83,10 @@ function isHeldBack(index: EventIndex, event: number): boolean {
   return isWaiting(index, event);
 }
 
-/** Whether it is still waiting at the end: this is its first event here, and no delivery follows. */
+/**
+ * Whether the message is still waiting at the end: this is its first event at the process, and no
+ * delivery follows.
+ */
 function isWaiting(index: EventIndex, event: number): boolean {
   const { process, kind } = index.columns;
   return index.eventsOf(index.messageOf[event]!).every((other) =>
@@ -90,7 +95,7 @@ function isWaiting(index: EventIndex, event: number): boolean {
   );
 }
 
-/** The number of waiting messages after each event of a lane. */
+/** Returns the number of waiting messages after each event of a lane. */
 export function queueLengths(index: EventIndex, process: number, lane: HoldBackLane): Uint32Array {
   const events = index.lane(process);
   const lengths = new Uint32Array(events.length);
@@ -105,8 +110,10 @@ export function queueLengths(index: EventIndex, process: number, lane: HoldBackL
   return lengths;
 }
 
-/** The position at which a process stopped waiting for messages that it never delivered: its crash,
- * or the end of the run. */
+/**
+ * Returns the position at which a process stopped waiting for undelivered messages: its crash, or
+ * the end of the run.
+ */
 export function endOfWait(
   axis: Axis,
   faults: readonly Pick<FaultBand, "fault" | "from">[],

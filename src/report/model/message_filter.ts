@@ -5,14 +5,13 @@
  * @module
  */
 
-/** Some messages of one sender. */
+/** A range of one sender's messages. */
 interface MessageRange {
   readonly sender: number;
   readonly first: number;
   readonly last: number;
 }
 
-/** Some messages. */
 export class MessageFilter {
   /** The text of the filter; empty for all messages. */
   readonly text: string;
@@ -23,7 +22,6 @@ export class MessageFilter {
     this.#ranges = ranges;
   }
 
-  /** All messages. */
   static readonly ALL: MessageFilter = new MessageFilter("", []);
 
   /**
@@ -38,16 +36,16 @@ export class MessageFilter {
     names: readonly string[],
     exists: (sender: number, first: number, last: number) => boolean = () => true,
   ): MessageFilter {
-    const words = text.split(/[\s,;]+/).filter((word) => word !== "");
-    const ranges = words.map((word) => {
-      const range = parseRange(word, names);
+    const terms = text.split(/[\s,;]+/).filter((term) => term !== "");
+    const ranges = terms.map((term) => {
+      const range = parseRange(term, names);
       if (exists(range.sender, range.first, range.last)) return range;
-      throw new RangeError(`There is no message ${word} here`);
+      throw new RangeError(`There is no message ${term} here`);
     });
-    return new MessageFilter(words.join(", "), ranges);
+    return new MessageFilter(terms.join(", "), ranges);
   }
 
-  /** A filter for the given messages. */
+  /** Creates a filter for exactly the given messages. */
   static of(
     messages: readonly { readonly sender: number; readonly seq: number }[],
     nameOf: (sender: number) => string,
@@ -58,18 +56,16 @@ export class MessageFilter {
       if (range?.sender === sender && range.last === seq - 1) range.last = seq;
       else ranges.push({ sender, first: seq, last: seq });
     }
-    const words = ranges.map(({ sender, first, last }) =>
+    const terms = ranges.map(({ sender, first, last }) =>
       `${nameOf(sender)}:${first}${first === last ? "" : `-${last}`}`
     );
-    return new MessageFilter(words.join(", "), ranges);
+    return new MessageFilter(terms.join(", "), ranges);
   }
 
-  /** Whether all messages are shown. */
   get isAll(): boolean {
     return this.#ranges.length === 0;
   }
 
-  /** Whether a message is shown. */
   has(sender: number, seq: number): boolean {
     return this.isAll ||
       this.#ranges.some((range) =>
@@ -79,35 +75,35 @@ export class MessageFilter {
 }
 
 function bySenderAndSeq(
-  one: { readonly sender: number; readonly seq: number },
-  other: typeof one,
+  a: { readonly sender: number; readonly seq: number },
+  b: typeof a,
 ): number {
-  return one.sender - other.sender || one.seq - other.seq;
+  return a.sender - b.sender || a.seq - b.seq;
 }
 
-function parseRange(word: string, names: readonly string[]): MessageRange {
-  const colon = word.lastIndexOf(":");
-  const whole = findSender(word, names);
+function parseRange(term: string, names: readonly string[]): MessageRange {
+  const colon = term.lastIndexOf(":");
+  const whole = findSender(term, names);
   if (whole >= 0) return { sender: whole, first: 0, last: Infinity };
-  if (colon < 0) throw new RangeError(`There is no process ${word}`);
-  const sender = findSender(word.slice(0, colon), names);
+  if (colon < 0) throw new RangeError(`There is no process ${term}`);
+  const sender = findSender(term.slice(0, colon), names);
   if (sender < 0 && colon > 0) {
-    throw new RangeError(`There is no process ${word.slice(0, colon)}`);
+    throw new RangeError(`There is no process ${term.slice(0, colon)}`);
   }
-  const match = /^(\d+)(?:-(\d+))?$/.exec(word.slice(colon + 1));
+  const match = /^(\d+)(?:-(\d+))?$/.exec(term.slice(colon + 1));
   if (match === null || sender < 0) {
-    throw new RangeError(`${word} is not a message: write 2:17, 2:10-20 or 2`);
+    throw new RangeError(`${term} is not a message: write 2:17, 2:10-20 or 2`);
   }
   const first = Number(match[1]);
   const last = match[2] === undefined ? first : Number(match[2]);
-  if (last < first) throw new RangeError(`${word} ends before it begins`);
+  if (last < first) throw new RangeError(`${term} ends before it begins`);
   return { sender, first, last };
 }
 
-function findSender(word: string, names: readonly string[]): number {
-  const named = names.indexOf(word);
+function findSender(term: string, names: readonly string[]): number {
+  const named = names.indexOf(term);
   if (named >= 0) return named;
-  const number = /^p?(\d+)$/.exec(word)?.[1];
+  const number = /^p?(\d+)$/.exec(term)?.[1];
   if (number === undefined) return -1;
   const numbered = names.indexOf(number);
   return numbered >= 0 ? numbered : Number(number) < names.length ? Number(number) : -1;

@@ -1,8 +1,4 @@
-/**
- * The data from which a diagram is drawn, whichever part of it is visible.
- *
- * @module
- */
+/** The data from which a diagram is drawn, independent of the viewport. */
 
 import type { EventColumns } from "../event_columns.ts";
 import { isAboutGroup, isDemanded } from "../judged_properties.ts";
@@ -22,13 +18,13 @@ export interface Scene extends Speaker {
   readonly axes: Readonly<Record<AxisKind, Axis | null>>;
   /** The events that are shown, in order. */
   readonly shown: Int32Array;
-  /** Whether the diagram opens with what befell the group, unless a promise was broken. */
+  /** Whether the diagram opens at a membership change, unless a promised property was violated. */
   readonly isOfGroup: boolean;
-  /** The violation at which the diagram opens; null for the beginning. */
+  /** The violation at which the diagram opens; null to open at the start. */
   readonly opening: SeenViolation | null;
   readonly violations: readonly SeenViolation[];
   readonly flights: readonly FlightLine[];
-  /** By event: 1 if the flights show how its message arrived. */
+  /** By event: 1 if the network trace shows how its message arrived. */
   readonly isTraced: Uint8Array;
   /** The messages in transit, for a run in progress. */
   readonly underway: readonly MessageUnderway[];
@@ -37,7 +33,6 @@ export interface Scene extends Speaker {
   readonly healedAt: number | null;
 }
 
-/** Prepares a run. */
 export function makeScene(report: OrderReport, events: EventColumns): Scene {
   const { log, trace, verdicts, processes } = report;
   const index = new EventIndex(
@@ -51,11 +46,11 @@ export function makeScene(report: OrderReport, events: EventColumns): Scene {
   const time = timeAxis(index);
   const sharesClock = report.event.latencyOf === "last-delivery" && time !== null &&
     clocksAgree(index);
-  const extent = extentOf(report, index);
+  const extent = runExtent(report, index);
   const flights = trace === null ? [] : flightLines(index, trace, startAt, extent === "part");
   const group = report.views === undefined ? null : new GroupHistory(index, report.views, log);
-  const isSeen = (event: number) => group === null || group.isRestored[event] === 0;
-  const isOfGroup = isAboutGroup(report);
+  const isVisible = (event: number) => group === null || group.isRestored[event] === 0;
+  const opensAtViewChange = isAboutGroup(report);
   return {
     report,
     index,
@@ -63,10 +58,10 @@ export function makeScene(report: OrderReport, events: EventColumns): Scene {
     sharesClock,
     extent,
     unlogged: UNLOGGED.get(report.event.order) ?? null,
-    axes: { order: orderAxis(index, isSeen, roomForChanges(group)), time },
-    shown: Int32Array.from(events.kind, (_, event) => event).filter(isSeen),
-    isOfGroup,
-    opening: firstViolation(index, isOfGroup ? verdicts.filter(isDemanded) : verdicts),
+    axes: { order: orderAxis(index, isVisible, stallGaps(group)), time },
+    shown: Int32Array.from(events.kind, (_, event) => event).filter(isVisible),
+    isOfGroup: opensAtViewChange,
+    opening: firstViolation(index, opensAtViewChange ? verdicts.filter(isDemanded) : verdicts),
     violations: seenViolations(index, verdicts),
     flights,
     isTraced: findTraced(index, flights),
@@ -82,65 +77,69 @@ export function makeScene(report: OrderReport, events: EventColumns): Scene {
   };
 }
 
-/** The same run with only some events shown. */
+/** Returns a scene of the same run that shows only some events. */
 export function narrowed(scene: Scene, isShown: (event: number) => boolean): Scene {
   const { index, axes, group } = scene;
-  const isSeen = (event: number) => isShown(event) && (group?.isRestored[event] ?? 0) === 0;
-  const shown = Int32Array.from(index.columns.kind, (_, event) => event).filter(isSeen);
+  const isVisible = (event: number) => isShown(event) && (group?.isRestored[event] ?? 0) === 0;
+  const shown = Int32Array.from(index.columns.kind, (_, event) => event).filter(isVisible);
   if (shown.length === index.length && scene.shown.length === index.length) return scene;
-  const order = orderAxis(index, isSeen, roomForChanges(group));
+  const order = orderAxis(index, isVisible, stallGaps(group));
   return { ...scene, shown, axes: { ...axes, order } };
 }
 
-function roomForChanges(group: GroupHistory | null): ReadonlyMap<number, number> {
+function stallGaps(group: GroupHistory | null): ReadonlyMap<number, number> {
   const pauses = group?.views.map(({ pause }) => pause) ?? [];
   return new Map(pauses.filter((event) => event !== NONE).map((e) => [e, STANDSTILL_STEPS]));
 }
 
-/** What deliveries depend on besides messages, by order. (A vector clock travels ahead of its
- * message.) */
+/**
+ * The other causes of deliveries in each order, which logs don't record. A vector clock travels
+ * ahead of its message.
+ */
 const UNLOGGED: ReadonlyMap<string, string> = new Map([
   ["lamport", "the acknowledgements and clocks"],
   ["sequencer", "the sequencer's numbers"],
 ]);
 
-function extentOf({ log, event }: OrderReport, index: EventIndex): RunExtent {
+function runExtent({ log, event }: OrderReport, index: EventIndex): RunExtent {
   if (log !== null && index.length < log.total) return "part";
-  // In a run with logs, messages are counted at the end.
+  // A run with logs gets its message count only when it finishes.
   return log !== null && event.messages === null ? "growing" : "whole";
 }
 
 function findTraced(index: EventIndex, flights: readonly FlightLine[]): Uint8Array {
-  const told = new Set(flights.map(({ message, flight }) => message * index.processes + flight.to));
+  const traced = new Set(
+    flights.map(({ message, flight }) => message * index.processes + flight.to),
+  );
   const { process } = index.columns;
   return Uint8Array.from(
     index.messageOf,
-    (message, e) => told.has(message * index.processes + process[e]!) ? 1 : 0,
+    (message, e) => traced.has(message * index.processes + process[e]!) ? 1 : 0,
   );
 }
 
 /** A message that a process hasn't received yet. */
 export interface MessageUnderway {
-  /** Its multicast. */
+  /** The multicast event. */
   readonly from: number;
-  /** The process. */
+  /** The receiving process. */
   readonly to: number;
 }
 
-/** Finds them, for the processes that report all of their events. */
+/** Finds the messages in transit to the processes that report all of their events. */
 export function messagesUnderway(
   index: EventIndex,
-  tellsAll: (process: number) => boolean,
+  reportsAll: (process: number) => boolean,
 ): MessageUnderway[] {
   const { columns: { process }, processes, messages } = index;
-  const listeners = Array.from({ length: processes }, (_, each) => each).filter(tellsAll);
+  const receivers = Array.from({ length: processes }, (_, each) => each).filter(reportsAll);
   const latest = new Int32Array(processes).fill(NONE);
-  const underway: MessageUnderway[] = [];
+  const inTransit: MessageUnderway[] = [];
   for (let message = 0; message < messages; message++) {
     const from = index.multicastOf(message);
     if (from === NONE) continue;
     for (const event of index.eventsOf(message)) latest[process[event]!] = message;
-    for (const to of listeners) if (latest[to] !== message) underway.push({ from, to });
+    for (const to of receivers) if (latest[to] !== message) inTransit.push({ from, to });
   }
-  return underway;
+  return inTransit;
 }

@@ -1,14 +1,12 @@
 /**
- * A shape for each process, so that pictures without lanes tell processes apart by more than their
- * colours. No DOM here.
- *
- * @module
+ * A shape for each process, so that charts without lanes don't rely on colour alone. Doesn't use
+ * the DOM.
  */
 
 /** A point of an outline; the shape is about as large as a circle with radius 1. */
 export type OutlinePoint = readonly [x: number, y: number];
 
-/** The shapes, in the order of the processes; then they start again. */
+/** The shapes in process order. They repeat if there are more processes. */
 const SHAPES: readonly (readonly OutlinePoint[])[] = [
   polygon(24, () => 1),
   polygon(4, () => 1.25, 0.5),
@@ -20,12 +18,14 @@ const SHAPES: readonly (readonly OutlinePoint[])[] = [
   cross(Math.PI / 4),
 ];
 
-/** The outline of a process's shape. */
+/** Returns the outline of a process's shape. */
 export function shapeOf(process: number): readonly OutlinePoint[] {
   return SHAPES[process % SHAPES.length]!;
 }
 
-/** Corners on circles around the middle, clockwise; `turn` is a share of the angle between two. */
+/**
+ * Returns the corners in clockwise order. `turn` is a fraction of the angle between two corners.
+ */
 function polygon(
   corners: number,
   radiusOf: (corner: number) => number,
@@ -38,13 +38,13 @@ function polygon(
 }
 
 function cross(angle: number): OutlinePoint[] {
-const long = 1.35;
-const short = 0.42;
+  const long = 1.35;
+  const short = 0.42;
   const arm: readonly OutlinePoint[] = [[-short, -long], [short, -long], [short, -short]];
   return [0, 1, 2, 3].flatMap((quarter) => {
     const turn = angle + quarter * Math.PI / 2;
-const sin = Math.sin(turn);
-const cos = Math.cos(turn);
+    const sin = Math.sin(turn);
+    const cos = Math.cos(turn);
     return arm.map(([x, y]): OutlinePoint => [x * cos - y * sin, x * sin + y * cos]);
   });
 }

@@ -1,8 +1,4 @@
-/**
- * The visible part of a run, and the axis.
- *
- * @module
- */
+/** The visible part of a run, and the choice of axis. */
 
 import { type Axis, type AxisKind, firstAbove } from "./axis.ts";
 import { NONE } from "./event_index.ts";
@@ -10,24 +6,23 @@ import type { Scene } from "./scene.ts";
 import { moved, revealing, type Viewport, within, zoomed } from "./viewport.ts";
 import { violationsAt } from "./violation_events.ts";
 
-/** The number of events shown initially, if there is room, and the room for one in pixels. */
-const EVENTS_AT_FIRST = 300;
+/** The number of events shown initially if they fit, and the width of one in pixels. */
+const INITIAL_EVENTS = 300;
 const EVENT_PX = 3.4;
-/** The minimum number, on the narrowest screen. */
-const EVENTS_AT_LEAST = 40;
+/** The minimum number of events shown initially, on the narrowest screen. */
+const INITIAL_EVENTS_MIN = 40;
 /** The minimum width of the window, in steps and in milliseconds. */
-const LEAST_SPAN: Readonly<Record<AxisKind, number>> = { order: 8, time: 0.5 };
-/** The margin at both ends, as a share of the initial window. */
+const SPAN_MIN: Readonly<Record<AxisKind, number>> = { order: 8, time: 0.5 };
+/** The margin at both ends, as a fraction of the initial window. */
 const PADDING = 0.015;
-/** The margin on both sides of the events that violate a property together. */
-const BESIDE = 0.08;
-/** The minimum distance between events of one process that violate a property together, so that
- * both can be seen. */
+/** The margin on both sides of a violation's events, as a fraction of the window. */
+const VIOLATION_MARGIN = 0.08;
+/** The minimum distance between a violation's events on one lane, so that both are visible. */
 const APART_PX = 12;
 /** A window this many times wider than the initial one is narrowed to reveal an event. */
-const WIDE = 4;
+const WIDE_FACTOR = 4;
 
-/** The window. All positions refer to its axis. */
+/** All positions refer to the window's current axis. */
 export class TimeWindow {
   #scene: Scene;
   #kind: AxisKind;
@@ -48,7 +43,6 @@ export class TimeWindow {
     this.#widen(opening);
   }
 
-  /** The current axis. */
   get axis(): Axis {
     return this.#scene.axes[this.#kind] ?? this.#scene.axes.order!;
   }
@@ -58,13 +52,14 @@ export class TimeWindow {
     return this.#whole;
   }
 
-  /** The visible part. */
   get viewport(): Viewport {
     return this.#viewport;
   }
 
-  /** Continues with a later scene of the same run. A window that shows the newest events follows
-   * them; any other stays. */
+  /**
+   * Switches to a later scene of the same run. A window that shows the newest events follows them;
+   * otherwise it doesn't move.
+   */
   grow(scene: Scene): void {
     const { start, end } = this.#viewport;
     const follows = end >= this.#whole.end;
@@ -78,7 +73,7 @@ export class TimeWindow {
     else this.look({ start, end });
   }
 
-  /** Continues with the same run after other events are shown, in about the same place. */
+  /** Switches to a differently filtered scene of the same run, staying at about the same events. */
   narrow(scene: Scene): void {
     const middle = (this.edge("first") + this.edge("last")) >> 1;
     this.#scene = scene;
@@ -92,18 +87,18 @@ export class TimeWindow {
    * (unless it is -1). */
   chooseAxis(kind: AxisKind, event: number): void {
     if (this.#scene.axes[kind] === null || kind === this.#kind) return;
-const first = this.edge("first");
-const last = this.edge("last");
+    const first = this.edge("first");
+    const last = this.edge("last");
     this.#kind = kind;
     this.#measure();
-    this.#viewport = this.#from(first, last);
+    this.#viewport = this.#between(first, last);
     if (event !== NONE) this.look(revealing(this.#viewport, this.axis.places[event]!));
   }
 
   /** Moves the window, within the limits of the run. */
   look(viewport: Viewport): void {
     this.#showsAll = false;
-    this.#viewport = within(this.#whole, viewport, LEAST_SPAN[this.#kind]);
+    this.#viewport = within(this.#whole, viewport, SPAN_MIN[this.#kind]);
   }
 
   /** Shows the whole run, and keeps doing so as it grows. */
@@ -112,29 +107,31 @@ const last = this.edge("last");
     this.#showsAll = true;
   }
 
-  /** The first or last visible event; if there is none, that of the run. */
+  /** Returns the first or last visible event, or that of the whole run if none is visible. */
   edge(end: "first" | "last"): number {
     const { places } = this.axis;
     const { start, end: last } = this.#viewport;
-    const isInside = (place: number) => place >= start && place <= last;
+    const isInside = (position: number) => position >= start && position <= last;
     const event = end === "first" ? places.findIndex(isInside) : places.findLastIndex(isInside);
     return event >= 0 ? event : end === "first" ? 0 : places.length - 1;
   }
 
-  /** Moves by a share of the window's width, to the left if negative. */
-  pan(share: number): void {
-    this.look(moved(this.#viewport, share));
+  /** Moves by a fraction of the window's width, to the left if negative. */
+  pan(fraction: number): void {
+    this.look(moved(this.#viewport, fraction));
   }
 
-  /** Shows `factor` times as much, keeping the position at `share` of the width in place. Returns
-   * whether anything changed. */
-  zoom(factor: number, share: number): boolean {
+  /**
+   * Shows `factor` times as much, keeping the point at `fraction` of the width fixed. Returns
+   * whether anything changed.
+   */
+  zoom(factor: number, fraction: number): boolean {
     const { start, end } = this.#viewport;
-    this.look(zoomed(this.#viewport, factor, start + (end - start) * share));
+    this.look(zoomed(this.#viewport, factor, start + (end - start) * fraction));
     return this.#viewport.end - this.#viewport.start !== end - start;
   }
 
-  /** Goes to the beginning or to the end of the run. */
+  /** Moves to the start or the end of the run. */
   goTo(end: "first" | "last"): void {
     const span = this.#viewport.end - this.#viewport.start;
     const { start: first, end: last } = this.#whole;
@@ -144,53 +141,56 @@ const last = this.edge("last");
   }
 
   /** Centres the window on a position. */
-  centre(place: number): void {
+  centre(position: number): void {
     const { start, end } = this.#viewport;
-    this.pan((place - (start + end) / 2) / (end - start));
+    this.pan((position - (start + end) / 2) / (end - start));
   }
 
-  /** Moves to an event, and zooms in if necessary to tell it from others. */
+  /** Moves to an event, and zooms in if necessary to distinguish it from others. */
   reveal(event: number): void {
     const near = this.#around(event);
     const { start, end } = this.#viewport;
-    const isWide = end - start > WIDE * (near.end - near.start);
+    const isWide = end - start > WIDE_FACTOR * (near.end - near.start);
     this.look(isWide ? near : revealing(this.#viewport, this.axis.places[event]!));
   }
 
-  /** The same for a violation, with all events that violate the property together. If some of them
-   * are in the same place in real time, switches to the order axis. */
+  /**
+   * Like `reveal`, but for all events of a violation. If some of them coincide in real time,
+   * switches to the order axis.
+   */
   revealViolation(event: number): void {
     this.reveal(event);
     this.#widen(event);
-    if (this.#kind === "order" || !this.#isMerged(event)) return;
+    if (this.#kind === "order" || !this.#hasOverlap(event)) return;
     this.chooseAxis("order", event);
     this.#widen(event);
   }
 
-  /** The position of an event as a share of the window's width; outside of 0 to 1 if it isn't
-   * visible. */
+  /**
+   * Returns an event's position as a fraction of the window's width; outside 0 to 1 if it isn't
+   * visible.
+   */
   shareOf(event: number): number {
     const { start, end } = this.#viewport;
     return (this.axis.places[event]! - start) / (end - start);
   }
 
-  /** Widens the window until it contains all events that violate a property together with this one. */
+  /** Widens the window until it contains all events of the violations at this event. */
   #widen(event: number): void {
     const places = violationsAt(this.#scene.violations, event).flat()
       .map((each) => this.axis.places[each]!);
     const { start, end } = this.#viewport;
-    const margin = BESIDE * (end - start);
-const first = Math.min(...places) - margin;
-const last = Math.max(...places) + margin;
+    const margin = VIOLATION_MARGIN * (end - start);
+    const first = Math.min(...places) - margin;
+    const last = Math.max(...places) + margin;
     if (first >= start && last <= end) return;
     const span = Math.max(end - start, last - first);
     const middle = (first + last) / 2;
-    this.#viewport = this.#within({ start: middle - span / 2, end: middle + span / 2 });
+    this.#viewport = this.#clamp({ start: middle - span / 2, end: middle + span / 2 });
   }
 
-  /** Whether an event violates a property together with others, and two of them are in the same
-   * place. */
-  #isMerged(event: number): boolean {
+  /** Whether two events of a violation at this event are too close to distinguish. */
+  #hasOverlap(event: number): boolean {
     const { violations, index: { columns: { process } } } = this.#scene;
     const { start, end } = this.#viewport;
     const apart = APART_PX / this.#width() * (end - start);
@@ -204,37 +204,37 @@ const last = Math.max(...places) + margin;
 
   #measure(): void {
     const { start, end } = this.axis;
-    const least = LEAST_SPAN[this.#kind];
-    const span = Math.max(end - start, least);
-    const share = Math.min(1, EVENTS_AT_FIRST / Math.max(1, this.#scene.shown.length));
-    const room = Math.max(span * share * PADDING, least / 8);
-    this.#whole = { start: start - room, end: start + span + room };
+    const minSpan = SPAN_MIN[this.#kind];
+    const span = Math.max(end - start, minSpan);
+    const fraction = Math.min(1, INITIAL_EVENTS / Math.max(1, this.#scene.shown.length));
+    const padding = Math.max(span * fraction * PADDING, minSpan / 8);
+    this.#whole = { start: start - padding, end: start + span + padding };
   }
 
-  /** A window of the initial size around an event. */
+  /** Returns a window of the initial size around an event. */
   #around(event: number): Viewport {
     const { shown } = this.#scene;
     const { length } = shown;
     if (length === 0) return this.#whole;
-    const room = Math.max(EVENTS_AT_LEAST, Math.round(this.#width() / EVENT_PX));
-    const many = Math.min(EVENTS_AT_FIRST, room);
+    const padding = Math.max(INITIAL_EVENTS_MIN, Math.round(this.#width() / EVENT_PX));
+    const count = Math.min(INITIAL_EVENTS, padding);
     const rank = firstAbove(shown, event) - 1;
-    const first = Math.max(0, Math.min(rank - (many >> 1), length - many));
-    const window = this.#from(shown[first]!, shown[Math.min(length, first + many) - 1]!);
+    const first = Math.max(0, Math.min(rank - (count >> 1), length - count));
+    const window = this.#between(shown[first]!, shown[Math.min(length, first + count) - 1]!);
     if (event === NONE) return window;
-    return this.#within(revealing(window, this.axis.places[event]!));
+    return this.#clamp(revealing(window, this.axis.places[event]!));
   }
 
-  /** A window from one event to another. */
-  #from(first: number, last: number): Viewport {
+  /** Returns a window from one event to another. */
+  #between(first: number, last: number): Viewport {
     const { places } = this.axis;
-    const room = (places[last]! - places[first]!) * PADDING;
-    const start = first === 0 ? this.#whole.start : places[first]! - room;
-    const end = last === places.length - 1 ? this.#whole.end : places[last]! + room;
-    return this.#within({ start, end });
+    const padding = (places[last]! - places[first]!) * PADDING;
+    const start = first === 0 ? this.#whole.start : places[first]! - padding;
+    const end = last === places.length - 1 ? this.#whole.end : places[last]! + padding;
+    return this.#clamp({ start, end });
   }
 
-  #within(viewport: Viewport): Viewport {
-    return within(this.#whole, viewport, LEAST_SPAN[this.#kind]);
+  #clamp(viewport: Viewport): Viewport {
+    return within(this.#whole, viewport, SPAN_MIN[this.#kind]);
   }
 }

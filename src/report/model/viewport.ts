@@ -4,7 +4,7 @@
  * @module
  */
 
-/** The tolerance for rounding errors, as a share of the window. */
+/** The tolerance for rounding errors, as a fraction of the window. */
 const ROUNDING = 1e-9;
 
 /** A range of positions on an axis. */
@@ -13,10 +13,12 @@ export interface Viewport {
   readonly end: number;
 }
 
-/** Moves and resizes a window so that it is within the whole and at least `leastSpan` wide. If it
- * touches an end, it ends exactly there. */
-export function within(whole: Viewport, { start, end }: Viewport, leastSpan: number): Viewport {
-  const span = Math.max(leastSpan, end - start);
+/**
+ * Moves and resizes a window so that it lies within `whole` and is at least `minSpan` wide. A
+ * window that touches an end snaps to it.
+ */
+export function within(whole: Viewport, { start, end }: Viewport, minSpan: number): Viewport {
+  const span = Math.max(minSpan, end - start);
   if (span >= whole.end - whole.start) return { start: whole.start, end: whole.end };
   const first = (start + end - span) / 2;
   const rounding = span * ROUNDING;
@@ -25,22 +27,21 @@ export function within(whole: Viewport, { start, end }: Viewport, leastSpan: num
   return { start: first, end: first + span };
 }
 
-/** A window `factor` times as wide, in which `fixed` stays in place on the screen. */
+/** Returns a window `factor` times as wide, in which `fixed` keeps its screen position. */
 export function zoomed({ start, end }: Viewport, factor: number, fixed: number): Viewport {
   return { start: fixed - (fixed - start) * factor, end: fixed + (end - fixed) * factor };
 }
 
-/** A window moved by a share of its width, to the left if negative. */
-export function moved({ start, end }: Viewport, share: number): Viewport {
-  const distance = (end - start) * share;
+/** Returns a window moved by a fraction of its width, to the left if negative. */
+export function moved({ start, end }: Viewport, fraction: number): Viewport {
+  const distance = (end - start) * fraction;
   return { start: start + distance, end: end + distance };
 }
 
-/** A window of the same width, centred on a position; unchanged if the position is already well
- * within it. */
-export function revealing(viewport: Viewport, place: number): Viewport {
+/** Centres the window on a position, unless the position is already well within it. */
+export function revealing(viewport: Viewport, position: number): Viewport {
   const { start, end } = viewport;
   const margin = (end - start) * 0.1;
-  if (place >= start + margin && place <= end - margin) return viewport;
-  return moved(viewport, (place - (start + end) / 2) / (end - start));
+  if (position >= start + margin && position <= end - margin) return viewport;
+  return moved(viewport, (position - (start + end) / 2) / (end - start));
 }

@@ -9,7 +9,7 @@ import { countsEvents, isDemanded } from "../judged_properties.ts";
 import type { ReportedSighting, ReportedVerdict } from "../report_data.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 
-/** The event of a sighting; {@linkcode NONE} if it is missing. */
+/** Returns the event that a checker pointed to, or {@linkcode NONE} if it is missing. */
 export function eventOfSighting(
   index: EventIndex,
   property: string,
@@ -24,45 +24,51 @@ export function eventOfSighting(
   return `${index.senderOf(m)}:${index.seqOf(m)}` === message ? event : NONE;
 }
 
-/** The first event among a verdict's sightings. A message that was never delivered is represented
- * by its multicast. */
+/**
+ * Returns the first event of a verdict's violation. A message that was never delivered is
+ * represented by its multicast.
+ */
 export function eventOfVerdict(index: EventIndex, verdict: ReportedVerdict): number {
   const { property, sightings } = verdict;
   const delivered = sightings.map((sighting) => eventOfSighting(index, property, sighting));
   return delivered.find((event) => event !== NONE) ?? markedEvents(index, verdict)[0] ?? NONE;
 }
 
-/** The events that violate a property together. Where a delivery is missing, it is the last event of
- * the message at that process or, if it has none, the multicast. */
+/**
+ * Returns the events of a violation. A missing delivery is represented by the message's last event
+ * at that process, or else by its multicast.
+ */
 function markedEvents(index: EventIndex, { property, sightings }: ReportedVerdict): number[] {
   return sightings.map((sighting) => {
     if (sighting.position >= 0) return eventOfSighting(index, property, sighting);
-    const message = messageNamed(index, sighting.message);
+    const message = findMessage(index, sighting.message);
     if (message < 0) return NONE;
     return lastAt(index, message, sighting.process) ?? index.multicastOf(message);
   }).filter((event) => event !== NONE);
 }
 
-/** A violation at one of its events. */
+/** One event of a violation. */
 export interface SeenViolation {
   readonly event: number;
   readonly verdict: ReportedVerdict;
 }
 
-/** The violation at which a diagram opens: the earliest one of a property that the run is judged by
- * or, if there is none, of any property; null for the beginning. */
+/**
+ * Returns the violation at which a diagram opens: the earliest one of a checked property, or else
+ * of any property. Returns null if there is none.
+ */
 export function firstViolation(
   index: EventIndex,
   verdicts: readonly ReportedVerdict[],
 ): SeenViolation | null {
-  const seen = verdicts.filter(({ outcome }) => outcome === "violated")
+  const located = verdicts.filter(({ outcome }) => outcome === "violated")
     .map((verdict) => ({ event: eventOfVerdict(index, verdict), verdict }))
     .filter(({ event }) => event !== NONE)
     .sort((a, b) => a.event - b.event);
-  return seen.find(({ verdict }) => isDemanded(verdict)) ?? seen[0] ?? null;
+  return located.find(({ verdict }) => isDemanded(verdict)) ?? located[0] ?? null;
 }
 
-/** All events that violate a property. */
+/** Returns the events of all violations. */
 export function seenViolations(
   index: EventIndex,
   verdicts: readonly ReportedVerdict[],
@@ -72,16 +78,18 @@ export function seenViolations(
   );
 }
 
-/** For each violation that an event is part of: the events that violate the property together. */
+/** Returns the events of each violation that includes the given event. */
 export function violationsAt(violations: readonly SeenViolation[], event: number): number[][] {
   return violations.filter((each) => each.event === event).map(({ verdict }) =>
     violations.filter((each) => each.verdict === verdict).map((each) => each.event)
   );
 }
 
-/** Everything that the sentences about an event's violations name: the events that violate the
- * property together, how their messages got there, and what the sender of one message had of the
- * others when it multicast it. */
+/**
+ * Returns all events that the descriptions of an event's violations refer to: the violating events,
+ * the multicasts and arrivals of their messages, and each sender's earlier deliveries of the other
+ * messages.
+ */
 export function namedWith(
   index: EventIndex,
   violations: readonly SeenViolation[],
@@ -90,17 +98,16 @@ export function namedWith(
   const marked = violationsAt(violations, event).flat();
   const messages = [...new Set(marked.map((each) => index.messageOf[each]!))];
   const multicasts = messages.map((message) => index.multicastOf(message));
-  const known = multicasts.flatMap((multicast) =>
+  const earlierDeliveries = multicasts.flatMap((multicast) =>
     messages.map((message) => deliveryBefore(index, message, multicast))
   );
-  const arrivals = [...marked, ...known].map((each) => index.arrivalOf[each] ?? NONE);
-  const named = new Set([...marked, ...multicasts, ...known, ...arrivals]);
-  named.delete(NONE);
-  return named;
+  const arrivals = [...marked, ...earlierDeliveries].map((each) => index.arrivalOf[each] ?? NONE);
+  const related = new Set([...marked, ...multicasts, ...earlierDeliveries, ...arrivals]);
+  related.delete(NONE);
+  return related;
 }
 
-/** The delivery of a message before a multicast, by the process that multicasts; {@linkcode NONE} if
- * there is none. */
+/** Returns the sender's delivery of a message before a multicast, or {@linkcode NONE}. */
 function deliveryBefore(index: EventIndex, message: number, multicast: number): number {
   if (multicast === NONE) return NONE;
   const { kind, process } = index.columns;
@@ -113,8 +120,8 @@ function lastAt(index: EventIndex, message: number, process: number): number | u
   return index.eventsOf(message).findLast((event) => index.columns.process[event] === process);
 }
 
-/** The number of a message such as "2:17"; -1 if it has no events. */
-function messageNamed(index: EventIndex, name: string): number {
+/** Returns the number of a message named like "2:17", or -1 if it has no events. */
+function findMessage(index: EventIndex, name: string): number {
   const [sender, seq] = name.split(":").map(Number);
   return index.find(sender ?? NaN, seq ?? NaN);
 }

@@ -4,8 +4,10 @@
  * @module
  */
 
-/** An attribute's value: `true` sets one without a value, `false` and `null` leave it out, and a
- * function listens to the event named after `on`. */
+/**
+ * An attribute's value. `true` sets an attribute without a value, `false` and `null` omit it, and a
+ * function is added as a listener for the event named after `on`.
+ */
 export type AttributeValue = string | number | boolean | null | ((event: Event) => void);
 
 /** A child of an element; null adds nothing. */
@@ -31,7 +33,6 @@ function setAttribute(element: HTMLElement, name: string, value: AttributeValue)
 
 const SVG = "http://www.w3.org/2000/svg";
 
-/** Creates an SVG element. */
 export function svgElement(
   tag: string,
   attributes: Readonly<Record<string, string | number | boolean>>,
@@ -51,7 +52,7 @@ export function sectionElement(
   return h("section", { id, "aria-labelledby": headline.id }, headline, ...children);
 }
 
-/** The maximum number of pixels; larger canvases are less sharp. */
+/** The maximum number of pixels in a canvas. Larger canvases get a lower resolution. */
 const PIXELS_MAX = 12e6;
 
 /** Resizes and clears a canvas. Returns a context that paints in CSS pixels; null if the browser

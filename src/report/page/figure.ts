@@ -1,38 +1,37 @@
-/**
- * A plot that is redrawn when its width changes, with a table of the same data.
- *
- * @module
- */
+/** A chart that is redrawn when its width changes, with a table of the same data. */
 
 import type { Plot } from "@observablehq/plot";
 import { h, svgElement } from "./elements.ts";
 
-/** A moment in a plot. */
-interface Present {
+/** The stepper's position in a chart. */
+interface ChartCursor {
   /** In the units of the plot's horizontal axis. */
   readonly x: number;
-  /** The lanes concerned, if the plot has lanes. */
+  /** The lanes involved, if the chart has lanes. */
   readonly lanes?: readonly number[];
 }
 
 const RING_PX = 8;
 
-/** Moves the mark. Plots that weren't made by Observable Plot have none. */
-function markPresent(plot: Element, present: Present | null): void {
+/**
+ * Draws the cursor: a line with a triangle on top, and a ring in each lane involved. Only charts
+ * from Observable Plot have the necessary scales.
+ */
+function drawCursor(plot: Element, cursor: ChartCursor | null): void {
   plot.querySelector(".present")?.remove();
-  if (present === null || !("scale" in plot)) return;
+  if (cursor === null || !("scale" in plot)) return;
   const scaleOf = (name: "x" | "y") => (plot as unknown as Plot).scale(name)!;
   const x = scaleOf("x");
   const y = scaleOf("y");
   const [from, to] = x.domain as [number, number];
-  if (present.x < from || present.x > to) return;
-  const at = x.apply(present.x);
-  const [top, bottom] = [...y.range as [number, number]].sort((one, other) => one - other);
+  if (cursor.x < from || cursor.x > to) return;
+  const at = x.apply(cursor.x);
+  const [top, bottom] = [...y.range as [number, number]].sort((a, b) => a - b);
   const group = svgElement("g", { class: "present", "pointer-events": "none" });
   group.append(
     svgElement("path", { d: `M${at} ${top}V${bottom}`, class: "line" }),
     svgElement("path", { d: `M${at - 6} ${top}h12l-6 9z`, class: "head" }),
-    ...(present.lanes ?? []).map((lane, i) =>
+    ...(cursor.lanes ?? []).map((lane, i) =>
       svgElement("circle", {
         cx: at,
         cy: y.apply(lane + 0.5),
@@ -54,10 +53,9 @@ export const PLOT_STYLE = {
   maxWidth: "none",
 } as const;
 
-/** The parts of a figure. */
 export interface FigureParts {
   readonly title: string;
-  /** Describes the plot to people who can't see it. */
+  /** Describes the chart for screen readers. */
   readonly description: string;
   /** Draws the plot for a width in CSS pixels. */
   readonly draw: (width: number) => Element;
@@ -69,79 +67,79 @@ export interface FigureParts {
   readonly above?: Node | null;
   /** The legend, below the plot. */
   readonly legend?: Node | null;
-  /** Creates a table of the same data when it is first opened. */
+  /** Creates a table of the same data. Called when the user first opens it. */
   readonly table?: (() => HTMLElement) | null;
 }
 
-/** A figure on the page. */
 export interface Figure {
   readonly element: HTMLElement;
   /** Redraws the plot after its data has changed. */
   redraw(): void;
-  /** Marks a moment in the plot, or none. */
-  mark(present: Present | null): void;
+  /** Moves the cursor, or removes it if null. */
+  mark(cursor: ChartCursor | null): void;
 }
 
-/** The default minimum width. */
 const WIDTH_MIN = 280;
 
-/** Creates a figure, which is drawn once it is in the document. */
-export function figure(parts: FigureParts): Figure {
-  const { title, description, draw, widthMin = WIDTH_MIN } = parts;
-  const role = parts.isInteractive ? "group" : "img";
+/** Creates a chart, which is drawn once it is in the document. */
+export function figure(options: FigureParts): Figure {
+  const { title, description, draw, widthMin = WIDTH_MIN } = options;
+  const role = options.isInteractive ? "group" : "img";
   const plot = h("div", { class: "plot scroll", role, "aria-label": `${title}. ${description}` });
   const element = h(
     "figure",
     { class: "picture" },
     h("figcaption", {}, h("h3", {}, title)),
-    parts.above ?? null,
+    options.above ?? null,
     plot,
-    parts.legend ?? null,
-    parts.table ? tableBelow(title, parts.table) : null,
+    options.legend ?? null,
+    options.table ? tableBelow(title, options.table) : null,
   );
   let width = 0;
-  let marked: Present | null = null;
-  const mark = (present: Present | null) => {
-    marked = present;
+  let currentCursor: ChartCursor | null = null;
+  const setCursor = (cursor: ChartCursor | null) => {
+    currentCursor = cursor;
     const drawn = plot.firstElementChild;
-    if (drawn !== null) markPresent(drawn, marked);
+    if (drawn !== null) drawCursor(drawn, currentCursor);
   };
   const redraw = () => {
     if (width === 0) return;
     plot.replaceChildren(draw(width));
-    mark(marked);
+    setCursor(currentCursor);
   };
   new ResizeObserver(() => {
-    const now = Math.max(widthMin, Math.floor(plot.clientWidth));
-    if (plot.clientWidth === 0 || now === width) return;
-    width = now;
+    const newWidth = Math.max(widthMin, Math.floor(plot.clientWidth));
+    if (plot.clientWidth === 0 || newWidth === width) return;
+    width = newWidth;
     redraw();
   }).observe(plot);
-  return { element, redraw, mark };
+  return { element, redraw, mark: setCursor };
 }
 
-/** A table that is created when it is first opened, which may be at once. */
+/** Creates a collapsible table whose content is built when it is first opened. */
 export function tableBelow(
   title: string,
-  make: () => HTMLElement,
+  build: () => HTMLElement,
   { summary = "As a table", isOpen = false } = {},
 ): HTMLElement {
-  const place = h("div", {
+  const container = h("div", {
     class: "scroll table-box",
     tabindex: 0,
     role: "region",
     "aria-label": `${title}, as a table`,
   });
-  const details = h("details", {}, h("summary", {}, summary), place);
+  const details = h("details", {}, h("summary", {}, summary), container);
   details.addEventListener("toggle", () => {
-    if (details.open && place.childElementCount === 0) place.append(make());
+    if (details.open && container.childElementCount === 0) container.append(build());
   });
   details.open = isOpen;
   return details;
 }
 
-/** A table with a caption for screen readers. The first cell of each row is its header; columns of
- * numbers are right-aligned. */
+/**
+ * Creates a table with a caption for screen readers. The first cell of each row is its header, and
+ * numeric columns are right-aligned.
+ */
 export function dataTable(
   caption: string,
   header: readonly string[],
@@ -164,5 +162,5 @@ export function dataTable(
   );
 }
 
-/** A number, optionally with an error, a unit and a mark; or nothing. */
+/** Matches a number with an optional error, unit and check mark, or an empty cell. */
 const NUMERIC = /^[-+–]?[\d.,e-]*( ±\s[\d.]+)?( ?(ms|s|%|B|[kM]B\/s))?( [✓✗?])?$/;

@@ -6,7 +6,7 @@
 
 import type { OrderReport } from "../report_data.ts";
 
-/** A run. */
+/** A run with its display name and style. */
 export interface NamedOrder {
   readonly name: string;
   readonly report: OrderReport;
@@ -27,7 +27,7 @@ export const DASHES: readonly string[] = [
   "14 4",
 ];
 
-/** The runs of a report. */
+/** Assigns a name and a style to each run of a report. */
 export function namedOrders(orders: readonly OrderReport[]): NamedOrder[] {
   const names = orderNames(orders);
   return orders.map((report, i) => ({
@@ -38,18 +38,20 @@ export function namedOrders(orders: readonly OrderReport[]): NamedOrder[] {
   }));
 }
 
-/** Curves closer than this share of the plot's width look the same. */
-const SAME = 0.006;
-/** Curves coincide if this share of their points do. */
-const MOST = 0.85;
+/** Points closer than this fraction of the plot's width look the same. */
+const TOLERANCE = 0.006;
+/** Curves coincide if this fraction of their points do. */
+const COINCIDING_FRACTION = 0.85;
 
-/** Finds groups of curves that coincide, as indices; other curves are in no group. Each curve is a
- * list of positions from left to right, and `width` is the plot's width in the same unit. */
+/**
+ * Returns the groups of coinciding curves, as indices; other curves are omitted. Each curve is a
+ * list of positions from left to right, and `width` is the plot's width in the same unit.
+ */
 export function coinciding(curves: readonly (readonly number[])[], width: number): number[][] {
   const groups: number[][] = [];
   curves.forEach((curve, i) => {
     const group = groups.find((members) =>
-      members.some((other) => areSame(curves[other]!, curve, width))
+      members.some((other) => coincide(curves[other]!, curve, width))
     );
     if (group === undefined) groups.push([i]);
     else group.push(i);
@@ -57,37 +59,39 @@ export function coinciding(curves: readonly (readonly number[])[], width: number
   return groups.filter(({ length }) => length > 1);
 }
 
-function areSame(one: readonly number[], other: readonly number[], width: number): boolean {
-  const near = one.filter((x, i) => Math.abs(x - other[i]!) <= SAME * width).length;
-  return near >= MOST * one.length;
+function coincide(a: readonly number[], b: readonly number[], width: number): boolean {
+  const near = a.filter((x, i) => Math.abs(x - b[i]!) <= TOLERANCE * width).length;
+  return near >= COINCIDING_FRACTION * a.length;
 }
 
 const ARROW = " → ";
 
-/** `from → to` in at most `letters` letters. A name that is too long keeps its beginning and end; a
- * short name leaves its room to the other one. */
-export function shortPair(from: string, to: string, letters: number): string {
-  const room = letters - ARROW.length;
-  const half = Math.floor(room / 2);
+/**
+ * Formats `from → to` in at most `maxLength` characters. A long name is shortened in the middle,
+ * and a short name leaves its spare space to the other one.
+ */
+export function shortPair(from: string, to: string, maxLength: number): string {
+  const available = maxLength - ARROW.length;
+  const half = Math.floor(available / 2);
   return [
-    shorten(from, Math.max(half, room - lengthOf(to))),
-    shorten(to, Math.max(half, room - lengthOf(from))),
+    shorten(from, Math.max(half, available - lengthOf(to))),
+    shorten(to, Math.max(half, available - lengthOf(from))),
   ].join(ARROW);
 }
 
-/** The number of letters in a text. */
+/** Counts the code points in a text. */
 export function lengthOf(text: string): number {
   return [...text].length;
 }
 
-function shorten(name: string, letters: number): string {
+function shorten(name: string, maxLength: number): string {
   const all = [...name];
-  if (all.length <= letters) return name;
-  const end = Math.floor((letters - 1) / 2);
-  return [...all.slice(0, letters - 1 - end), "…", ...all.slice(all.length - end)].join("");
+  if (all.length <= maxLength) return name;
+  const end = Math.floor((maxLength - 1) / 2);
+  return [...all.slice(0, maxLength - 1 - end), "…", ...all.slice(all.length - end)].join("");
 }
 
-/** A name for each run: its order, numbered if several runs have the same order. */
+/** Returns a name for each run: its order, numbered if several runs have the same order. */
 export function orderNames(orders: readonly OrderReport[]): string[] {
   const names = orders.map(({ event }) => event.order);
   return names.map((name, i) => {

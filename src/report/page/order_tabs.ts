@@ -8,15 +8,17 @@ import { h } from "./elements.ts";
 import { orderNames } from "./labels.ts";
 import type { PageContext, Section } from "./section.ts";
 
-/** Sections that show the selected run, below tabs that stay visible while they are. */
+/**
+ * Wraps sections that show the selected run, adding tabs that stay in view while the sections do.
+ */
 export function withOrderTabs(sections: readonly Section[]): Section {
   return (context) => {
-    const made = sections.map((section) => section(context)).filter((each) => each !== null);
-    return made.length === 0 ? null : h("div", {}, orderTabs(context), ...made);
+    const elements = sections.map((section) => section(context)).filter((each) => each !== null);
+    return elements.length === 0 ? null : h("div", {}, orderTabs(context), ...elements);
   };
 }
 
-/** One tab for each run; null if there is only one run. */
+/** Creates a tab for each run; null if there is only one run. */
 function orderTabs({ report, selection }: PageContext): HTMLElement | null {
   if (report.orders.length < 2) return null;
   const choose = (order: number) => selection.select({ order });
@@ -50,7 +52,7 @@ function orderTabs({ report, selection }: PageContext): HTMLElement | null {
   return h("div", { class: "tabs" }, h("span", { class: "muted" }, "Order"), list);
 }
 
-/** The tab that a key leads to; null for other keys. */
+/** Returns the tab that a key moves to, or null for other keys. */
 function neighbour(from: number, count: number, key: string): number | null {
   switch (key) {
     case "ArrowRight":

@@ -11,7 +11,7 @@ import { unpackLog, unpackMatrix } from "../packed_log.ts";
 import type { OrderReport } from "../report_data.ts";
 import type { LoadedOrder } from "./section.ts";
 
-/** The report as JSON; null if the page has none. */
+/** Returns the report as JSON, or null if the page has none. */
 export function reportText(): string | null {
   return document.getElementById("report")?.textContent ?? null;
 }
@@ -21,17 +21,16 @@ export function isLive(): boolean {
   return document.getElementById("live") !== null;
 }
 
-/** The element that contains the page. */
 export function pageRoot(): HTMLElement {
   const root = document.getElementById("page");
-  if (root === null) throw new Error("The document has no place for the page");
+  if (root === null) throw new Error("The document has no #page element");
   return root;
 }
 
 /**
- * Unpacks all runs, in their order.
+ * Unpacks all runs, in order.
  *
- * @throws {Error} If a log isn't what was packed.
+ * @throws {Error} If a log is corrupt.
  */
 export function loadOrders(orders: readonly OrderReport[]): Promise<LoadedOrder[]> {
   return Promise.all(orders.map(loadOrder));
@@ -46,12 +45,12 @@ async function loadOrder(report: OrderReport): Promise<LoadedOrder> {
   };
 }
 
-const made = new WeakMap<EventColumns, EventIndex>();
+const indexCache = new WeakMap<EventColumns, EventIndex>();
 
-/** The index of a run's events, created once; null without logs. */
+/** Returns the cached index of a run's events; null without logs. */
 export function eventIndexOf({ events, report }: LoadedOrder): EventIndex | null {
   if (events === null) return null;
-  let index = made.get(events);
+  let index = indexCache.get(events);
   if (index === undefined) {
     index = new EventIndex(
       events,
@@ -59,7 +58,7 @@ export function eventIndexOf({ events, report }: LoadedOrder): EventIndex | null
       report.log?.deliveredBefore,
       senderNames(report.processes),
     );
-    made.set(events, index);
+    indexCache.set(events, index);
   }
   return index;
 }

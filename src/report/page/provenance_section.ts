@@ -7,14 +7,13 @@
 import { type Child, h, sectionElement } from "./elements.ts";
 import type { PageContext } from "./section.ts";
 
-/** Creates the section. */
 export function provenanceSection({ report }: PageContext): HTMLElement {
   const { version, command, facts } = report.made;
   const rows: (readonly [string, string])[] = [["mpcomm", version], ...facts];
   return sectionElement(
     "made",
     "Reproduce this",
-    ...(command === null ? [] : commandParts(command)),
+    ...(command === null ? [] : commandElements(command)),
     h(
       "dl",
       { class: "facts" },
@@ -24,40 +23,42 @@ export function provenanceSection({ report }: PageContext): HTMLElement {
 }
 
 /** Runs of real processes never repeat exactly. */
-const RUNS_AGAIN = /^mpcomm (lab|test|compare --manager)\b/;
+const REAL_RUN = /^mpcomm (lab|test|compare --manager)\b/;
 
-const MAKES_A_PAGE = /^mpcomm report\b| --report /;
+const WRITES_REPORT = /^mpcomm report\b| --report /;
 
-function wordsFor(command: string): string {
-  if (RUNS_AGAIN.test(command)) {
+function commandIntro(command: string): string {
+  if (REAL_RUN.test(command)) {
     return "This command repeats the experiment; no two runs are exactly alike:";
   }
-  return MAKES_A_PAGE.test(command)
+  return WRITES_REPORT.test(command)
     ? "This command recreates this report:"
     : "This command repeats the run:";
 }
 
-function commandParts(command: string): Child[] {
+function commandElements(command: string): Child[] {
   const code = h("code", { tabindex: 0, "aria-label": "Command" }, command);
-  const said = h("span", { role: "status", class: "muted" });
+  const status = h("span", { role: "status", class: "muted" });
   const copy = async () => {
-    said.textContent = await isCopied(command, code) ? "Copied" : "Selected: press Ctrl+C to copy";
+    status.textContent = await tryCopy(command, code) ? "Copied" : "Selected: press Ctrl+C to copy";
   };
   return [
-    h("p", {}, wordsFor(command)),
+    h("p", {}, commandIntro(command)),
     h(
       "div",
       { class: "command" },
       h("pre", {}, code),
       h("button", { type: "button", onclick: () => void copy() }, "Copy"),
-      said,
+      status,
     ),
   ];
 }
 
-/** Copies the text. If the browser doesn't allow that (some don't for a page from a file), selects
- * the element instead and returns false. */
-async function isCopied(text: string, element: HTMLElement): Promise<boolean> {
+/**
+ * Copies the text to the clipboard. Some browsers forbid that for local files; then selects the
+ * element instead and returns false.
+ */
+async function tryCopy(text: string, element: HTMLElement): Promise<boolean> {
   try {
     await navigator.clipboard.writeText(text);
     return true;

@@ -1,8 +1,4 @@
-/**
- * What the sections of the page share: their data, and the selection.
- *
- * @module
- */
+/** The data and the selection that all sections of the page share. */
 
 import type { DeliveredRounds, EventColumns } from "../event_columns.ts";
 import type { OrderReport, ReportData } from "../report_data.ts";
@@ -19,7 +15,7 @@ export interface LoadedOrder {
   readonly rounds: readonly DeliveredRounds[] | null;
 }
 
-/** What sections are created from. */
+/** The input of every section. */
 export interface PageContext {
   readonly report: ReportData;
   readonly orders: readonly LoadedOrder[];
@@ -31,7 +27,6 @@ export interface PageContext {
  * afterwards. */
 export type Section = (context: PageContext) => HTMLElement | null;
 
-/** What is selected. */
 export interface Selected {
   /** The index of the run in the report. */
   readonly order: number;
@@ -46,12 +41,11 @@ export class Selection {
   readonly #listeners: ((selected: Selected) => void)[] = [];
   #selected: Selected = { order: 0, event: null, reveal: false };
 
-  /** The current selection. */
   get current(): Selected {
     return this.#selected;
   }
 
-  /** Changes the selection. Anything not given stays, but choosing another run clears the event. */
+  /** Updates the given fields. Selecting another run also clears the event. */
   select(change: Partial<Selected>): void {
     const isOther = change.order !== undefined && change.order !== this.#selected.order;
     const event = isOther ? null : this.#selected.event;
@@ -59,7 +53,6 @@ export class Selection {
     for (const listener of this.#listeners) listener(this.#selected);
   }
 
-  /** Adds a listener. */
   onChange(listener: (selected: Selected) => void): void {
     this.#listeners.push(listener);
   }

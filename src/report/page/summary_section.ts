@@ -1,8 +1,4 @@
-/**
- * The findings of a report that has no pictures, such as that of a simulated group of programs.
- *
- * @module
- */
+/** The findings of a report that has no charts, such as that of a simulated group of programs. */
 
 import { h, sectionElement } from "./elements.ts";
 import type { PageContext } from "./section.ts";

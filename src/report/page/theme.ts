@@ -1,8 +1,4 @@
-/**
- * The light or dark theme: the system's, until the button is pressed.
- *
- * @module
- */
+/** The light or dark theme. It follows the system until the user presses the button. */
 
 import { h } from "./elements.ts";
 
@@ -11,11 +7,10 @@ type Theme = "light" | "dark";
 
 const listeners: (() => void)[] = [];
 
-/** The current theme. */
 function currentTheme(): Theme {
   const chosen = document.documentElement.dataset["theme"];
   if (chosen === "light" || chosen === "dark") return chosen;
-  return systemIsDark().matches ? "dark" : "light";
+  return darkModeQuery().matches ? "dark" : "light";
 }
 
 /** Adds a listener that is called after the colours have changed. */
@@ -23,12 +18,12 @@ export function onThemeChange(listener: () => void): void {
   listeners.push(listener);
 }
 
-/** The value of a CSS colour variable, such as `--fg`, in the current theme. */
+/** Returns the value of a CSS colour variable, such as `--fg`, in the current theme. */
 export function themeColor(variable: `--${string}`): string {
   return getComputedStyle(document.documentElement).getPropertyValue(variable).trim();
 }
 
-/** The colour of a process, for canvases. */
+/** Returns a process's resolved colour, for canvases. */
 export function processPaint(process: number): string {
   return themeColor(`--s${process % 8}`);
 }
@@ -36,24 +31,24 @@ export function processPaint(process: number): string {
 /** Creates the button that switches the theme. */
 export function themeButton(): HTMLElement {
   const button = h("button", { type: "button", class: "theme", onclick: toggle });
-  const name = () => {
+  const updateLabel = () => {
     button.textContent = currentTheme() === "dark" ? "Light theme" : "Dark theme";
   };
-  name();
-  onThemeChange(name);
-  systemIsDark().addEventListener("change", tell);
+  updateLabel();
+  onThemeChange(updateLabel);
+  darkModeQuery().addEventListener("change", notifyListeners);
   return button;
 }
 
 function toggle(): void {
   document.documentElement.dataset["theme"] = currentTheme() === "dark" ? "light" : "dark";
-  tell();
+  notifyListeners();
 }
 
-function tell(): void {
+function notifyListeners(): void {
   for (const listener of listeners) listener();
 }
 
-function systemIsDark(): MediaQueryList {
+function darkModeQuery(): MediaQueryList {
   return matchMedia("(prefers-color-scheme: dark)");
 }

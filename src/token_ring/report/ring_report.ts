@@ -1,8 +1,4 @@
-/**
- * What a report shows of a token ring, and how that is derived.
- *
- * @module
- */
+/** Builds the report data for a token ring run from its history. */
 
 import { RING_MEANINGS, type RingHistory, type TokenArrived } from "../history/ring_history.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
@@ -18,27 +14,29 @@ import {
 
 /** A run of a token ring. Times are in milliseconds since its start. */
 export interface RingReport extends SimulatedWorld {
-  /** The names of the nodes. */
   readonly nodes: readonly string[];
-  /** When there had been time to make a token; null if the run ended before. */
+  /** The time by which the ring should have created a token; null if the run ended earlier. */
   readonly settledAt: Millis | null;
-  /** In order of their beginnings. */
+  /** In order of arrival. */
   readonly stays: Excerpt<TokenStay>;
-  /** In the order they were made. */
+  /** In request order. */
   readonly requests: Excerpt<LockUse>;
-  /** When the first visible violation happened; null if the picture shows none. */
+  /** When the first violation that the timeline shows happened; null if it shows none. */
   readonly focusAt: Millis | null;
 }
 
-/** The token at a node, from its arrival until its arrival at another. */
+/** The token's time at one node, until it arrives at another. */
 export interface TokenStay {
   readonly node: ProcessId;
   readonly from: Millis;
-  /** If it was never seen again: when one of a later epoch was, or the end. */
+  /**
+   * If the token was never seen again: when a token of a later epoch appeared, or else the end of
+   * the run.
+   */
   readonly to: Millis;
   readonly epoch: number;
   readonly sequence: number;
-  /** It was never seen again, though the run went on with another. */
+  /** Whether this token was never seen again, and another one replaced it. */
   readonly isLast: boolean;
 }
 
@@ -48,34 +46,34 @@ export interface LockUse {
   readonly askedAt: Millis;
   /** Null if never granted. */
   readonly grantedAt: Millis | null;
-  /** When its use or its wait ended; null for neither. */
+  /** When the node released the lock or stopped waiting; null if it did neither. */
   readonly endedAt: Millis | null;
   readonly fence: number | null;
-  /** It was granted during another use, or with a fencing number that was not higher. */
+  /**
+   * Whether the lock was granted while it was held, or with a fencing number that didn't increase.
+   */
   readonly isWrong: boolean;
 }
 
-/** The most of each to keep. */
+/** The maximum number of visits, and of requests, in a report. */
 export const RING_ITEMS_MAX = 5000;
 
-/** What to show of a run. */
 export interface RingReportParts extends SimulatedRunParts {
   readonly history: RingHistory;
 }
 
-/** Makes the report of a run. */
-export function ringReport(parts: RingReportParts): RingReport {
-  const { history } = parts;
+export function ringReport(input: RingReportParts): RingReport {
+  const { history } = input;
   const { nodes, endAt, settledAt } = history;
-  const requests = lockUses(history);
-  const stays = tokenStays(history);
-  const wrong = requests.find(({ isWrong }) => isWrong) ?? null;
-  const focusAt = wrong?.grantedAt ?? secondToken(history);
+  const requests = lockRequests(history);
+  const visits = tokenVisits(history);
+  const violation = requests.find(({ isWrong: isViolation }) => isViolation) ?? null;
+  const focusAt = violation?.grantedAt ?? firstDuplicateTokenAt(history);
   return {
-    ...simulatedWorld(parts, endAt, RING_MEANINGS),
+    ...simulatedWorld(input, endAt, RING_MEANINGS),
     nodes: Array.from({ length: nodes }, (_, node) => `node ${node}`),
     settledAt: timeOrNull(settledAt),
-    stays: excerpt(stays, RING_ITEMS_MAX, ({ to }) => focusAt !== null && to >= focusAt),
+    stays: excerpt(visits, RING_ITEMS_MAX, ({ to }) => focusAt !== null && to >= focusAt),
     requests: excerpt(
       requests,
       RING_ITEMS_MAX,
@@ -85,18 +83,17 @@ export function ringReport(parts: RingReportParts): RingReport {
   };
 }
 
-/** Where the token was, and when. */
-function tokenStays({ events, endAt }: RingHistory): TokenStay[] {
+function tokenVisits({ events, endAt }: RingHistory): TokenStay[] {
   const arrivals = events.filter((event) => event.event === "arrived");
   const next = new Map<number, TokenArrived>();
-  const stays: TokenStay[] = [];
-  // Backwards, so that what came next is known.
+  const visits: TokenStay[] = [];
+  // Iterate backwards, so that each token's next arrival is already known.
   for (const arrival of arrivals.toReversed()) {
     const { node, at, epoch, sequence } = arrival;
     const following = next.get(epoch);
-    const replacement = following === undefined ? later(next, epoch) : null;
+    const replacement = following === undefined ? nextOfLaterEpoch(next, epoch) : null;
     const to = following?.at ?? replacement?.at ?? endAt;
-    stays.push({
+    visits.push({
       node,
       from: inMicros(at),
       to: inMicros(Math.max(at, to)),
@@ -106,11 +103,14 @@ function tokenStays({ events, endAt }: RingHistory): TokenStay[] {
     });
     next.set(epoch, arrival);
   }
-  return stays.reverse();
+  return visits.reverse();
 }
 
-/** The first later arrival of a token of a later epoch; null if there is none. */
-function later(next: ReadonlyMap<number, TokenArrived>, epoch: number): TokenArrived | null {
+/** Returns the earliest upcoming arrival of a token with a higher epoch, or null. */
+function nextOfLaterEpoch(
+  next: ReadonlyMap<number, TokenArrived>,
+  epoch: number,
+): TokenArrived | null {
   let first: TokenArrived | null = null;
   for (const arrival of next.values()) {
     if (arrival.epoch > epoch && (first === null || arrival.at < first.at)) first = arrival;
@@ -118,35 +118,36 @@ function later(next: ReadonlyMap<number, TokenArrived>, epoch: number): TokenArr
   return first;
 }
 
-/** Who waited for the lock, and who got it. */
-function lockUses({ events }: RingHistory): LockUse[] {
+function lockRequests({ events }: RingHistory): LockUse[] {
   const uses = new Map<number, { -readonly [Key in keyof LockUse]: LockUse[Key] }>();
-  const inUse = new Set<number>();
+  const holders = new Set<number>();
   let lastFence = -Infinity;
   for (const event of events) {
     if (event.event === "arrived") continue;
     const { request, node, at: exactly } = event;
     const at = inMicros(exactly);
-    const unknown = { node, askedAt: at, grantedAt: null, endedAt: null, fence: null };
-    const use = uses.get(request) ?? { ...unknown, isWrong: false };
+    const pending = { node, askedAt: at, grantedAt: null, endedAt: null, fence: null };
+    const use = uses.get(request) ?? { ...pending, isWrong: false };
     uses.set(request, use);
     if (event.event === "granted") {
       use.grantedAt = at;
       use.fence = event.fence;
-      use.isWrong = inUse.size > 0 || event.fence <= lastFence;
+      use.isWrong = holders.size > 0 || event.fence <= lastFence;
       lastFence = Math.max(lastFence, event.fence);
-      inUse.add(request);
+      holders.add(request);
     } else if (event.event !== "asked") {
       use.endedAt = at;
-      inUse.delete(request);
+      holders.delete(request);
     }
   }
   return [...uses.values()];
 }
 
-/** When a token's number first didn't follow the previous one in its epoch; null if it always
- * did. */
-function secondToken({ events }: RingHistory): Millis | null {
+/**
+ * Returns when a token's sequence number first wasn't consecutive within its epoch, which indicates
+ * a duplicate token. Returns null if that never happened.
+ */
+function firstDuplicateTokenAt({ events }: RingHistory): Millis | null {
   const last = new Map<number, number>();
   for (const event of events) {
     if (event.event !== "arrived") continue;

@@ -1,8 +1,6 @@
 /**
- * What went on around a violation, as advice: a trial knows the faults, so it can say which of them a
- * program hasn't survived. It can't know why, so it asks.
- *
- * @module
+ * Suggests likely causes of a violation. The tester knows which faults it injected, but not why the
+ * program failed to survive them, so the advice is phrased as questions.
  */
 
 import { separates } from "../../core/protocol/fault_plan.ts";
@@ -10,10 +8,10 @@ import type { Millis } from "../../core/protocol/process.ts";
 import { goneIn, type TrialRecord } from "../history/trial_history.ts";
 import { at, counted, seconds } from "./finding.ts";
 
-/** What is sent shortly before a cut may be on its way when that begins. */
-const UNDERWAY_MS = 200;
+/** A message sent this long before a cut may still be in flight when the cut starts. */
+const IN_FLIGHT_MS = 200;
 
-/** Why a node may lack what another one has had since some time. */
+/** Suggests why node `to` is missing data that node `from` has had since a given time. */
 export function whyMissing(record: TrialRecord, from: number, to: number, since: Millis): string {
   const { plan, traffic } = record;
   const restarted = whyForgotten(record, [to, from], since);
@@ -21,29 +19,31 @@ export function whyMissing(record: TrialRecord, from: number, to: number, since:
   if (from === to) return "Does it keep what it acknowledges?";
   const crash = plan.crashes.find(({ process }) => process === from);
   if (crash !== undefined && goneIn(record).has(from)) {
-    return `n${from} crashed ${at(crash.atMs)}: do the others pass on what they got from it, and ` +
+    return `n${from} crashed ${
+      at(crash.atMs)
+    }: do the others forward what they received from it, and ` +
       "does it wait for them where it has to?";
   }
   const cut = plan.cuts.find((each) =>
-    separates(each, from, to) && each.fromMs - UNDERWAY_MS <= since && since <= each.untilMs
+    separates(each, from, to) && each.fromMs - IN_FLIGHT_MS <= since && since <= each.untilMs
   );
-  const again = "is a message sent again until it is acknowledged?";
+  const retransmitHint = "is a message retransmitted until it is acknowledged?";
   if (cut !== undefined) {
     const start = seconds(cut.fromMs);
-const end = seconds(cut.untilMs);
-    const besides = traffic.lost === 0
+    const end = seconds(cut.untilMs);
+    const alsoLost = traffic.lost === 0
       ? ""
       : `, and the network lost ${counted(traffic.lost, "message")}`;
-    return `n${from} and n${to} were cut off from each other from ${start} to ${end}${besides}: ${again}`;
+    return `n${from} and n${to} were cut off from each other from ${start} to ${end}${alsoLost}: ${retransmitHint}`;
   }
   const dropped = traffic.lost + traffic.cut;
-  if (dropped > 0) return `The network dropped ${counted(dropped, "message")}: ${again}`;
+  if (dropped > 0) return `The network dropped ${counted(dropped, "message")}: ${retransmitHint}`;
   if (traffic.messages === 0) return "The nodes never sent each other a message";
-  return "No message was lost: does each node pass on what it gets? If it only takes longer, " +
-    "allow more with --settle";
+  return "No message was lost: does each node forward what it receives? If it just needs more time, " +
+    "raise --settle";
 }
 
-/** That one of these nodes was started again after some time; null if none was. */
+/** Blames a restart of one of these nodes after a given time. Returns null if there was none. */
 export function whyForgotten(
   { plan }: TrialRecord,
   nodes: readonly number[],
@@ -53,14 +53,14 @@ export function whyForgotten(
     nodes.includes(process) && atMs > since
   );
   if (restart === undefined) return null;
-  return `n${restart.process} was killed, and started again ${at(restart.atMs)}: does it store ` +
-    "what it knows before it answers, and read it at init?";
+  return `n${restart.process} was killed, and restarted ${at(restart.atMs)}: does it persist its ` +
+    "state before it answers, and load it at init?";
 }
 
-/** Why something may have happened twice. */
+/** Suggests why something happened twice. */
 export function whyTwice({ traffic: { duplicated } }: TrialRecord): string {
   const cause = duplicated === 0
-    ? "A message may be sent again, or come on two ways"
-    : `The network doubled ${counted(duplicated, "message")}`;
-  return `${cause}: does a node notice what it has seen before?`;
+    ? "A message may be retransmitted, or arrive by two routes"
+    : `The network duplicated ${counted(duplicated, "message")}`;
+  return `${cause}: does a node detect duplicates?`;
 }

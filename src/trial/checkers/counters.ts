@@ -1,8 +1,6 @@
 /**
- * Judges `g-counter` and `pn-counter`: in the end, each node has the sum of all adds that were
- * acknowledged, and of any of those that may have happened.
- *
- * @module
+ * Checks `g-counter` and `pn-counter`: eventually, each node's value is the sum of all acknowledged
+ * adds plus some subset of the indeterminate ones.
  */
 
 import type { Finding, Request, TrialRecord } from "../history/trial_history.ts";
@@ -12,42 +10,41 @@ import { at, type Breach, counted, finding, first, ofType, succeeded } from "./f
 
 const INTEGRITY = {
   property: "integrity",
-  meaning: "No read has more, or less, than the adds so far can come to",
+  meaning: "No read is outside the range that the adds so far allow",
 };
 const VALIDITY = {
   property: "validity",
-  meaning: "In the end, each node has counted each acknowledged add once",
+  meaning: "Eventually, each node counts each acknowledged add exactly once",
 };
-const AGREEMENT = { property: "agreement", meaning: "In the end, all nodes have the same value" };
+const AGREEMENT = { property: "agreement", meaning: "Eventually, all nodes have the same value" };
 
 const deltaOf = ({ body }: Request) => body.delta as number;
 const valueOf = ({ answer }: Request) => answer!.value as number;
 
-/** Judges a counter. */
 export function checkCounter(record: TrialRecord, isUniform: boolean): Finding[] {
   const adds = ofType(record.requests, "add").filter(({ outcome }) => outcome !== "failed");
   const { latest, silence } = finalAnswers(record, "read");
-  const isOwed = owedIn(record, isUniform);
+  const isRequired = owedIn(record, isUniform);
   return [
-    finding(INTEGRITY, first(findExcess(record, adds))),
-    finding(VALIDITY, silence ?? first(findWrongSums(record, adds, isOwed, latest))),
+    finding(INTEGRITY, first(findOutOfRange(record, adds))),
+    finding(VALIDITY, silence ?? first(findWrongSums(record, adds, isRequired, latest))),
     finding(AGREEMENT, findDifference(record, latest)),
   ];
 }
 
-function* findExcess(record: TrialRecord, adds: readonly Request[]): Generator<Breach> {
+function* findOutOfRange(record: TrialRecord, adds: readonly Request[]): Generator<Breach> {
   const reads = succeeded(record.requests, "read").sort((a, b) => a.answeredAt - b.answeredAt);
-let least = 0;
-let most = 0;
-let next = 0;
+  let min = 0;
+  let max = 0;
+  let next = 0;
   for (const read of reads) {
     for (; next < adds.length && adds[next]!.askedAt <= read.answeredAt; next++) {
-      least += Math.min(0, deltaOf(adds[next]!));
-      most += Math.max(0, deltaOf(adds[next]!));
+      min += Math.min(0, deltaOf(adds[next]!));
+      max += Math.max(0, deltaOf(adds[next]!));
     }
     const value = valueOf(read);
-    if (value >= least && value <= most) continue;
-    const bound = value > most ? `at most ${most}` : `at least ${least}`;
+    if (value >= min && value <= max) continue;
+    const bound = value > max ? `at most ${max}` : `at least ${min}`;
     yield {
       sentence: `n${read.node} showed ${value} ${at(read.answeredAt)}, but the ${
         counted(next, "add")
@@ -61,54 +58,57 @@ let next = 0;
 function* findWrongSums(
   record: TrialRecord,
   adds: readonly Request[],
-  isOwed: (add: Request) => boolean,
+  isRequired: (add: Request) => boolean,
   finalReads: readonly Request[],
 ): Generator<Breach> {
-  const owed = adds.filter(isOwed);
-  const sum = owed.reduce((total, add) => total + deltaOf(add), 0);
-  const open = adds.filter((add) => !isOwed(add)).map(deltaOf);
-  const isPossible = subsetSums(open);
+  const required = adds.filter(isRequired);
+  const sum = required.reduce((total, add) => total + deltaOf(add), 0);
+  const indeterminate = adds.filter((add) => !isRequired(add)).map(deltaOf);
+  const isPossible = subsetSums(indeterminate);
   for (const read of finalReads) {
     if (isPossible(valueOf(read) - sum)) continue;
-    const besides = open.length === 0
+    const detail = indeterminate.length === 0
       ? ""
-      : `, and the difference isn't among the ${open.length} that may have happened`;
+      : `, and the difference isn't among the ${indeterminate.length} that may have happened`;
     yield {
       sentence: `${inTheEnd(record)}, n${read.node} shows ${valueOf(read)}, but the ${
-        counted(owed.length, "acknowledged add")
-      } come${owed.length === 1 ? "s" : ""} to ${sum}${besides}`,
-      advice: whyWrong(record, adds, read, valueOf(read) > sum),
+        counted(required.length, "acknowledged add")
+      } come${required.length === 1 ? "s" : ""} to ${sum}${detail}`,
+      advice: explainWrongSum(record, adds, read, valueOf(read) > sum),
       requests: [read],
       mayMend: true,
     };
   }
 }
 
-/** Nobody can tell from a sum which add is missing, so this goes by the faults that there were. */
-function whyWrong(
+/** A sum doesn't show which add is missing, so the advice is based on the injected faults. */
+function explainWrongSum(
   record: TrialRecord,
   adds: readonly Request[],
   { node }: Request,
-  isMore: boolean,
+  isTooHigh: boolean,
 ): string {
   const { plan: { cuts, restarts }, traffic: { lost, cut, duplicated } } = record;
   const onlyGrows = adds.every((add) => deltaOf(add) > 0);
-  const mayLack = lost + cut + restarts.length > 0;
-  if (onlyGrows ? isMore : duplicated > 0 && !mayLack) return whyTwice(record);
+  const mayBeMissing = lost + cut + restarts.length > 0;
+  if (onlyGrows ? isTooHigh : duplicated > 0 && !mayBeMissing) return whyTwice(record);
   const part = cuts[0]?.parts.find((each) => !each.includes(node));
   const from = restarts[0]?.process ?? part?.[0] ?? (node + 1) % record.nodes;
   const since = restarts.length > 0 ? 0 : cuts[0]?.fromMs ?? 0;
-  if (mayLack || record.traffic.messages === 0) return whyMissing(record, from, node, since);
+  if (mayBeMissing || record.traffic.messages === 0) return whyMissing(record, from, node, since);
   return "No message was lost: can one node's add overwrite another one's, or a late message a " +
     "newer one?";
 }
 
-/** Tells whether some of these numbers add up to a sum. Bit i of a long number says it for the lowest
- * sum plus i; equal numbers are taken in bundles of 1, 2, 4, ..., which make up any count of them. */
+/**
+ * Returns a predicate for whether a subset of the numbers has a given sum. Bit i of a bigint stands
+ * for the lowest possible sum plus i. Equal numbers are taken in bundles of 1, 2, 4, ..., which can
+ * make up any count.
+ */
 function subsetSums(numbers: readonly number[]): (sum: number) => boolean {
   const lowest = numbers.reduce((sum, number) => sum + Math.min(0, number), 0);
   let sums = 1n;
-  // To leave out a negative number is to add its amount to the lowest sum.
+  // Omitting a negative number is the same as adding its magnitude to the lowest sum.
   for (const [amount, { length }] of Map.groupBy(numbers, Math.abs)) {
     for (let left = length, bundle = 1; left > 0; left -= bundle, bundle *= 2) {
       sums |= sums << BigInt(amount * Math.min(bundle, left));

@@ -1,8 +1,6 @@
 /**
- * Judges a trial: whether the program kept to the protocol, whether it answered, and whether its answers
- * were right.
- *
- * @module
+ * Checks a test run: whether the program followed the protocol, whether it answered, and whether
+ * its answers were correct.
  */
 
 import { briefText, sortedText } from "../../core/protocol/json_text.ts";
@@ -26,31 +24,31 @@ import { checkMulticast, type ClaimedOrder } from "./multicast.ts";
 import { checkRegisters } from "./registers.ts";
 import { checkSet, SET_WORDS } from "./sets.ts";
 
-const ECHO = { property: "echo", meaning: "An answer has what its request had" };
-const UNIQUENESS = { property: "uniqueness", meaning: "No id is given out twice" };
+const ECHO = { property: "echo", meaning: "An answer echoes its request" };
+const UNIQUENESS = { property: "uniqueness", meaning: "No id is issued twice" };
 
-/** Judges `echo`. */
 function checkEcho({ requests }: TrialRecord): Finding[] {
-  const wrong = succeeded(requests, "echo").find(({ body, answer }) => answer!.echo !== body.echo);
-  const breach = wrong && {
-    sentence: `n${wrong.node} was asked to echo ${briefText(wrong.body.echo)}, and answered ${
-      briefText(wrong.answer!.echo)
+  const mismatch = succeeded(requests, "echo").find(({ body, answer }) =>
+    answer!.echo !== body.echo
+  );
+  const breach = mismatch && {
+    sentence: `n${mismatch.node} was asked to echo ${briefText(mismatch.body.echo)}, and answered ${
+      briefText(mismatch.answer!.echo)
     }`,
-    requests: [wrong],
+    requests: [mismatch],
   };
   return [finding(ECHO, breach ?? null)];
 }
 
-/** Judges `unique-ids`. */
 function checkUniqueIds(record: TrialRecord): Finding[] {
-  return [finding(UNIQUENESS, findTwins(record))];
+  return [finding(UNIQUENESS, findDuplicateId(record))];
 }
 
-function findTwins(record: TrialRecord): Breach | null {
-  const given = new Map<string, Request>();
+function findDuplicateId(record: TrialRecord): Breach | null {
+  const issued = new Map<string, Request>();
   for (const request of succeeded(record.requests, "generate")) {
     const { id } = request.answer!;
-    const earlier = given.getOrInsert(sortedText(id), request);
+    const earlier = issued.getOrInsert(sortedText(id), request);
     if (earlier === request) continue;
     const isSame = earlier.node === request.node;
     return {
@@ -59,76 +57,81 @@ function findTwins(record: TrialRecord): Breach | null {
         `n${request.node} gave it out ${isSame ? "again" : "too"} ${at(request.answeredAt)}`,
       advice: isSame
         ? whyForgotten(record, [request.node], earlier.answeredAt)
-        : "Nodes count by themselves: is a node's name part of its ids?",
+        : "Each node counts independently: is the node's name part of its ids?",
       requests: [earlier, request],
     };
   }
   return null;
 }
 
-/** What a program is judged by. */
+/** The guarantees that a program is checked against. */
 export interface Claims {
   readonly workload: WorkloadName;
   readonly order: readonly ClaimedOrder[];
-  /** Whether what a node has delivered or acknowledged counts even if it crashes for good. */
+  /** Whether a node's deliveries and acknowledgements count even if it crashes permanently. */
   readonly uniform: boolean;
   readonly isolation: IsolationLevel;
-  /** The share of requests that must succeed within `timeoutMs`. */
+  /** The fraction of requests that must succeed within `timeoutMs`. */
   readonly availability: number;
   readonly timeoutMs: Millis;
 }
 
-/** `inconclusive`: nothing is known to be wrong, but too little happened to say more. */
+/**
+ * `inconclusive` means that no violation was found, but too little happened to pass the program.
+ */
 export type Verdict = "right" | "wrong" | "inconclusive";
 
-/** All that is said about a trial. */
+/** The verdict on a test run, with its findings. */
 export interface TrialJudgement {
   readonly verdict: Verdict;
   readonly findings: readonly Finding[];
-  /** The one that decides; null if the program was right. */
+  /** The finding that decided the verdict; null if the program passed. */
   readonly reason: Finding | null;
 }
 
 const PROTOCOL = {
   property: "protocol",
-  meaning: "Nodes keep running, print only messages, and answer in the right form",
+  meaning: "Nodes keep running, print only messages, and give well-formed answers",
 };
 
-/** The errors that say that a program doesn't know a request: not supported, and malformed. */
-const REFUSALS: readonly unknown[] = [10, 12];
+/**
+ * The error codes for a request that the program doesn't understand: not supported, and malformed.
+ */
+const UNSUPPORTED_CODES: readonly unknown[] = [10, 12];
 
-/** With a smaller share of requests that succeed, hardly anything has been tested. */
+/** If a smaller fraction of the requests succeeds, hardly anything has been tested. */
 const SUCCESS_MIN = 0.1;
 
-const STILL_MOVING =
-  "Nodes were still changing when that time was over: if they only take longer, " +
-  "allow more with --settle";
+const STILL_CONVERGING =
+  "Nodes were still changing when that time was over: if they just need more time, raise --settle";
 
-/** Judges a trial that has ended. */
+/** Checks a finished test run. */
 export function judgeTrial(record: TrialRecord, claims: Claims): TrialJudgement {
   const { trouble, endedAt } = record;
-  // After some trouble, what is missing may just not have come yet.
+  // After a node error, missing data may simply not have arrived yet, so check nothing else.
   const findings = trouble === null
     ? [finding(PROTOCOL, null), checkAvailability(record, claims), ...checkWorkload(record, claims)]
     : [finding(PROTOCOL, { ...trouble, requests: [], nodes: [trouble.node], at: endedAt })];
   const promised = findings.filter(({ isPromised }) => isPromised);
   const violated = promised.filter(({ outcome }) => outcome === "violated");
-  // A trial ends as soon as something is wrong for good, and then nodes may not have caught up.
-  const wrong = violated.find(({ mayMend }) => !mayMend);
-  const reason = wrong ?? violated[0] ?? promised.find(({ outcome }) => outcome !== "holds") ??
+  // A run ends at the first permanent violation, when the nodes may not have caught up yet.
+  const permanent = violated.find(({ mayMend }) => !mayMend);
+  const reason = permanent ?? violated[0] ?? promised.find(({ outcome }) => outcome !== "holds") ??
     null;
   return {
     verdict: reason === null ? "right" : violated.length > 0 ? "wrong" : "inconclusive",
-    findings: wrong === undefined
+    findings: permanent === undefined
       ? findings
       : findings.map((each) =>
         each.mayMend ? doubt(each, "the run ended before nodes had caught up") : each
       ),
-    reason: reason?.mayMend && isStillMoving(record) ? { ...reason, advice: STILL_MOVING } : reason,
+    reason: reason?.mayMend && isStillMoving(record)
+      ? { ...reason, advice: STILL_CONVERGING }
+      : reason,
   };
 }
 
-/** How the verdict would be if a trial ended now. */
+/** Returns the verdict if the run ended now. */
 export function standingOf(record: TrialRecord, claims: Claims): Standing {
   const { verdict, reason } = judgeTrial(record, claims);
   return verdict !== "wrong" ? "right" : reason!.mayMend ? "unsettled" : "wrong";
@@ -160,7 +163,7 @@ function checkWorkload(record: TrialRecord, claims: Claims): Finding[] {
   }
 }
 
-/** A program that refuses everything is never caught with a wrong answer, so it isn't called right. */
+/** A program that rejects every request never gives a wrong answer, but it must not pass. */
 function checkAvailability(record: TrialRecord, { availability, timeoutMs }: Claims): Finding {
   const share = `${Number((100 * availability).toFixed(3))}%`;
   const property = {
@@ -177,33 +180,40 @@ function checkAvailability(record: TrialRecord, { availability, timeoutMs }: Cla
       askedAt <= (end ?? Infinity)
     )
   );
-  const missed = asked.filter(({ outcome, askedAt, answeredAt }) =>
+  const unsuccessful = asked.filter(({ outcome, askedAt, answeredAt }) =>
     outcome !== "ok" || answeredAt - askedAt > timeoutMs
   );
-  if (asked.length - missed.length < availability * asked.length - 1e-9) {
-    const sentence = `${missed.length.toLocaleString("en-US")} of ${
+  if (asked.length - unsuccessful.length < availability * asked.length - 1e-9) {
+    const sentence = `${unsuccessful.length.toLocaleString("en-US")} of ${
       counted(asked.length, "request")
-    } didn't succeed in time, and ${share} must; the first: ${fateOf(missed[0]!)}`;
-    return finding(property, { sentence, requests: [missed[0]!] });
+    } didn't succeed in time, and ${share} must; the first: ${describeOutcome(unsuccessful[0]!)}`;
+    return finding(property, { sentence, requests: [unsuccessful[0]!] });
   }
-  if (record.requests.every(({ isFinal }) => isFinal)) return doubt(property, "nothing was asked");
-  for (const [type, own] of Map.groupBy(record.requests, ({ body }) => body.type)) {
-    if (own.some(({ outcome }) => outcome === "ok")) continue;
-    const sentence = `no ${type} succeeded; the last of ${own.length}: ${fateOf(own.at(-1)!)}`;
-    const isRefused = own.every(({ answer }) => REFUSALS.includes(answer?.code));
+  if (record.requests.every(({ isFinal }) => isFinal)) {
+    return doubt(property, "no request was sent");
+  }
+  for (const [type, ofSameType] of Map.groupBy(record.requests, ({ body }) => body.type)) {
+    if (ofSameType.some(({ outcome }) => outcome === "ok")) continue;
+    const sentence = `no ${type} succeeded; the last of ${ofSameType.length}: ${
+      describeOutcome(ofSameType.at(-1)!)
+    }`;
+    const isRefused = ofSameType.every(({ answer }) => UNSUPPORTED_CODES.includes(answer?.code));
     if (!isRefused) return doubt(property, sentence);
     const advice = "Is this the workload that the program was written for?";
-    return finding(property, { sentence, advice, requests: [own.at(-1)!] });
+    return finding(property, { sentence, advice, requests: [ofSameType.at(-1)!] });
   }
   const successes = asked.filter(({ outcome }) => outcome === "ok").length;
   if (successes < SUCCESS_MIN * asked.length) {
     const share = `only ${successes} of ${counted(asked.length, "request")} succeeded`;
-    return doubt(property, `${share}; the last that didn't: ${fateOf(missed.at(-1)!)}`);
+    return doubt(
+      property,
+      `${share}; the last that didn't: ${describeOutcome(unsuccessful.at(-1)!)}`,
+    );
   }
   return finding(property, null);
 }
 
-function fateOf({ node, body, answer, outcome, askedAt, answeredAt }: Request): string {
+function describeOutcome({ node, body, answer, outcome, askedAt, answeredAt }: Request): string {
   const asked = `n${node} was asked ${briefText(body)} ${at(askedAt)}`;
   if (answer === null) return `${asked}, and never answered`;
   if (outcome === "ok") return `${asked}, and answered only ${at(answeredAt)}`;

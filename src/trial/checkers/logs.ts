@@ -1,8 +1,6 @@
 /**
- * Judges `kafka`: logs to which clients append, each message at an offset of its own. Offsets may have
- * gaps, and a poll may be as short and as stale as a node likes, but it leaves nothing out.
- *
- * @module
+ * Checks `kafka`: append-only logs in which each message has a unique offset. Offsets may have
+ * gaps, and a poll may be arbitrarily short and stale, but it must not skip messages.
  */
 
 import { briefText } from "../../core/protocol/json_text.ts";
@@ -12,39 +10,38 @@ import { finalAnswers, inTheEnd, owedIn } from "./eventual.ts";
 import { at, type Breach, finding, first, ofType, succeeded } from "./finding.ts";
 
 const PROPERTIES = {
-  integrity: "A log has only what was sent to it, and nothing twice",
-  uniqueness: "An offset of a log has the same message for everybody",
+  integrity: "A log contains only messages that were sent to it, and no duplicates",
+  uniqueness: "Every client sees the same message at an offset",
   order: "Offsets grow: within a poll, and from one send of a client to its next",
-  completeness: "A poll leaves out no message between where it was asked to begin and its last one",
-  resumption: "A consumer that begins at the committed offset skips nothing that isn't committed",
-  validity: "What was acknowledged can be polled at every node in the end",
+  completeness: "A poll skips no message between its start offset and its last message",
+  resumption: "A consumer that starts at the committed offset skips no uncommitted message",
+  validity: "Eventually, every acknowledged message can be polled at every node",
 } as const;
 
 type Entry = readonly [offset: number, message: unknown];
 
-/** A message at an offset, as the answer to a send or a poll has it. */
-interface Sighting {
+/** A message at an offset, as observed in the answer to a send or a poll. */
+interface Observation {
   readonly key: string;
   readonly offset: number;
   readonly message: unknown;
   readonly request: Request;
 }
 
-/** The first sighting of each offset that must stay, by key, and in the order of offsets. */
-type Logs = ReadonlyMap<string, readonly Sighting[]>;
+/** By key: the first observation of each offset that must survive, in offset order. */
+type Logs = ReadonlyMap<string, readonly Observation[]>;
 
-/** Judges the logs. */
 export function checkLogs(record: TrialRecord, isUniform: boolean): Finding[] {
   const { requests } = record;
-  const sightings = requests.flatMap(sightingsIn);
-  const isOwed = owedIn(record, isUniform);
-  const owed = sightings.filter(({ request }) => isOwed(request));
-  const logs = logsOf(owed);
+  const observations = requests.flatMap(observationsIn);
+  const isRequired = owedIn(record, isUniform);
+  const required = observations.filter(({ request }) => isRequired(request));
+  const logs = buildLogs(required);
   const breaches: Record<keyof typeof PROPERTIES, Breach | null> = {
-    integrity: first(findForeign(record, sightings)) ?? first(findTwins(record, owed)),
-    uniqueness: first(findClashes(owed)),
-    order: first(findDisorder(requests)),
-    completeness: first(findGaps(requests.filter(isOwed), logs)),
+    integrity: first(findUnsent(record, observations)) ?? first(findDuplicates(record, required)),
+    uniqueness: first(findOffsetConflicts(required)),
+    order: first(findOutOfOrder(requests)),
+    completeness: first(findGaps(requests.filter(isRequired), logs)),
     resumption: first(findSkipped(requests, logs)),
     validity: finalAnswers(record, "poll").silence ?? first(findUnseen(record, logs)),
   };
@@ -62,7 +59,7 @@ function offsetsOf(body: Request["answer"]): Readonly<Record<string, number>> {
   return (body!.offsets ?? {}) as Readonly<Record<string, number>>;
 }
 
-function sightingsIn(request: Request): Sighting[] {
+function observationsIn(request: Request): Observation[] {
   const { body, answer, outcome } = request;
   if (outcome !== "ok") return [];
   if (body.type === "send") {
@@ -74,29 +71,37 @@ function sightingsIn(request: Request): Sighting[] {
   );
 }
 
-function logsOf(sightings: readonly Sighting[]): Logs {
-  return new Map([...Map.groupBy(sightings, ({ key }) => key)].map(([key, own]) => {
-    const byOffset = Map.groupBy(own, ({ offset }) => offset);
-    return [key, [...byOffset.values()].map(([one]) => one!).sort((a, b) => a.offset - b.offset)];
+function buildLogs(observations: readonly Observation[]): Logs {
+  return new Map([...Map.groupBy(observations, ({ key }) => key)].map(([key, ofKey]) => {
+    const byOffset = Map.groupBy(ofKey, ({ offset }) => offset);
+    return [
+      key,
+      [...byOffset.values()].map(([earliest]) => earliest!).sort((a, b) => a.offset - b.offset),
+    ];
   }));
 }
 
-/** `n0 put 17 at offset 3 of log "2" at 1.203 s`. */
-function told({ key, offset, message, request: { node, body, answeredAt } }: Sighting): string {
+/** Formats an observation: `n0 put 17 at offset 3 of log "2" at 1.203 s`. */
+function describe(
+  { key, offset, message, request: { node, body, answeredAt } }: Observation,
+): string {
   return `n${node} ${body.type === "send" ? "put" : "showed"} ${briefText(message)} at offset ` +
     `${offset} of log ${briefText(key)} ${at(answeredAt)}`;
 }
 
-function* findForeign(record: TrialRecord, sightings: readonly Sighting[]): Generator<Breach> {
+function* findUnsent(record: TrialRecord, observations: readonly Observation[]): Generator<Breach> {
   const sends = new Map(ofType(record.requests, "send").map((send) => [send.body.msg, send]));
-  for (const sighting of sightings) {
-    const { key, message, request } = sighting;
+  for (const observation of observations) {
+    const { key, message, request } = observation;
     const send = sends.get(message);
     if (send?.body.key !== key) {
-      yield { sentence: `${told(sighting)}, but nobody sent that there`, requests: [request] };
+      yield {
+        sentence: `${describe(observation)}, but no client sent it there`,
+        requests: [request],
+      };
     } else if (send.outcome === "failed") {
       yield {
-        sentence: `${told(sighting)}, although n${send.node} had refused it with error ${
+        sentence: `${describe(observation)}, although n${send.node} had refused it with error ${
           send.answer!.code
         }`,
         requests: [send, request],
@@ -105,57 +110,60 @@ function* findForeign(record: TrialRecord, sightings: readonly Sighting[]): Gene
   }
 }
 
-function* findTwins(record: TrialRecord, sightings: readonly Sighting[]): Generator<Breach> {
-  const places = new Map<unknown, Sighting>();
-  for (const sighting of sightings) {
-    const earlier = places.getOrInsert(sighting.message, sighting);
-    if (earlier.offset === sighting.offset) continue;
+function* findDuplicates(
+  record: TrialRecord,
+  observations: readonly Observation[],
+): Generator<Breach> {
+  const seen = new Map<unknown, Observation>();
+  for (const observation of observations) {
+    const earlier = seen.getOrInsert(observation.message, observation);
+    if (earlier.offset === observation.offset) continue;
     yield {
-      sentence: `one message has two offsets: ${told(earlier)}, and ${told(sighting)}`,
+      sentence: `one message has two offsets: ${describe(earlier)}, and ${describe(observation)}`,
       advice: whyTwice(record),
-      requests: [earlier.request, sighting.request],
+      requests: [earlier.request, observation.request],
     };
   }
 }
 
-function* findClashes(sightings: readonly Sighting[]): Generator<Breach> {
-  const places = new Map<string, Sighting>();
-  for (const sighting of sightings) {
-    const earlier = places.getOrInsert(`${sighting.offset} ${sighting.key}`, sighting);
-    if (earlier.message === sighting.message) continue;
+function* findOffsetConflicts(observations: readonly Observation[]): Generator<Breach> {
+  const seen = new Map<string, Observation>();
+  for (const observation of observations) {
+    const earlier = seen.getOrInsert(`${observation.offset} ${observation.key}`, observation);
+    if (earlier.message === observation.message) continue;
     yield {
-      sentence: `one offset has two messages: ${told(earlier)}, and ${told(sighting)}`,
+      sentence: `one offset has two messages: ${describe(earlier)}, and ${describe(observation)}`,
       advice: "Can two sends take the same offset, at two nodes or at the same time?",
-      requests: [earlier.request, sighting.request],
+      requests: [earlier.request, observation.request],
     };
   }
 }
 
-function* findDisorder(requests: readonly Request[]): Generator<Breach> {
+function* findOutOfOrder(requests: readonly Request[]): Generator<Breach> {
   for (const poll of succeeded(requests, "poll")) {
     for (const [key, entries] of entriesIn(poll)) {
       const from = offsetsOf(poll.body)[key] ?? -Infinity;
-      const place = entries.findIndex(([offset], i) =>
+      const index = entries.findIndex(([offset], i) =>
         i === 0 ? offset < from : offset <= entries[i - 1]![0]
       );
-      if (place < 0) continue;
-      const [offset, message] = entries[place]!;
-      const wrong = place === 0
-        ? `when it was asked to begin at ${from}`
-        : `behind offset ${entries[place - 1]![0]}`;
-      const sentence = `${told({ key, offset, message, request: poll })}, ${wrong}`;
+      if (index < 0) continue;
+      const [offset, message] = entries[index]!;
+      const detail = index === 0
+        ? `when it was asked to start at ${from}`
+        : `after offset ${entries[index - 1]![0]}`;
+      const sentence = `${describe({ key, offset, message, request: poll })}, ${detail}`;
       yield { sentence, requests: [poll] };
     }
   }
-  const latest = new Map<string, Sighting>();
-  for (const send of succeeded(requests, "send").flatMap(sightingsIn)) {
+  const latest = new Map<string, Observation>();
+  for (const send of succeeded(requests, "send").flatMap(observationsIn)) {
     const { request } = send;
     const earlier = latest.get(`${request.client} ${send.key}`);
     latest.set(`${request.client} ${send.key}`, send);
     if (earlier === undefined || earlier.request.answeredAt > request.askedAt) continue;
     if (earlier.offset <= send.offset) continue;
     yield {
-      sentence: `${told(earlier)}, but the same client's next message at ${send.offset}`,
+      sentence: `${describe(earlier)}, but the same client's next message at ${send.offset}`,
       requests: [earlier.request, request],
     };
   }
@@ -164,8 +172,8 @@ function* findDisorder(requests: readonly Request[]): Generator<Breach> {
 function* findGaps(requests: readonly Request[], logs: Logs): Generator<Breach> {
   for (const poll of succeeded(requests, "poll")) {
     for (const [key, entries] of entriesIn(poll)) {
-const from = offsetsOf(poll.body)[key];
-const last = entries.at(-1)?.[0];
+      const from = offsetsOf(poll.body)[key];
+      const last = entries.at(-1)?.[0];
       if (from === undefined || last === undefined) continue;
       const polled = new Set(entries.map(([offset]) => offset));
       const skipped = logs.get(key)?.find(({ offset }) =>
@@ -173,7 +181,8 @@ const last = entries.at(-1)?.[0];
       );
       if (skipped === undefined) continue;
       yield {
-        sentence: `${told(skipped)}, but n${poll.node} left it out of a poll from offset ${from} ` +
+        sentence:
+          `${describe(skipped)}, but n${poll.node} left it out of a poll from offset ${from} ` +
           `to ${last} ${at(poll.answeredAt)}`,
         advice: "A consumer moves on, and never gets it: does a poll stop at the first offset " +
           "whose message isn't there yet?",
@@ -200,8 +209,9 @@ function* findSkipped(requests: readonly Request[], logs: Logs): Generator<Breac
       const skipped = logs.get(key)?.find(({ offset }) => offset > done && offset < listed);
       if (skipped === undefined) continue;
       yield {
-        sentence: `n${list.node} said ${at(list.answeredAt)} that log ${briefText(key)} is ` +
-          `committed up to ${listed}, but nobody had committed offset ${skipped.offset}`,
+        sentence:
+          `n${list.node} reported ${at(list.answeredAt)} that log ${briefText(key)} is committed ` +
+          `up to ${listed}, but no client had committed offset ${skipped.offset}`,
         requests: [skipped.request, list],
       };
     }
@@ -211,12 +221,12 @@ function* findSkipped(requests: readonly Request[], logs: Logs): Generator<Breac
 function* findUnseen(record: TrialRecord, logs: Logs): Generator<Breach> {
   const finalPolls = succeeded(record.requests, "poll").filter(({ isFinal }) => isFinal);
   for (const [node, polls] of Map.groupBy(finalPolls, ({ node }) => node)) {
-    const seen = new Set(polls.flatMap(sightingsIn).map(({ message }) => message));
+    const seen = new Set(polls.flatMap(observationsIn).map(({ message }) => message));
     const unseen = [...logs.values()].flat().find(({ message }) => !seen.has(message));
     if (unseen === undefined) continue;
     const { request } = unseen;
     yield {
-      sentence: `${told(unseen)}, but no poll of n${node} has it ${inTheEnd(record)}`,
+      sentence: `${describe(unseen)}, but no poll of n${node} has it ${inTheEnd(record)}`,
       advice: whyMissing(record, request.node, node, request.askedAt),
       requests: [request, polls.at(-1)!],
       at: request.answeredAt,

@@ -1,14 +1,12 @@
 /**
- * Judges `multicast`, by the checkers of `mpcomm compare`: what nodes were asked and what they
- * delivered becomes their journals.
+ * Checks `multicast` with the checkers of `mpcomm compare`, by converting each node's requests and
+ * deliveries to a journal.
  *
- * A message counts as multicast when it is written to its node. What the node had been heard to
- * deliver by then, it had certainly delivered before, so no cause is made up.
+ * A message counts as multicast when its request is written to the node. Any delivery that the node
+ * had reported by then certainly happened earlier, so no false causality is inferred.
  *
- * A node that crashes owes nothing. What it delivered binds the others only if the program claims to
- * be uniform, but is a cause of its own messages in any case (Hadzilacos and Toueg 1994).
- *
- * @module
+ * A crashed node has no obligations. Its deliveries bind the others only if the program claims to
+ * be uniform, but they are always causes of its own messages (Hadzilacos and Toueg 1994).
  */
 
 import { Journal } from "../../core/history/journal.ts";
@@ -31,62 +29,67 @@ import {
 import { whyMissing, whyTwice } from "./circumstances.ts";
 import { at, type Breach, finding } from "./finding.ts";
 
-/** What a program can claim. `reliable` is no order at all. */
+/** The orders that a program can claim. `reliable` means no order at all. */
 export const CLAIMED_ORDERS = ["reliable", "fifo", "causal", "total"] as const;
 
-/** One of them. */
 export type ClaimedOrder = (typeof CLAIMED_ORDERS)[number];
 
-const MEANINGS = {
+const DESCRIPTIONS = {
   integrity: "A node delivers a message at most once, and only if it was multicast",
   validity: "A node delivers its own messages, and answers each request for one",
-  agreement: "What one node delivers, all do",
+  agreement: "If one node delivers a message, all nodes do",
   fifo: "Each node's messages are delivered in the order in which it multicast them",
-  causal: "A message is delivered after all that its sender had delivered or multicast before",
+  causal:
+    "A message is delivered after all messages that its sender had delivered or multicast before",
   total: "All nodes deliver in the same order",
 } as const;
 
-type Property = keyof typeof MEANINGS;
+type Property = keyof typeof DESCRIPTIONS;
 
 const ADVICE: Readonly<Partial<Record<Property, string>>> = {
-  fifo: "Messages overtake each other: is one held back until its sender's earlier ones are there?",
-  causal: "An answer can overtake its question: is a message held back until all is there that " +
-    "its sender had delivered?",
-  total: "Messages arrive in another order at each node: is one held back until its place is " +
-    "certain, or delivered as it arrives?",
+  fifo:
+    "Messages overtake each other: is each one held back until its sender's earlier ones have " +
+    "arrived?",
+  causal: "An answer can overtake its question: is a message held back until everything that its " +
+    "sender had delivered has arrived?",
+  total:
+    "Messages arrive in a different order at each node: is each one held back until its position " +
+    "is certain, or delivered as it arrives?",
 };
 
-/** The journals of a trial, and what the checkers say about them. */
+/** The journals of a test run, and the checkers' verdicts on them. */
 export interface JudgedDeliveries {
   readonly run: Run;
   readonly judgement: Judgement;
 }
 
-/** Judges the journals. */
+/** Builds the journals and checks them. */
 export function judgeDeliveries(record: TrialRecord, isUniform: boolean): JudgedDeliveries {
-  const gone = goneIn(record);
-  const nobody = new Set<number>();
-  const unbinding = isUniform ? nobody : gone;
-  const run = runOf(record, nobody, nobody);
-  const binding = unbinding.size === 0 ? run : runOf(record, unbinding, unbinding);
-  // Nothing is missing from any journal, but only those who live have to deliver everything.
+  const crashed = goneIn(record);
+  const none = new Set<number>();
+  const nonBinding = isUniform ? none : crashed;
+  const run = buildJournals(record, none, none);
+  const binding = nonBinding.size === 0 ? run : buildJournals(record, nonBinding, nonBinding);
+  // All journals are complete, but only live nodes have to deliver everything.
   const whole = judge(binding);
-  const judgement = gone.size === 0 ? whole : judge({ ...binding, incomplete: gone });
+  const judgement = crashed.size === 0 ? whole : judge({ ...binding, incomplete: crashed });
   const { validity, agreement } = judgement.verdicts;
   const verdicts = { ...whole.verdicts, validity, agreement };
   if (binding !== run) {
-    const causes = new MessageIndex(runOf(record, unbinding, nobody));
-    verdicts.causal = checkCausal(causes, causes.logs.filter(({ process }) => !gone.has(process)));
+    const causes = new MessageIndex(buildJournals(record, nonBinding, none));
+    verdicts.causal = checkCausal(
+      causes,
+      causes.logs.filter(({ process }) => !crashed.has(process)),
+    );
     verdicts.integrity = checkIntegrity(new MessageIndex(run));
   }
   const names = nodesOf(record).map((node) => `n${node}`);
   return {
-    run: { ...run, incomplete: gone },
+    run: { ...run, incomplete: crashed },
     judgement: { ...judgement, verdicts: explainInLogWords(verdicts, names) },
   };
 }
 
-/** Judges `multicast`. */
 export function checkMulticast(
   record: TrialRecord,
   orders: readonly ClaimedOrder[],
@@ -95,28 +98,32 @@ export function checkMulticast(
   const { verdicts } = judgeDeliveries(record, isUniform).judgement;
   const promised = new Set<string>(["integrity", "validity", "agreement", ...orders]);
   if (promised.has("causal")) promised.add("fifo");
-  return (Object.keys(MEANINGS) as Property[]).map((property) => {
+  return (Object.keys(DESCRIPTIONS) as Property[]).map((property) => {
     const { witness } = verdicts[property];
     return finding(
-      { property, meaning: MEANINGS[property], isPromised: promised.has(property) },
-      (property === "integrity" ? findForeign(record) : null) ??
-        (witness && breachOf(record, witness)) ??
+      { property, meaning: DESCRIPTIONS[property], isPromised: promised.has(property) },
+      (property === "integrity" ? findUnknownMessage(record) : null) ??
+        (witness && toViolation(record, witness)) ??
         (property === "validity" ? findUnanswered(record) : null),
     );
   });
 }
 
-/** For each message that all living nodes have delivered, how long it took until the last one did. */
+/** Returns the time until the last delivery, for each message that all live nodes delivered. */
 export function lastDeliveryTimes(record: TrialRecord): number[] {
-  const gone = goneIn(record);
-  const requests = requestsOf(record);
-  const counting = record.deliveries.filter(({ node }) => !gone.has(node));
-  return [...Map.groupBy(counting, ({ message }) => requests.get(message))].flatMap((
-    [request, own],
-  ) => request && own.length >= record.nodes - gone.size ? own.at(-1)!.at - request.askedAt : []);
+  const crashed = goneIn(record);
+  const requests = requestsByMessage(record);
+  const ofLiveNodes = record.deliveries.filter(({ node }) => !crashed.has(node));
+  return [...Map.groupBy(ofLiveNodes, ({ message }) => requests.get(message))].flatMap((
+    [request, deliveries],
+  ) =>
+    request && deliveries.length >= record.nodes - crashed.size
+      ? deliveries.at(-1)!.at - request.askedAt
+      : []
+  );
 }
 
-function requestsOf({ requests }: TrialRecord): ReadonlyMap<unknown, Request> {
+function requestsByMessage({ requests }: TrialRecord): ReadonlyMap<unknown, Request> {
   return new Map(requests.map((request) => [request.body.message, request]));
 }
 
@@ -125,35 +132,38 @@ function seqOf({ body }: Request): number {
 }
 
 /**
- * @param unbinding The nodes whose deliveries don't prove that a message was multicast.
- * @param muted Those whose deliveries are left out.
+ * Builds a journal for each node.
+ *
+ * @param nonBinding The nodes whose deliveries don't prove that a message was multicast.
+ * @param omitted The nodes whose deliveries are omitted.
  */
-function runOf(
+function buildJournals(
   record: TrialRecord,
-  unbinding: ReadonlySet<number>,
-  muted: ReadonlySet<number>,
+  nonBinding: ReadonlySet<number>,
+  omitted: ReadonlySet<number>,
 ): Run {
   const journals = new Map(nodesOf(record).map((node) => [node, new Journal(node)]));
-  const requests = requestsOf(record);
+  const requests = requestsByMessage(record);
   const delivered = new Set(
-    record.deliveries.filter(({ node }) => !unbinding.has(node)).map(({ message }) => message),
+    record.deliveries.filter(({ node }) => !nonBinding.has(node)).map(({ message }) => message),
   );
-  const gone = goneIn(record);
+  const crashed = goneIn(record);
   let next = 0;
   const deliverUpTo = (end: number) => {
     for (; next < end; next++) {
       const { node, message, at } = record.deliveries[next]!;
       const request = requests.get(message);
-      if (request === undefined || muted.has(node)) continue;
+      if (request === undefined || omitted.has(node)) continue;
       journals.get(node)!.deliver(request.node, seqOf(request), NaN, at);
     }
   };
   for (const request of record.requests) {
     const { node, body, outcome, answer, askedAt, deliveriesBefore } = request;
     deliverUpTo(deliveriesBefore);
-    // An error may mean that it wasn't multicast. So may silence, but only a crash excuses that.
-    const isOwed = outcome === "ok" || answer === null && !gone.has(node);
-    if (isOwed || outcome === "unknown" && delivered.has(body.message)) {
+    // An error may mean that the message wasn't multicast. So may a missing answer, but only a
+    // crash excuses that.
+    const isRequired = outcome === "ok" || answer === null && !crashed.has(node);
+    if (isRequired || outcome === "unknown" && delivered.has(body.message)) {
       journals.get(node)!.multicast(seqOf(request), NaN, askedAt, -1);
     }
   }
@@ -161,72 +171,76 @@ function runOf(
   return { processes: record.nodes, journals, incomplete: new Set() };
 }
 
-/** Finds a delivery that isn't even the name of a message. */
-function findForeign(record: TrialRecord): Breach | null {
-  const requests = requestsOf(record);
-  const place = record.deliveries.findIndex(({ message }) => !requests.has(message));
-  const delivery = record.deliveries[place];
+/** Finds a delivery of something that isn't the name of any message. */
+function findUnknownMessage(record: TrialRecord): Breach | null {
+  const requests = requestsByMessage(record);
+  const index = record.deliveries.findIndex(({ message }) => !requests.has(message));
+  const delivery = record.deliveries[index];
   if (delivery === undefined) return null;
   const { node, message } = delivery;
   return {
-    sentence: `n${node} delivered ${briefText(message)} ${at(delivery.at)}, which nobody multicast`,
-    advice: `The "message" of a delivery is that of the request, as it came`,
+    sentence: `n${node} delivered ${briefText(message)} ${
+      at(delivery.at)
+    }, which no node multicast`,
+    advice: 'The "message" of a delivery must be that of the request, unchanged',
     requests: [],
     nodes: [node],
     at: delivery.at,
-    deliveries: [place],
+    deliveries: [index],
   };
 }
 
-/** A node that doesn't answer is asked nothing more, and so would get away with anything. */
+/**
+ * A node that doesn't answer gets no more requests, so without this check it would pass trivially.
+ */
 function findUnanswered(record: TrialRecord): Breach | null {
-  const gone = goneIn(record);
-  const request = record.requests.find(({ node, answer }) => answer === null && !gone.has(node));
+  const crashed = goneIn(record);
+  const request = record.requests.find(({ node, answer }) => answer === null && !crashed.has(node));
   if (request === undefined) return null;
   const { node, body, askedAt } = request;
   return {
     sentence: `n${node} was asked to multicast ${body.message} ${at(askedAt)}, and never answered`,
-    advice: "Each multicast needs its multicast_ok: a node is asked for the next one only then",
+    advice: "Each multicast needs a multicast_ok: the node gets its next request only after that",
     requests: [request],
     mayMend: true,
   };
 }
 
-function breachOf(record: TrialRecord, witness: Witness): Breach {
+function toViolation(record: TrialRecord, witness: Witness): Breach {
   const { property, processes, positions } = witness;
   const messages = witness.messages.map((name) => `n${name}`);
-  const all = requestsOf(record);
+  const all = requestsByMessage(record);
   const requests = [...new Set(messages)].flatMap((message) => all.get(message) ?? []);
-  const isSighted = ({ node, message }: Delivery) =>
+  const isInvolved = ({ node, message }: Delivery) =>
     processes.some((process, i) => process === node && messages[i] === message);
-  const deliveries = record.deliveries.flatMap((each, place) => isSighted(each) ? [place] : []);
+  const deliveries = record.deliveries.flatMap((each, index) => isInvolved(each) ? [index] : []);
   const missing = positions.indexOf(-1);
   const origin = all.get(messages[missing]);
-  const isTwice = property === "integrity" && positions.length === 2;
-  const mayMend = property === "validity" || property === "agreement";
+  const isDuplicate = property === "integrity" && positions.length === 2;
+  const mayResolve = property === "validity" || property === "agreement";
   return {
     sentence: witness.sentence.replaceAll("process n", "n"),
     advice: origin !== undefined
-      ? whyUndelivered(record, origin, processes[missing]!)
-      : isTwice
+      ? explainUndelivered(record, origin, processes[missing]!)
+      : isDuplicate
       ? whyTwice(record)
       : ADVICE[property as Property] ?? null,
     requests,
     deliveries,
-    mayMend,
+    mayMend: mayResolve,
     nodes: processes,
     at: record.deliveries[deliveries.at(-1) ?? -1]?.at ?? requests[0]?.askedAt ?? record.endedAt,
   };
 }
 
-function whyUndelivered(record: TrialRecord, origin: Request, node: number): string {
+function explainUndelivered(record: TrialRecord, origin: Request, node: number): string {
   if (record.deliveries.length === 0) {
-    return `A node tells each delivery, its own messages too: {"src": "n0", "dest": "app", ` +
-      `"body": {"type": "deliver", "message": "n0:1"}}`;
+    return 'A node must report each delivery, including its own messages: {"src": "n0", "dest": ' +
+      '"app", "body": {"type": "deliver", "message": "n0:1"}}';
   }
   if (origin.node !== node) return whyMissing(record, origin.node, node, origin.askedAt);
   const { traffic: { lost, cut }, plan: { crashes } } = record;
   return lost + cut + crashes.length === 0
-    ? "Does a node deliver its own messages, too, and the last ones, behind which no others come?"
+    ? "Does a node deliver its own messages too, and the last ones, which no others follow?"
     : "Does it still wait for a message that was lost, or for a node that has crashed?";
 }

@@ -1,8 +1,4 @@
-/**
- * Judges `lin-kv`, by the checker of `mpcomm judge`.
- *
- * @module
- */
+/** Checks `lin-kv` with the linearizability checker of `mpcomm judge`. */
 
 import { judgeLinearizability } from "../../multicast/checkers/linearizability.ts";
 import type { Operation } from "../../multicast/history/operation.ts";
@@ -13,18 +9,17 @@ import { doubt, finding } from "./finding.ts";
 const LINEARIZABILITY = {
   property: "linearizability",
   meaning:
-    "Each request seems to happen at one moment before its answer, as if there were one copy",
+    "Each request appears to take effect at one instant before its answer, as on a single copy",
 };
 
 const KEY_DOES_NOT_EXIST = 20;
 
-/** Judges a store of registers. */
 export function checkRegisters(record: TrialRecord): Finding[] {
-  const requests = new Map(record.requests.map((request) => [operationOf(request), request]));
+  const requests = new Map(record.requests.map((request) => [toOperation(request), request]));
   const { outcome, violations: [violation], undecidedKeys } = judgeLinearizability(requests.keys());
   if (outcome === "inconclusive") {
-    const why = `the requests for ${undecidedKeys[0]} allow too many orders to try them all`;
-    return [doubt(LINEARIZABILITY, why)];
+    const reason = `the requests for ${undecidedKeys[0]} allow too many orders to try them all`;
+    return [doubt(LINEARIZABILITY, reason)];
   }
   if (violation === undefined) return [finding(LINEARIZABILITY, null)];
   const involved = violation.operations.map((operation) => requests.get(operation)!);
@@ -34,17 +29,19 @@ export function checkRegisters(record: TrialRecord): Finding[] {
   return [finding(LINEARIZABILITY, {
     sentence: `${violation.sentence} (in seconds)`,
     advice: refused !== undefined
-      ? `n${refused.node} answered with error ${
-        refused.answer!.code
-      }, which says that nothing has happened: where that isn't certain, use 13`
+      ? `n${refused.node} answered with error ${refused.answer!.code}, which means that the ` +
+        "request had no effect: where that isn't certain, use 13"
       : whyForgotten(record, nodes, since) ??
-        "Can a node answer from a copy that is out of date, or before enough others have a write?",
+        "Can a node answer from a stale copy, or before enough other nodes have a write?",
     requests: involved,
   })];
 }
 
-/** Times are rounded outwards, to tenths of a millisecond: easier to read, and never stricter. */
-function operationOf(request: Request): Operation {
+/**
+ * Times are rounded outwards to tenths of a millisecond, which is easier to read and never
+ * stricter.
+ */
+function toOperation(request: Request): Operation {
   const { client, node, body, answer, outcome, askedAt, answeredAt } = request;
   const common = {
     client: `${client}@n${node}`,

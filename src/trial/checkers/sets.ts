@@ -1,9 +1,7 @@
 /**
- * Judges `broadcast` and `g-set`: sets that only grow, and that are the same everywhere in the end.
+ * Checks `broadcast` and `g-set`: grow-only sets that eventually converge.
  *
- * Takes time in proportion to all that was read.
- *
- * @module
+ * The time taken is linear in the total size of all reads.
  */
 
 import { briefText } from "../../core/protocol/json_text.ts";
@@ -13,7 +11,7 @@ import { whyMissing, whyTwice } from "./circumstances.ts";
 import { finalAnswers, inTheEnd, owedIn } from "./eventual.ts";
 import { at, type Breach, counted, finding, first, ofType, succeeded } from "./finding.ts";
 
-/** What a workload calls things. */
+/** The request types and field names of a set workload. */
 export interface SetWords {
   /** The type of the request that adds, and its field. */
   readonly add: string;
@@ -22,35 +20,37 @@ export interface SetWords {
   readonly elements: string;
 }
 
-/** The words of the two workloads. */
 export const SET_WORDS = {
   "broadcast": { add: "broadcast", element: "message", elements: "messages" },
   "g-set": { add: "add", element: "element", elements: "value" },
 } as const satisfies Record<string, SetWords>;
 
-const INTEGRITY = { property: "integrity", meaning: "Nodes have only what clients gave them" };
+const INTEGRITY = { property: "integrity", meaning: "Nodes have only elements that clients added" };
 const VALIDITY = {
   property: "validity",
-  meaning: "What a node has acknowledged, all have in the end",
+  meaning: "Eventually, all nodes have every acknowledged element",
 };
-const AGREEMENT = { property: "agreement", meaning: "What a node has shown, all have in the end" };
-/** Maelstrom lets this pass, and so programs that were written for it do it. */
+const AGREEMENT = {
+  property: "agreement",
+  meaning: "Eventually, all nodes have every element that any node returned",
+};
+/** Not promised, because Maelstrom allows duplicates and programs written for it return them. */
 const UNIQUENESS = {
   property: "uniqueness",
-  meaning: "No read has anything twice",
+  meaning: "No read contains duplicates",
   isPromised: false,
 };
 
-/** A set, as clients saw it. */
-class SeenSet {
+/** A set, as clients observed it. */
+class ObservedSet {
   readonly adds: ReadonlyMap<unknown, Request>;
   readonly reads: readonly Request[];
   readonly words: SetWords;
 
-  constructor({ requests }: TrialRecord, words: SetWords) {
-    this.adds = new Map(ofType(requests, words.add).map((add) => [add.body[words.element], add]));
+  constructor({ requests }: TrialRecord, schema: SetWords) {
+    this.adds = new Map(ofType(requests, schema.add).map((add) => [add.body[schema.element], add]));
     this.reads = succeeded(requests, "read");
-    this.words = words;
+    this.words = schema;
   }
 
   elementsOf({ answer }: Request): readonly unknown[] {
@@ -58,29 +58,28 @@ class SeenSet {
   }
 }
 
-/** Judges a set. */
-export function checkSet(record: TrialRecord, words: SetWords, isUniform: boolean): Finding[] {
-  const set = new SeenSet(record, words);
-  const isOwed = owedIn(record, isUniform);
+export function checkSet(record: TrialRecord, schema: SetWords, isUniform: boolean): Finding[] {
+  const set = new ObservedSet(record, schema);
+  const isRequired = owedIn(record, isUniform);
   const { latest, silence } = finalAnswers(record, "read");
-  const acknowledged = new Map([...set.adds].filter(([, add]) => isOwed(add)));
+  const acknowledged = new Map([...set.adds].filter(([, add]) => isRequired(add)));
   const shown = new Map<unknown, Request>();
-  for (const read of set.reads.filter(isOwed)) {
+  for (const read of set.reads.filter(isRequired)) {
     for (const element of set.elementsOf(read)) {
       if (set.adds.has(element) && !shown.has(element)) shown.set(element, read);
     }
   }
-  const lacks = (owed: ReadonlyMap<unknown, Request>, did: string) =>
-    first(findLacking(record, set, latest, owed, did));
+  const firstMissing = (required: ReadonlyMap<unknown, Request>, verb: string) =>
+    first(findMissing(record, set, latest, required, verb));
   return [
-    finding(INTEGRITY, first(findInvented(set))),
-    finding(VALIDITY, silence ?? lacks(acknowledged, "acknowledged")),
-    finding(AGREEMENT, lacks(shown, "showed")),
-    finding(UNIQUENESS, first(findRepeated(record, set))),
+    finding(INTEGRITY, first(findUnadded(set))),
+    finding(VALIDITY, silence ?? firstMissing(acknowledged, "acknowledged")),
+    finding(AGREEMENT, firstMissing(shown, "showed")),
+    finding(UNIQUENESS, first(findDuplicates(record, set))),
   ];
 }
 
-function* findInvented(set: SeenSet): Generator<Breach> {
+function* findUnadded(set: ObservedSet): Generator<Breach> {
   for (const read of set.reads) {
     for (const element of set.elementsOf(read)) {
       const add = set.adds.get(element);
@@ -91,13 +90,14 @@ function* findInvented(set: SeenSet): Generator<Breach> {
           sentence: `${showed}, although n${add.node} had refused it with error ${
             add.answer!.code
           }`,
-          advice: "This code says that nothing has happened; where that isn't certain, use 13",
+          advice:
+            "This code means that the request had no effect; where that isn't certain, use 13",
           requests: [add, read],
         }
         : {
-          sentence: `${showed}, which no client had given to anybody`,
+          sentence: `${showed}, which no client had added`,
           advice: typeof element === "string" && set.adds.has(Number(element))
-            ? "Clients gave a number: has it become a text, as a key of an object?"
+            ? "Clients sent a number: was it converted to a string, for example as an object key?"
             : null,
           requests: [read],
         };
@@ -105,33 +105,33 @@ function* findInvented(set: SeenSet): Generator<Breach> {
   }
 }
 
-function* findLacking(
+function* findMissing(
   record: TrialRecord,
-  set: SeenSet,
+  set: ObservedSet,
   finalReads: readonly Request[],
-  owed: ReadonlyMap<unknown, Request>,
-  did: string,
+  required: ReadonlyMap<unknown, Request>,
+  verb: string,
 ): Generator<Breach> {
   for (const read of finalReads) {
     const has = new Set(set.elementsOf(read));
-    const lacking = [...owed].filter(([element]) => !has.has(element));
-    if (lacking.length === 0) continue;
-    const [element, { node, answeredAt }] = lacking[0]!;
-    const others = lacking.length === 1 ? "" : ` and ${counted(lacking.length - 1, "other")}`;
+    const missing = [...required].filter(([element]) => !has.has(element));
+    if (missing.length === 0) continue;
+    const [element, { node, answeredAt }] = missing[0]!;
+    const others = missing.length === 1 ? "" : ` and ${counted(missing.length - 1, "other")}`;
     const origin = set.adds.get(element)!;
     yield {
       sentence:
-        `n${node} ${did} ${briefText(element)} ${at(answeredAt)}, but n${read.node} lacks ` +
+        `n${node} ${verb} ${briefText(element)} ${at(answeredAt)}, but n${read.node} is missing ` +
         `it${others} ${inTheEnd(record)}`,
       advice: whyMissing(record, origin.node, read.node, origin.askedAt),
-      requests: [lacking[0]![1], read],
+      requests: [missing[0]![1], read],
       at: answeredAt,
       mayMend: true,
     };
   }
 }
 
-function* findRepeated(record: TrialRecord, set: SeenSet): Generator<Breach> {
+function* findDuplicates(record: TrialRecord, set: ObservedSet): Generator<Breach> {
   for (const read of set.reads) {
     const seen = new Set<unknown>();
     for (const element of set.elementsOf(read)) {
@@ -143,17 +143,20 @@ function* findRepeated(record: TrialRecord, set: SeenSet): Generator<Breach> {
   }
 }
 
-/** For each acknowledged element, how long after its acknowledgement a read still began that lacked it.
- * Maelstrom calls this its stable latency. Final reads don't count, since they come in rounds. */
-export function staleTimes(record: TrialRecord, words: SetWords): Millis[] {
-  const set = new SeenSet(record, words);
+/**
+ * Returns, for each acknowledged element, how long after its acknowledgement the last read that
+ * missed it started. Maelstrom calls this the stable latency. Final reads don't count, because they
+ * come in rounds.
+ */
+export function staleTimes(record: TrialRecord, schema: SetWords): Millis[] {
+  const set = new ObservedSet(record, schema);
   const adds = [...set.adds].filter(([, add]) => add.outcome === "ok");
   const stale = new Map<unknown, Millis>();
-  // From the last read back, so each element is looked at only until a read lacks it.
-  let open = adds;
+  // Go backwards from the last read, so that each element is examined only until a read misses it.
+  let remaining = adds;
   for (const read of set.reads.filter(({ isFinal }) => !isFinal).reverse()) {
     const has = new Set(set.elementsOf(read));
-    open = open.filter(([element, { answeredAt }]) => {
+    remaining = remaining.filter(([element, { answeredAt }]) => {
       if (answeredAt >= read.askedAt) return false;
       if (!has.has(element)) stale.set(element, read.askedAt - answeredAt);
       return has.has(element);

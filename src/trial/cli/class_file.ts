@@ -1,5 +1,5 @@
 /**
- * Files that list the programs of a class.
+ * Parses the files that list the programs of a class, for `--grade`.
  *
  * ```text
  * # NAME  WORKLOAD   [OPTIONS --] COMMAND
@@ -8,10 +8,8 @@
  * ben     echo,g-set ben/node
  * ```
  *
- * `typed_files` says in which other ways people may write it. Below a title, there may also be columns
- * for the options, and for the folder in which the command runs.
- *
- * @module
+ * `typed_files` describes the other accepted formats. With a header row, there may also be columns
+ * for the options and for the command's working folder.
  */
 
 import { dirname, resolve } from "node:path";
@@ -31,7 +29,8 @@ import {
   type Choices,
   choiceWords,
   claimOptions,
-  faultOptions, FOREIGN_OPTIONS,
+  faultOptions,
+  FOREIGN_OPTIONS,
   isGiven,
   loadOptions,
   runOptions,
@@ -39,12 +38,12 @@ import {
 } from "./test_options.ts";
 import { checkTest, idleChoices } from "./test_settings.ts";
 
-/** One program with one workload: a cell of the table. */
+/** One program with one workload: a cell of the results table. */
 export interface Assignment {
   readonly name: string;
   /** The workload, and the options that the file gives it. */
   readonly column: string;
-  /** Where its command runs. */
+  /** The command's working folder. */
   readonly folder: string;
   readonly test: Test;
   readonly line: number;
@@ -62,7 +61,7 @@ function classKind(columns: readonly Field[]): FileKind<Field> {
       workload: ["workloads", "test", "task", "exercise"],
       options: ["option"],
       folder: ["directory", "dir"],
-      // What lists of students have anyway.
+      // Ignored columns that student lists often have.
       email: ["mail", "login", "student id", "student number", "matriculation number"],
       command: ["program", "cmd", "run", "bin"],
     },
@@ -75,8 +74,8 @@ function classKind(columns: readonly Field[]): FileKind<Field> {
   });
 }
 
-/** The options that a line may have. */
-const ROW = {
+/** Parses the options that a line may have. */
+const ROW_COMMAND = {
   usage: [],
   description: [],
   examples: {},
@@ -86,10 +85,11 @@ const ROW = {
 };
 
 /**
- * Reads a class.
+ * Loads a class file.
  *
- * @param common The options of the command line, to which a line's own are added.
- * @throws {Error} If it can't be read, or is no such file; the message is one line with file and line.
+ * @param common The command line's options, to which each line's options are added.
+ * @throws {Error} If the file is unreadable or invalid. The message is one line, with the file name
+ * and line number.
  */
 export async function loadClass(
   path: string,
@@ -101,7 +101,7 @@ export async function loadClass(
   return await parseClass(text, path, workload, common, warn);
 }
 
-/** The same from text; a SyntaxError says what is wrong. */
+/** Like `loadClass`, but from text. Throws a SyntaxError if the text is invalid. */
 export async function parseClass(
   text: string,
   path: string,
@@ -132,7 +132,7 @@ export async function parseClass(
     });
   }
   if (cells.size === 0) throw new SyntaxError(`${path}: lists no programs`);
-  if (!/[\r\n]/.test(text.trim()) && cells.values().some(mayHoldEntries)) {
+  if (!/[\r\n]/.test(text.trim()) && cells.values().some(looksLikeJoinedLines)) {
     warn(`${path}: the file is one line: if it lists several programs, put each on its own line`);
   }
   for (const { name } of cells.values()) firstLines.delete(name);
@@ -142,8 +142,11 @@ export async function parseClass(
   return [...cells.values()];
 }
 
-/** Whether a command goes on with a workload and another word, as if lines had been joined. */
-function mayHoldEntries({ test: { command } }: Assignment): boolean {
+/**
+ * Whether a command contains a workload name followed by another word, which suggests that lines
+ * were joined.
+ */
+function looksLikeJoinedLines({ test: { command } }: Assignment): boolean {
   const words = command.join(" ").split(/[\s,;|]+/).slice(1, -1);
   return WORKLOADS.some((workload) => words.includes(workload));
 }
@@ -163,9 +166,9 @@ function assignmentsIn(
   const workloads = listed.toLowerCase().split(/[\s,;]+/).filter(Boolean)
     .map((word) => parseWord(word, { noun: "workload", known: WORKLOADS }));
   if (workloads.length === 0) throw new SyntaxError(`expected a workload, found ${quote(listed)}`);
-  // An empty cell of a spreadsheet is somebody who has handed in nothing.
+  // An empty spreadsheet cell means that the student has submitted nothing.
   const isEmpty = entry.find("command") === undefined && /[;\t|]|,(?:,|$)/.test(entry.text);
-  const words = isEmpty ? [] : wordsOf(entry.get("command"));
+  const words = isEmpty ? [] : splitCommand(entry.get("command"));
   const end = words[0]?.startsWith("-") ? words.indexOf("--") : undefined;
   const [program = "", ...args] = words.slice(end === undefined ? 0 : end + 1);
   if (end === -1 || !program && !isEmpty) {
@@ -176,36 +179,41 @@ function assignmentsIn(
     throw new SyntaxError(`${operator} is for a shell: write sh -c 'COMMAND'`);
   }
   if (given !== undefined && WORKLOADS.some((workload) => workload === program)) {
-    throw new SyntaxError("the file names workloads, so leave it out of the command line");
+    throw new SyntaxError(
+      "the file names the workloads, so omit the workload from the command line",
+    );
   }
-  const own = asSyntax(() =>
-    parseOptions(ROW, [...wordsOf(entry.find("options") ?? ""), ...words.slice(0, end ?? 0)])
+  const lineOptions = asSyntaxError(() =>
+    parseOptions(ROW_COMMAND, [
+      ...splitCommand(entry.find("options") ?? ""),
+      ...words.slice(0, end ?? 0),
+    ])
   );
   const folder = resolve(base, entry.find("folder") ?? ".");
   return workloads.filter((workload) => workload === (given ?? workload)).map((workload) => {
-    const idle = idleChoices(common, workload).map((field) => [field, undefined]);
+    const inapplicable = idleChoices(common, workload).map((field) => [field, undefined]);
     const test: Test = {
       ...common,
-      ...Object.fromEntries(idle),
-      ...Object.fromEntries(Object.entries(own).filter(([, value]) => isGiven(value))),
+      ...Object.fromEntries(inapplicable),
+      ...Object.fromEntries(Object.entries(lineOptions).filter(([, value]) => isGiven(value))),
       workload,
       command: [program, ...args],
     };
-    asSyntax(() => checkTest(test));
-    const column = commandLine([workload, ...choiceWords(own)]);
+    asSyntaxError(() => checkTest(test));
+    const column = commandLine([workload, ...choiceWords(lineOptions)]);
     return { name, column, folder, test, line: entry.line };
   });
 }
 
-/** With quotes and hyphens as they were before a word processor had them. */
-function wordsOf(text: string): string[] {
+/** Splits a command, first undoing the smart quotes and dashes of word processors. */
+function splitCommand(text: string): string[] {
   return shellWords(
     text.replace(/[“”„]/g, '"').replace(/[‘’‚]/g, "'").replace(/(?<!\S)[–—]/g, "--"),
   );
 }
 
-/** What is wrong usage on the command line is a wrong line here. */
-function asSyntax<T>(read: () => T): T {
+/** Converts a usage error to a syntax error in the current line. */
+function asSyntaxError<T>(read: () => T): T {
   try {
     return read();
   } catch (error) {

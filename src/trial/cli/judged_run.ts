@@ -1,8 +1,4 @@
-/**
- * One run of a test, judged; and many of them at once.
- *
- * @module
- */
+/** Runs and checks a test, and runs many tests in parallel. */
 
 import type { Topology } from "../../core/host/links/topology.ts";
 import { judgeTrial, type TrialJudgement } from "../checkers/judge_trial.ts";
@@ -15,24 +11,24 @@ export interface JudgedRun extends TrialRun, TrialJudgement {
   readonly test: SeededTest;
 }
 
-/** Runs and judges; returns null if it is stopped. */
+/** Runs and checks a test. Returns null if it is stopped. */
 export type Runner = (test: SeededTest, stop: AbortSignal) => Promise<JudgedRun | null>;
 
-/** Makes the runner for the runs of one test. */
-export function runnerFor(topology: Topology | null, watch: Omit<TrialWatch, "stop">): Runner {
+/** Creates the runner for all runs of one test. */
+export function runnerFor(topology: Topology | null, hooks: Omit<TrialWatch, "stop">): Runner {
   return async (test, stop) => {
     const { command, memoryBytes = DEFAULTS.memoryBytes } = test;
-    // A run that was made smaller may have lost its topology.
+    // Shrinking may have removed the topology.
     const settings = settingsOf(test, test.topology === undefined ? null : topology);
-    const run = await runTrial(settings, { command, memoryBytes }, { ...watch, stop });
+    const run = await runTrial(settings, { command, memoryBytes }, { ...hooks, stop });
     return run && { ...run, ...judgeTrial(run.record, claimsOf(test)), test };
   };
 }
 
 /**
- * Works on items, `jobs` of them at once, until something is found; then the others are stopped.
+ * Processes up to `jobs` items concurrently until one yields a result, then stops the others.
  *
- * @returns What was found first; null if nothing was, or `stop` came first.
+ * @returns The first result; null if there was none, or if `stop` was aborted first.
  */
 export async function findInParallel<Item, Found>(
   items: Iterable<Item>,
@@ -41,13 +37,13 @@ export async function findInParallel<Item, Found>(
   work: (item: Item, stop: AbortSignal) => Promise<Found | null>,
 ): Promise<Found | null> {
   const done = new AbortController();
-  const either = AbortSignal.any([stop, done.signal]);
+  const signal = AbortSignal.any([stop, done.signal]);
   const rest = items[Symbol.iterator]();
   let found: Found | null = null;
   const workers = Array.from({ length: jobs }, async () => {
     try {
-      for (let next; !either.aborted && !(next = rest.next()).done;) {
-        const result = await work(next.value, either);
+      for (let next; !signal.aborted && !(next = rest.next()).done;) {
+        const result = await work(next.value, signal);
         if (result === null) continue;
         found ??= result;
         done.abort();
@@ -57,7 +53,7 @@ export async function findInParallel<Item, Found>(
       throw error;
     }
   });
-  // Even after an error, nobody is left at work.
+  // Wait for all workers, even after an error.
   await Promise.allSettled(workers);
   await Promise.all(workers);
   return found;

@@ -1,9 +1,8 @@
 /**
- * Runs `mpcomm test --grade`: tests all programs of a class, and makes a table of the verdicts.
+ * Runs `mpcomm test --grade`: tests all programs of a class, and prints a table of the verdicts.
  *
- * Each test is an `mpcomm test` of its own, so a program that floods its network holds up nobody else's.
- *
- * @module
+ * Each test runs in a separate `mpcomm test` process, so a program that floods its network doesn't
+ * delay the others.
  */
 
 import { rm } from "node:fs/promises";
@@ -29,16 +28,16 @@ import { startCopy } from "../../core/host/self_command.ts";
 import { isTransient } from "../../core/host/transient_error.ts";
 import { refuseOneTimeTopology } from "../../core/cli/topology_file.ts";
 
-/** How long one program may take with one workload, unless `--max-time` says. */
+/** The default time limit for one program with one workload. */
 const MAX_TIME_MS = 600_000;
 
-/** What has come of an assignment: the fields of its `verdict` event that matter here. */
+/** The result of an assignment: the relevant fields of its `verdict` event. */
 interface Grade {
   readonly verdict: Verdict;
   readonly property: string | null;
   readonly sentence: string | null;
   readonly advice: string | null;
-  /** Lines of it that may say why. */
+  /** Lines that may explain the failure. */
   readonly stderr: readonly string[];
   readonly runs: number;
   readonly seed: number | null;
@@ -46,7 +45,7 @@ interface Grade {
   readonly report: string | null;
 }
 
-/** Grades a class; returns the exit code. */
+/** Grades a class and returns the exit code. */
 export async function runGrade(
   file: string,
   options: TestOptions,
@@ -63,7 +62,7 @@ export async function runGrade(
     await topologyOf({ topology }, warn);
   }
   if (options.report !== undefined) await makeOutputFolder(options.report, "--report", terminal);
-  const pages = pagesOf(assignments, options.report);
+  const pages = assignPages(assignments, options.report);
   for (const page of pages.values()) await refuseUnwritableFile(page);
   using signals = catchSignals({ terminal });
   terminal.say(
@@ -82,9 +81,9 @@ export async function runGrade(
     showProgress();
     return null;
   });
-  terminal.result(describe(assignments, grades, terminal));
+  terminal.result(formatGrades(assignments, grades, terminal));
   await removeStalePages(pages, grades);
-  const unwritten = [...pages].filter(([assignment]) => lacksReport(grades.get(assignment)));
+  const unwritten = [...pages].filter(([assignment]) => isReportMissing(grades.get(assignment)));
   for (const [, page] of unwritten) terminal.error(`--report: Cannot write ${page}`);
   if (unwritten.length > 0) return signals.exitCode(EXIT_FAILURE);
   if (options.report !== undefined) terminal.say(`Reports: ${options.report}`);
@@ -93,8 +92,10 @@ export async function runGrade(
   return signals.exitCode(EXIT_CODES[worst ?? "right"]);
 }
 
-/** A program that no longer runs gets no page, and its earlier one would contradict the table. But if no
- * test could even start, all pages stay. */
+/**
+ * A program that no longer runs gets no new page, and its old page would contradict the table. But
+ * if no test could even start, all pages are kept.
+ */
 async function removeStalePages(
   pages: ReadonlyMap<Assignment, string>,
   grades: ReadonlyMap<Assignment, Grade>,
@@ -105,13 +106,13 @@ async function removeStalePages(
   }
 }
 
-/** A test that has finished a run always has something to report. */
-function lacksReport(grade: Grade | undefined): boolean {
+/** A test that has finished a run should always have a report. */
+function isReportMissing(grade: Grade | undefined): boolean {
   return grade !== undefined && grade.runs > 0 && grade.report === null;
 }
 
-/** A file for the report of each; no two are the same, even where case doesn't count. */
-function pagesOf(assignments: readonly Assignment[], folder?: string): Map<Assignment, string> {
+/** Assigns each test a report file. The names are unique even on case-insensitive file systems. */
+function assignPages(assignments: readonly Assignment[], folder?: string): Map<Assignment, string> {
   const counts = new Map<string, number>();
   return new Map(
     folder === undefined ? [] : assignments.map((assignment) => {
@@ -129,7 +130,7 @@ async function gradeOne(
   page: string | null,
   stop: AbortSignal,
 ): Promise<Grade> {
-  const without = (verdict: Verdict, sentence: string): Grade => (
+  const gradeWithoutRun = (verdict: Verdict, sentence: string): Grade => (
     {
       verdict,
       property: null,
@@ -142,26 +143,31 @@ async function gradeOne(
       report: null,
     }
   );
-  if (test.command[0] === "") return without("wrong", "there is no command");
+  if (test.command[0] === "") return gradeWithoutRun("wrong", "there is no command");
   try {
     await Deno.stat(`${folder}/.`);
   } catch (error) {
-    return without(
+    return gradeWithoutRun(
       isTransient(error) ? "inconclusive" : "wrong",
       `${folder}: ${fileReason(error)}`,
     );
   }
-  // The test runs in another folder.
+  // The test runs in another folder, so a topology file needs an absolute path.
   const isFile = test.topology !== undefined && !BUILT_IN_TOPOLOGIES.has(test.topology);
   const args = testWords(
     { ...test, topology: isFile ? resolve(test.topology!) : test.topology },
-"--jobs", "1", "--no-shrink", "--json", "--quiet", "--no-color",
+    "--jobs",
+    "1",
+    "--no-shrink",
+    "--json",
+    "--quiet",
+    "--no-color",
     ...page === null ? [] : ["--report", resolve(page)],
   );
   const child = startCopy(args, {
     cwd: folder,
     signal: stop,
-    // As the processes of a lab do, it ends when this one does, for whatever reason.
+    // Like the processes of a lab, the child exits when this process does, for whatever reason.
     ownEnv: { [LAB_VARIABLE]: "1" },
     stdin: "piped",
     stdout: "piped",
@@ -173,10 +179,13 @@ async function gradeOne(
   const lines = decoder.decode(stdout).split("\n");
   const line = lines.find((each) => each.startsWith('{"event":"verdict"') && each.endsWith("}"));
   if (line === undefined || stop.aborted) {
-    const why = decoder.decode(stderr).trim().split("\n").at(-1)!.replace(/^mpcomm test: /, "");
-    // Options were checked before: only its program can be missing.
-    const isMissing = /^(?:Command not found|Can't run)/.test(why);
-    return without(isMissing ? "wrong" : "inconclusive", why || `its test ended with code ${code}`);
+    const reason = decoder.decode(stderr).trim().split("\n").at(-1)!.replace(/^mpcomm test: /, "");
+    // The options were already checked, so only the program itself can be missing.
+    const isMissing = /^(?:Command not found|Can't run)/.test(reason);
+    return gradeWithoutRun(
+      isMissing ? "wrong" : "inconclusive",
+      reason || `its test exited with code ${code}`,
+    );
   }
   const { verdict, property, sentence, advice, witness, runs, seed, command: again } = JSON.parse(
     line,
@@ -195,22 +204,22 @@ async function gradeOne(
   };
 }
 
-/** The table, and below it why each is not right that isn't. */
-function describe(
+/** Formats the table, followed by the reason for each verdict other than "right". */
+function formatGrades(
   assignments: readonly Assignment[],
   grades: ReadonlyMap<Assignment, Grade>,
   terminal: Terminal,
 ): string {
   const columns = [...new Set(assignments.map(({ column }) => column))];
-  const rows = [...Map.groupBy(assignments, ({ name }) => name)].map(([name, own]) => {
-    const verdicts = new Map(own.map((each) => [each.column, grades.get(each)?.verdict]));
+  const rows = [...Map.groupBy(assignments, ({ name }) => name)].map(([name, ofStudent]) => {
+    const verdicts = new Map(ofStudent.map((each) => [each.column, grades.get(each)?.verdict]));
     const right = [...verdicts.values()].filter((verdict) => verdict === "right").length;
     const cells = columns.map((column) => {
       const verdict = verdicts.get(column);
       if (verdict !== undefined) return verdictWord(verdict, terminal);
       return verdicts.has(column) ? "not graded" : "-";
     });
-    return [printable(name), ...cells, `${right} of ${own.length}`];
+    return [printable(name), ...cells, `${right} of ${ofStudent.length}`];
   });
   const table = formatTable(["name", ...columns.map(printable), "right"], rows, {
     styleHeader: terminal.bold,
@@ -219,13 +228,13 @@ function describe(
   const reasons = assignments.flatMap((assignment) => {
     const { verdict = "right", property, sentence, stderr = [] } = grades.get(assignment) ?? {};
     if (verdict === "right") return [];
-    const what = verdict === "wrong" && property && property !== "protocol"
+    const prefix = verdict === "wrong" && property && property !== "protocol"
       ? `${property} was violated: `
       : "";
     const last = property === "protocol" && stderr.length > 0
       ? ` Its stderr ends: ${stderr.at(-1)}`
       : "";
-    return printable(`${assignment.name}, ${assignment.column}: ${what}${sentence}.${last}`);
+    return printable(`${assignment.name}, ${assignment.column}: ${prefix}${sentence}.${last}`);
   });
   return [table, reasons.join("\n")].filter(Boolean).join("\n\n");
 }

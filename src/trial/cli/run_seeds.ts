@@ -1,8 +1,4 @@
-/**
- * Runs `mpcomm test` for one program: seeds until one fails, then that run made smaller.
- *
- * @module
- */
+/** Runs `mpcomm test` for one program: tries seeds until one fails, then shrinks that run. */
 
 import {
   EXIT_FAILURE,
@@ -44,35 +40,38 @@ export const EXIT_CODES: Readonly<Record<Verdict, number>> = {
   inconclusive: EXIT_FAILURE,
 };
 
-/** What has come of the seeds. */
+/** The results of the seeds so far. */
 interface Tally {
   readonly counts: Record<Verdict, number>;
-  /** The one to show: the first that was wrong, or else right, or else inconclusive. */
+  /**
+   * The run to show: the first wrong one, or else the first right one, or else the first
+   * inconclusive one.
+   */
   shown: JudgedRun | null;
 }
 
-/** A seed for whoever has given none: short enough to type. */
+/** Returns a random seed that is short enough to type. */
 export function newSeed(): number {
   return crypto.getRandomValues(new Uint32Array(1))[0]! % 1_000_000;
 }
 
-/** Tests a program; returns the exit code. */
+/** Tests a program and returns the exit code. */
 export async function runTest(options: TestOptions, terminal: Terminal): Promise<number> {
   const { runs = 1, jobs = navigator.hardwareConcurrency, seed = newSeed(), report } = options;
   const [program, ...args] = options.command;
   const command = [program!, ...args] as const;
   const test = { ...options, workload: options.workload!, command, seed };
   checkTest(test);
-  await refuseMissing(test.command[0]);
+  await checkCommandExists(test.command[0]);
   if (report !== undefined) await refuseUnwritableFile(report);
-  let isAlone = runs === 1;
+  let isSingleRun = runs === 1;
   const run = runnerFor(await topologyOf(test, (text) => terminal.warn(text)), {
     isTranscribed: report !== undefined,
     listen: options.trace ? (timeOf) => tracer(terminal, timeOf) : undefined,
-    onProgress: (phase, record) => isAlone && terminal.progress(describePhase(phase, record)),
+    onProgress: (phase, record) => isSingleRun && terminal.progress(describePhase(phase, record)),
   });
   using signals = catchSignals({ terminal });
-  void stopAtEndOfInput().then(() => signals.interrupt()); // Only in a class that is graded.
+  void stopAtEndOfInput().then(() => signals.interrupt()); // Only happens under --grade.
   using limit = timeLimit(test.maxTimeMs);
   const stop = AbortSignal.any([signals.stop, limit.signal]);
   const seeds = runs === 1 ? `seed ${seed}` : `up to ${runs} seeds from ${seed} on`;
@@ -86,8 +85,8 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
   const isCutShort = counts.wrong === 0 && done < runs;
   const verdict = isCutShort ? "inconclusive" : shown!.verdict;
   const [first, ...more] = isCutShort
-    ? [whyCutShort(test, done, signals.caught === null)]
-    : tellVerdict(shown!, counts);
+    ? [describeInterruption(test, done, signals.caught === null)]
+    : describeVerdict(shown!, counts);
   if (shown !== null) printTables(shown, terminal);
   terminal.result(
     [`${verdictWord(verdict, terminal, capital(verdict))}: ${first}`, ...more].join("\n"),
@@ -96,8 +95,8 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
 
   let shrunk: Shrunk | null = null;
   if (verdict === "wrong" && options.runs !== undefined && !options.noShrink) {
-    isAlone = false;
-    shrunk = await makeSmaller(shown!, run, jobs, stop, terminal);
+    isSingleRun = false;
+    shrunk = await shrinkAndPrint(shown!, run, jobs, stop, terminal);
   }
   terminal.event({
     event: "verdict",
@@ -119,14 +118,14 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
   const reported = shrunk?.smallest ?? shown;
   if (report !== undefined && reported !== null) {
     const { testReport } = await import("./test_report.ts");
-    const story = `${capital(reported.verdict)}: ${tellVerdict(reported, counts)[0]}`;
-    await writeReport(report, await testReport(reported, [story], report), terminal);
+    const summary = `${capital(reported.verdict)}: ${describeVerdict(reported, counts)[0]}`;
+    await writeReport(report, await testReport(reported, [summary], report), terminal);
   }
   return signals.exitCode(EXIT_CODES[verdict]);
 }
 
 /** @throws {UsageError} if there is no such program. */
-async function refuseMissing(command: string): Promise<void> {
+async function checkCommandExists(command: string): Promise<void> {
   try {
     await findCommand(command);
   } catch (error) {
@@ -162,13 +161,13 @@ async function trySeeds(
   };
   showProgress();
   await findInParallel(Array(runs).keys(), jobs, stop, async (number, stop) => {
-    const judged = await run(seeded(test, (test.seed + number) % 2 ** 32), stop);
-    if (judged === null) return null;
-    if (terminal.json) terminal.event(trialEvent(judged));
-    tally.counts[judged.verdict]++;
-    if (ranks.indexOf(judged.verdict) > ranks.indexOf(tally.shown?.verdict)) tally.shown = judged;
+    const checked = await run(seeded(test, (test.seed + number) % 2 ** 32), stop);
+    if (checked === null) return null;
+    if (terminal.json) terminal.event(trialEvent(checked));
+    tally.counts[checked.verdict]++;
+    if (ranks.indexOf(checked.verdict) > ranks.indexOf(tally.shown?.verdict)) tally.shown = checked;
     showProgress();
-    return judged.verdict === "wrong" ? judged : null;
+    return checked.verdict === "wrong" ? checked : null;
   });
   terminal.progress("");
   if (runs > 1 && tally.shown !== null) {
@@ -180,7 +179,7 @@ async function trySeeds(
   return tally;
 }
 
-/** "multicast (total)". */
+/** Formats the workload with its claims: "multicast (total)". */
 function describeClaim(test: Test): string {
   const { workload, order, isolation, uniform } = claimsOf(test);
   const claim = workload === "multicast"
@@ -200,18 +199,26 @@ function describePhase(phase: Phase, { requests, endedAt, healedAt }: TrialRecor
     : `Waiting for init_ok or topology_ok for ${seconds(endedAt)}: does the program flush stdout?`;
 }
 
-function whyCutShort({ runs = 1, maxTimeMs }: Test, done: number, isLate: boolean): string {
-  const why = isLate ? `its time of ${formatDuration(maxTimeMs!)} was over` : "it was interrupted";
-  return `${why} after ${done} of ${counted(runs, "run")}.`;
+function describeInterruption(
+  { runs = 1, maxTimeMs }: Test,
+  done: number,
+  isTimedOut: boolean,
+): string {
+  const reason = isTimedOut
+    ? `its time limit of ${formatDuration(maxTimeMs!)} was reached`
+    : "it was interrupted";
+  return `${reason} after ${done} of ${counted(runs, "run")}.`;
 }
 
-/** The lines behind the word for the verdict. */
-function tellVerdict(shown: JudgedRun, { right, inconclusive }: Tally["counts"]): string[] {
+/** Returns the lines that follow the verdict word. */
+function describeVerdict(shown: JudgedRun, { right, inconclusive }: Tally["counts"]): string[] {
   if (shown.verdict !== "right") return explanationOf(shown);
   const held = shown.findings.filter(({ isPromised }) => isPromised).map(({ property }) => property)
     .filter((property) => property !== "protocol" && property !== "availability");
   const runs = right + inconclusive === 1 ? "this run" : counted(right, "run");
-  const others = inconclusive === 0 ? "" : `; in ${inconclusive} more, too little happened to tell`;
+  const others = inconclusive === 0
+    ? ""
+    : `; ${inconclusive} more ${inconclusive === 1 ? "was" : "were"} inconclusive`;
   return [`${nameList(held)} held in ${runs}${others}.`];
 }
 
@@ -219,16 +226,16 @@ function repeatLines(test: Test): string {
   return `To repeat it, as closely as real processes allow:\n  ${printable(commandOf(test))}`;
 }
 
-async function makeSmaller(
+async function shrinkAndPrint(
   failed: JudgedRun,
   run: Runner,
   jobs: number,
   stop: AbortSignal,
   terminal: Terminal,
 ): Promise<Shrunk | null> {
-  // What goes wrong before the first request is as small as it gets.
+  // A failure before the first request can't be shrunk.
   if (failed.record.requests.length === 0) return null;
-  terminal.say("\nLooking for a smaller run that fails, too; Ctrl-C ends that.");
+  terminal.say("\nLooking for a smaller run that also fails; Ctrl-C stops the search.");
   const shrunk = await shrink(failed, {
     run,
     jobs,
@@ -242,11 +249,11 @@ async function makeSmaller(
     return null;
   }
   const { smallest, runs, repeats, failures } = shrunk;
-  const asked = smallest.record.requests.filter(({ isFinal }) => !isFinal).length;
+  const requestCount = smallest.record.requests.filter(({ isFinal }) => !isFinal).length;
   const [first, ...more] = explanationOf(smallest);
   terminal.result([
     `The smallest of ${counted(runs, "run")} has ${counted(smallest.record.nodes, "node")} and ` +
-    `${counted(asked, "request")}: ${first}`,
+    `${counted(requestCount, "request")}: ${first}`,
     ...more,
     repeats === 0
       ? "It may not fail each time:"

@@ -1,10 +1,8 @@
 /**
- * Makes a run that fails smaller, as long as it fails in the same way.
+ * Shrinks a failing run for as long as it fails in the same way.
  *
- * Real processes don't do the same each time. So a smaller run counts only if it fails twice, and the
- * smallest is repeated, to tell its user how much to expect of it.
- *
- * @module
+ * Real processes are nondeterministic. So a smaller run counts only if it fails twice, and the
+ * smallest is repeated to show the user how reliably it fails.
  */
 
 import { pause } from "../../core/host/pause.ts";
@@ -13,46 +11,53 @@ import { smallerTests } from "./smaller_tests.ts";
 import { DEFAULTS, testWords } from "./test_options.ts";
 import type { SeededTest } from "./test_settings.ts";
 
-/** What shrinking needs. */
 export interface Shrinking {
   readonly run: Runner;
   readonly jobs: number;
-  /** Ends it early, with what has been confirmed. */
+  /** Ends the search early, with the results confirmed so far. */
   readonly stop: AbortSignal;
-  /** Is told the smallest so far, after each run. */
+  /** Called after each run with the smallest failing test so far. */
   onProgress(smallest: SeededTest, runs: number): void;
 }
 
-/** The smallest run that was found. */
+/** The smallest failing run that was found. */
 export interface Shrunk {
   readonly smallest: JudgedRun;
-  /** How many runs that took. */
+  /** The number of runs that the search took. */
   readonly runs: number;
-  /** How often it was repeated, and failed again; 0 if that has shown nothing. */
+  /**
+   * How often the smallest run was repeated, and how often it failed again; 0 if the repeats didn't
+   * confirm it.
+   */
   readonly repeats: number;
   readonly failures: number;
 }
 
-/** How long a search may take. */
+/** The time limit of a search. */
 const SEARCH_MS = 60_000;
-/** The smallest run has to fail in half of these repeats, or else one of the few before it is taken. */
+/**
+ * The smallest run must fail in half of `REPEATS` runs. Otherwise larger ones are tried, up to
+ * `CANDIDATES_MAX` in all.
+ */
 const REPEATS = 4;
-const RETREATS = 3;
+const CANDIDATES_MAX = 3;
 
-/** Nodes that differ for good would take all of `--settle` in each run, so the search first allows them
- * only this. The repeats show whether that has misled it. */
+/**
+ * Nodes that never converge would use up all of `--settle` in each run, so the search first allows
+ * only this much. The repeats show whether that was misleading.
+ */
 const QUICK_SETTLE_MS = 1000;
 
-/** Shrinks a run; null if no smaller one fails. */
-export async function shrink(failed: JudgedRun, shrinking: Shrinking): Promise<Shrunk | null> {
-  const { jobs, stop, onProgress } = shrinking;
+/** Shrinks a run. Returns null if no smaller one fails. */
+export async function shrink(failed: JudgedRun, options: Shrinking): Promise<Shrunk | null> {
+  const { jobs, stop, onProgress } = options;
   const { settleMs } = failed.test;
   let runs = 0;
   let found: JudgedRun[] = [];
   const fails: Runner = async (test, stop) => {
-    const run = await shrinking.run(test, stop);
+    const run = await options.run(test, stop);
     if (run !== null) onProgress((found.at(-1) ?? failed).test, ++runs);
-    return run !== null && signatureOf(run) === signatureOf(failed) ? run : null;
+    return run !== null && failureSignature(run) === failureSignature(failed) ? run : null;
   };
   const isSlow = failed.reason!.mayMend && (settleMs ?? DEFAULTS.settleMs) > QUICK_SETTLE_MS;
   for (const searchSettleMs of isSlow ? [QUICK_SETTLE_MS, settleMs] : [settleMs]) {
@@ -60,13 +65,13 @@ export async function shrink(failed: JudgedRun, shrinking: Shrinking): Promise<S
     found = [];
     for await (const smaller of search(start, fails, jobs, stop)) found.push(smaller);
     if (found.length === 0) return null;
-    for (const { test } of found.toReversed().slice(0, RETREATS)) {
+    for (const { test } of found.toReversed().slice(0, CANDIDATES_MAX)) {
       const failures = await repeat({ ...test, settleMs }, fails, jobs, stop);
       if (2 * failures.length >= REPEATS && !stop.aborted) {
         return { smallest: failures[0]!, runs, repeats: REPEATS, failures: failures.length };
       }
     }
-    // Stopped, there is no time to see whether it fails with all of `--settle`.
+    // This result is unconfirmed, so return it only if the search used the full `--settle`.
     if (searchSettleMs === settleMs) {
       return { smallest: found.at(-1)!, runs, repeats: 0, failures: 0 };
     }
@@ -74,7 +79,7 @@ export async function shrink(failed: JudgedRun, shrinking: Shrinking): Promise<S
   return null;
 }
 
-/** Those of some repeats that have failed. */
+/** Repeats a test and returns the runs that failed. */
 async function repeat(
   test: SeededTest,
   fails: Runner,
@@ -90,8 +95,8 @@ async function repeat(
   return failures;
 }
 
-/** What has to stay the same. */
-function signatureOf({ verdict, reason, record }: JudgedRun): string {
+/** Identifies the failure that shrinking must preserve. */
+function failureSignature({ verdict, reason, record }: JudgedRun): string {
   return `${verdict} ${reason?.property} ${record.trouble?.kind}`;
 }
 
@@ -102,28 +107,31 @@ async function* search(
   jobs: number,
   stop: AbortSignal,
 ): AsyncGenerator<JudgedRun> {
-  const over = new AbortController();
-  void pause(SEARCH_MS, AbortSignal.any([stop, over.signal])).then(() => over.abort());
-  /** The runs that have passed, and their changes: those are tried last from then on. */
-const passed = new Set<string>();
-const idle = new Set<string>();
+  const done = new AbortController();
+  void pause(SEARCH_MS, AbortSignal.any([stop, done.signal])).then(() => done.abort());
+  /**
+   * The tests that passed, and the changes that produced them. Those changes are tried last from
+   * then on.
+   */
+  const passed = new Set<string>();
+  const fruitless = new Set<string>();
   const keyOf = (test: SeededTest) => testWords(test).join(" ");
   try {
     for (let run: JudgedRun | null = start;;) {
       const tests: [string, SeededTest][] = [...smallerTests(run.test, run.reason!.witness!)]
         .filter(([, test]) => !passed.has(keyOf(test)))
-        .sort(([one], [other]) => Number(idle.has(one)) - Number(idle.has(other)));
-      run = await findInParallel(tests, jobs, over.signal, async ([change, test], stop) => {
-        const again = await fails(test, stop) && await fails(test, stop);
-        if (again !== null || stop.aborted) return again;
+        .sort(([a], [b]) => Number(fruitless.has(a)) - Number(fruitless.has(b)));
+      run = await findInParallel(tests, jobs, done.signal, async ([change, test], stop) => {
+        const failure = await fails(test, stop) && await fails(test, stop);
+        if (failure !== null || stop.aborted) return failure;
         passed.add(keyOf(test));
-        idle.add(change);
+        fruitless.add(change);
         return null;
       });
       if (run === null) return;
       yield run;
     }
   } finally {
-    over.abort();
+    done.abort();
   }
 }

@@ -1,8 +1,4 @@
-/**
- * The ways to make a run smaller: fewer faults, fewer nodes, fewer requests.
- *
- * @module
- */
+/** Generates the candidates for shrinking: tests with fewer faults, nodes or requests. */
 
 import { UsageError } from "../../core/cli/exit_codes.ts";
 import { type FaultPlan, NO_PLAN, restartAfter } from "../../core/protocol/fault_plan.ts";
@@ -10,47 +6,49 @@ import type { Millis } from "../../core/protocol/process.ts";
 import { firstPlanned } from "../../multicast/cli/fault_options.ts";
 import { checkTest, type SeededTest, sizeOf } from "./test_settings.ts";
 
-/** Where a run went wrong. */
+/** Where and when a run failed. */
 export interface Sighted {
   readonly nodes: readonly number[];
   readonly at: Millis;
 }
 
-/** In a shorter run, a busy moment of the machine would decide what is asked. */
+/** In a shorter run, a brief load spike on the machine would decide which requests are sent. */
 const TIME_MIN_MS = 50;
 
-/** Of so few nodes, each is left out in turn. */
+/** With this many nodes or fewer, try removing each one in turn. */
 const FEW_NODES = 5;
 
-/** Smaller runs, each by the name of its change; the boldest changes first. */
-export function smallerTests(run: SeededTest, sighted: Sighted): Map<string, SeededTest> {
+/**
+ * Returns smaller tests, keyed by the name of their change, with the most aggressive changes first.
+ */
+export function smallerTests(run: SeededTest, failure: Sighted): Map<string, SeededTest> {
   const { nodes, rate, timeMs } = sizeOf(run);
   const test = { ...run, timeMs };
   const tests = new Map<string, SeededTest>();
   const offer = (name: string, isSmaller: boolean, change: Partial<SeededTest>) => {
     if (isSmaller && isPossible({ ...test, ...change })) tests.set(name, { ...test, ...change });
   };
-  const untilMs = Math.max(TIME_MIN_MS, Math.ceil(1.1 * sighted.at / 10) * 10 + 10);
-  offer("end sooner", sighted.at >= 0 && untilMs < 0.8 * timeMs, clipped(test, untilMs));
+  const untilMs = Math.max(TIME_MIN_MS, Math.ceil(1.1 * failure.at / 10) * 10 + 10);
+  offer("end sooner", failure.at >= 0 && untilMs < 0.8 * timeMs, truncate(test, untilMs));
   offer("no faults", firstPlanned(test) !== null, NO_PLAN);
   offer("steady links", Object.keys(test.link ?? {}).some((knob) => knob !== "delayMs"), {
     link: test.link?.delayMs ? { delayMs: test.link.delayMs } : undefined,
   });
-  const leadMs = firstOf(test) - Math.ceil((timeMs - firstOf(test)) / 2);
-  offer("faults sooner", leadMs > 0.1 * timeMs, retimed(test, (ms) => ms - leadMs));
-  // Those that show the violation stay longest, and those that crash go first.
+  const leadMs = firstFaultAt(test) - Math.ceil((timeMs - firstFaultAt(test)) / 2);
+  offer("faults sooner", leadMs > 0.1 * timeMs, mapTimes(test, (ms) => ms - leadMs));
+  // Keep the nodes that show the violation longest, and remove those that crash first.
   const crashes = (node: number) => Number(test.crashes.some(({ process }) => process === node));
-  const all = [...Array(nodes).keys()].sort((one, other) => crashes(one) - crashes(other));
-  const ranked = [...new Set([...sighted.nodes, ...all])];
+  const all = [...Array(nodes).keys()].sort((a, other) => crashes(a) - crashes(other));
+  const ranked = [...new Set([...failure.nodes, ...all])];
   for (const count of new Set([1, 2, 3, Math.ceil(nodes / 2), nodes - 1])) {
-    offer(`${count} nodes`, count > 0 && count < nodes, only(test, ranked.slice(0, count)));
+    offer(`${count} nodes`, count > 0 && count < nodes, restrictTo(test, ranked.slice(0, count)));
   }
   for (const factor of [8, 2]) {
     const hasRequests = rate * timeMs / 1000 >= 1;
     offer(
       `time / ${factor}`,
       hasRequests && timeMs >= TIME_MIN_MS * factor,
-      retimed(test, (ms) => Math.round(ms / factor)),
+      mapTimes(test, (ms) => Math.round(ms / factor)),
     );
     offer(`rate / ${factor}`, hasRequests && rate >= factor, { rate: Math.round(rate / factor) });
   }
@@ -58,13 +56,13 @@ export function smallerTests(run: SeededTest, sighted: Sighted): Map<string, See
     const others = Object.entries(test.link!).filter(([other]) => other !== knob);
     offer(`no ${knob}`, true, { link: others.length > 0 ? Object.fromEntries(others) : undefined });
   }
-  // Late, because delays make a run repeat better than chance does.
+  // Tried late, because fixed delays make a run more reproducible.
   offer("no regions", test.topology !== undefined, { topology: undefined });
-  for (const [name, plan] of withOneLess(test)) offer(name, true, plan);
+  for (const [name, plan] of withoutOneFault(test)) offer(name, true, plan);
   for (const node of nodes <= FEW_NODES ? all : []) {
-    offer(`no node ${node}`, nodes > 1, only(test, all.filter((other) => other !== node)));
+    offer(`no node ${node}`, nodes > 1, restrictTo(test, all.filter((other) => other !== node)));
   }
-  offer("usual clients", test.clients !== undefined && test.clients > 2 * nodes, {
+  offer("default clients", test.clients !== undefined && test.clients > 2 * nodes, {
     clients: undefined,
   });
   return tests;
@@ -80,14 +78,16 @@ function isPossible(test: SeededTest): boolean {
   return true;
 }
 
-/** The same run, up to some time. A node that was to be started again later is so then. */
-function clipped(
+/** Truncates the run at a time. Later restarts are moved to that time. */
+function truncate(
   { crashes, restarts, stops, cuts }: FaultPlan,
   timeMs: Millis,
 ): Partial<SeededTest> {
-  const clip = <Spell extends { fromMs: Millis; untilMs: Millis }>(spells: readonly Spell[]) =>
-    spells.filter(({ fromMs }) => fromMs < timeMs)
-      .map((spell) => ({ ...spell, untilMs: Math.min(spell.untilMs, timeMs) }));
+  const clip = <Interval extends { fromMs: Millis; untilMs: Millis }>(
+    intervals: readonly Interval[],
+  ) =>
+    intervals.filter(({ fromMs }) => fromMs < timeMs)
+      .map((interval) => ({ ...interval, untilMs: Math.min(interval.untilMs, timeMs) }));
   const early = crashes.filter(({ atMs }) => atMs < timeMs);
   const following = early.flatMap((crash) => restartAfter(restarts, crash) ?? []);
   return {
@@ -99,8 +99,8 @@ function clipped(
   };
 }
 
-/** When the first fault begins; NaN if there is none. */
-function firstOf({ crashes, stops, cuts }: FaultPlan): Millis {
+/** Returns the start of the first fault, or NaN. */
+function firstFaultAt({ crashes, stops, cuts }: FaultPlan): Millis {
   const times = [
     ...crashes.map(({ atMs }) => atMs),
     ...[...stops, ...cuts].map(({ fromMs }) => fromMs),
@@ -108,28 +108,30 @@ function firstOf({ crashes, stops, cuts }: FaultPlan): Millis {
   return times.length === 0 ? NaN : Math.min(...times);
 }
 
-/** The same run with other times for its end and its faults. */
-function retimed(
+/** Maps the run's end and the times of its faults. */
+function mapTimes(
   test: SeededTest & { timeMs: Millis },
   scale: (ms: Millis) => Millis,
 ): Partial<SeededTest> {
   const moments = (all: FaultPlan["crashes"]) =>
-    all.map((one) => ({ ...one, atMs: scale(one.atMs) }));
-  const spells = <Spell extends { fromMs: Millis; untilMs: Millis }>(all: readonly Spell[]) =>
-    all.map((one) => ({ ...one, fromMs: scale(one.fromMs), untilMs: scale(one.untilMs) }))
+    all.map((fault) => ({ ...fault, atMs: scale(fault.atMs) }));
+  const intervals = <Interval extends { fromMs: Millis; untilMs: Millis }>(
+    all: readonly Interval[],
+  ) =>
+    all.map((fault) => ({ ...fault, fromMs: scale(fault.fromMs), untilMs: scale(fault.untilMs) }))
       .filter(({ fromMs, untilMs }) => fromMs < untilMs);
   return {
     timeMs: scale(test.timeMs),
-    stops: spells(test.stops),
-    cuts: spells(test.cuts),
+    stops: intervals(test.stops),
+    cuts: intervals(test.cuts),
     crashes: moments(test.crashes),
     restarts: moments(test.restarts),
   };
 }
 
-/** The same run with only these nodes, which get the first numbers. */
-function only(test: SeededTest, some: readonly number[]): Partial<SeededTest> {
-  const kept = some.toSorted((a, b) => a - b);
+/** Restricts the run to these nodes, renumbered from 0. */
+function restrictTo(test: SeededTest, nodes: readonly number[]): Partial<SeededTest> {
+  const kept = nodes.toSorted((a, b) => a - b);
   const renumber = <Fault extends { process: number }>(faults: readonly Fault[]) =>
     faults.map((fault) => ({ ...fault, process: kept.indexOf(fault.process) }))
       .filter(({ process }) => process >= 0);
@@ -147,9 +149,10 @@ function only(test: SeededTest, some: readonly number[]): Partial<SeededTest> {
   };
 }
 
-function* withOneLess(plan: FaultPlan): Generator<[string, Partial<FaultPlan>]> {
+function* withoutOneFault(plan: FaultPlan): Generator<[string, Partial<FaultPlan>]> {
   const { crashes, restarts, stops, cuts } = plan;
-  const without = <Fault>(faults: readonly Fault[], one?: Fault) => faults.filter((f) => f !== one);
+  const without = <Fault>(faults: readonly Fault[], removed?: Fault) =>
+    faults.filter((f) => f !== removed);
   for (const [i, cut] of cuts.entries()) yield [`cut ${i}`, { cuts: without(cuts, cut) }];
   for (const [i, stop] of stops.entries()) yield [`stop ${i}`, { stops: without(stops, stop) }];
   for (const [i, crash] of crashes.entries()) {

@@ -1,8 +1,4 @@
-/**
- * `mpcomm test`: runs anybody's program under faults, and judges it.
- *
- * @module
- */
+/** `mpcomm test`: runs a user's program under faults and checks its behaviour. */
 
 import type { Command } from "../../core/cli/command.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
@@ -17,20 +13,21 @@ const USAGE = "test WORKLOAD [OPTIONS] -- COMMAND [ARG...]";
 export const command: Command<TestOptions> = {
   usage: [USAGE, "test [WORKLOAD] --grade FILE [OPTIONS]"],
   description: [
-    "Starts copies of a program in any language, is the network between them and their clients, " +
-    "and judges what they answer. Programs that were written for Maelstrom run unchanged.",
-    "A node reads one JSON object a line from stdin, prints the same to stdout, and flushes it. " +
-    "Everything else goes to stderr. The first message says who it is:",
-    // With blanks, where lines may break.
+    "Starts copies of a program in any language, acts as the network between them and as their " +
+    "clients, and checks their answers. Programs written for Maelstrom run unchanged.",
+    "A node reads one JSON object per line from stdin, prints its messages to stdout in the same " +
+    "format, and flushes them. Everything else goes to stderr. The first message gives the node " +
+    "its name:",
+    // The spaces let the help wrap these lines.
     '{"src": "c0", "dest": "n0", "body": {"type": "init", "msg_id": 1, "node_id": "n0", ' +
     '"node_ids": ["n0", "n1"]}}',
     '{"src": "n0", "dest": "c0", "body": {"type": "init_ok", "in_reply_to": 1}}',
-    'Each request is answered so, with "_ok" behind its type. Nodes send each other what they ' +
-    "like, and may use the services lin-kv, seq-kv, lww-kv and lin-tso. In the workload " +
-    'multicast, a node is asked {"type": "multicast", "message": M}, and each node tells each ' +
-    'delivery to "dest": "app" as {"type": "deliver", "message": M}. docs/workloads.md has all ' +
-    "workloads.",
-    "Exit code 3: the program is wrong. Exit code 1: too little happened to tell. With --json, " +
+    'Every request is answered like this, with "_ok" appended to its type. Nodes may send each ' +
+    "other any messages, and may use the services lin-kv, seq-kv, lww-kv and lin-tso. In the " +
+    'multicast workload, a node receives {"type": "multicast", "message": M}, and each node ' +
+    'reports each delivery to "dest": "app" as {"type": "deliver", "message": M}. ' +
+    "docs/workloads.md describes all workloads.",
+    "Exit code 3: the program is wrong. Exit code 1: the result is inconclusive. With --json, " +
     "stdout has the events trial, verdict, grade, message, stderr and report.",
   ],
   parser: testParser,
@@ -38,12 +35,12 @@ export const command: Command<TestOptions> = {
   examples: {
     "test echo -- python3 echo.py": "the first step: does it read, answer and flush?",
     "test multicast --order causal --topology aws-2020 --report run.html -- ./node":
-      "causal order between regions, with pictures",
+      "causal order between regions, with diagrams",
     "test broadcast --link loss=1% --cut 0,1/2,3,4@2s-5s -- ruby broadcast.rb":
       "does it catch up after a cut?",
     "test lin-kv --faults cut,stop,crash --time 30s --runs 50 -- ./raft":
-      "look for a run that fails, and make it small",
-    "test --grade class.txt --runs 5 --report pages": "a table of all programs of a class",
+      "look for a failing run, and shrink it",
+    "test --grade class.txt --runs 5 --report pages": "grade all programs of a class",
   },
   check({ workload, command, grade, trace, runs = 1 }, args) {
     const stray = wordBeforeSeparator(command, args);
@@ -54,7 +51,7 @@ export const command: Command<TestOptions> = {
       throw new UsageError(`--trace: is for one run, not for ${grade ? "--grade" : "--runs"}`);
     }
     if (grade !== undefined) {
-      if (command.length > 0) throw new UsageError("--grade: the file has the commands");
+      if (command.length > 0) throw new UsageError("--grade: the commands come from the file");
     } else if (workload === undefined) {
       throw new UsageError(`WORKLOAD is missing: one of ${WORKLOADS.join(", ")}`);
     } else if (!command[0]) throw new UsageError(`COMMAND is missing: ${USAGE}`);

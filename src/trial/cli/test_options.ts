@@ -1,10 +1,8 @@
 /**
- * The options that say what a test is, their defaults, and the same as words again.
+ * The options of `mpcomm test`, their defaults, and their conversion back to arguments.
  *
- * None has a default in its parser, so that a class's file can add to those of the command line, and a
- * command that repeats a run names only what matters.
- *
- * @module
+ * No parser has a default, so that a class file can add to the command line's options, and so that
+ * the command that repeats a run names only the relevant ones.
  */
 
 import { merge, object } from "@optique/core/constructs";
@@ -29,20 +27,25 @@ import { formatDuration } from "../../core/host/parse_quantity.ts";
 import { several } from "../../multicast/cli/fault_options.ts";
 import { ISOLATION_LEVELS } from "../checkers/isolation/transactions.ts";
 import { CLAIMED_ORDERS } from "../checkers/multicast.ts";
-import { CLIENTS_MAX, NEIGHBOURHOODS, NODES_MAX, type WorkloadName, WORKLOADS } from "../protocol/messages.ts";
+import {
+  CLIENTS_MAX,
+  NEIGHBOURHOODS,
+  NODES_MAX,
+  type WorkloadName,
+  WORKLOADS,
+} from "../protocol/messages.ts";
 import { FAULT_KINDS } from "./draw_faults.ts";
 
 const HOUR_MS = 3_600_000;
 const RATE_MAX = 100_000;
 
-/** What holds unless an option says otherwise. */
 export const DEFAULTS = {
   nodes: 5,
   clientsPerNode: 2,
   rate: 100,
   timeMs: 5000,
   timeoutMs: 5000,
-  /** As long as Maelstrom waits. */
+  /** The same as Maelstrom's. */
   settleMs: 10_000,
   memoryBytes: 2 ** 30,
   order: ["total"],
@@ -50,10 +53,10 @@ export const DEFAULTS = {
   neighbours: "grid",
 } as const;
 
-/** `echo` is for a first try, and nothing excuses a missing answer there. */
+/** `echo` is meant for a first try, and nothing excuses a missing answer there. */
 export const ECHO_DEFAULTS = { nodes: 1, timeMs: 300, availability: 1 } as const;
 
-/** Each option by its field: its name, and its kind of value. */
+/** The name and the value parser of each option, by field. */
 const VALUES = {
   nodes: ["--nodes", wholeNumber("N", { min: 1, max: NODES_MAX })],
   clients: ["--clients", wholeNumber("N", { min: 1, max: CLIENTS_MAX })],
@@ -91,64 +94,69 @@ const VALUES = {
   maxTimeMs: ["--max-time", duration({ minMs: 100, maxMs: 24 * HOUR_MS })],
 } as const;
 
-function choice<T>([name, value]: readonly [OptionName, ValueParser<"sync", T>], says: string) {
-  return maybe(name, value, says);
+function declare<T>(
+  [name, value]: readonly [OptionName, ValueParser<"sync", T>],
+  description: string,
+) {
+  return maybe(name, value, description);
 }
 
-/** The options, in the groups that the help has. */
+/** The options, grouped as in the help. */
 export const loadOptions = object("Requests", {
-  nodes: choice(VALUES.nodes, "How many copies of the program run (default: 5; for echo, 1)"),
-  clients: choice(
+  nodes: declare(VALUES.nodes, "How many copies of the program to run (default: 5; for echo, 1)"),
+  clients: declare(
     VALUES.clients,
-    "How many clients ask, each one thing at a time (default: two for each node; multicast uses one)",
+    "How many clients, each with one request at a time (default: two for each node; multicast " +
+      "uses one)",
   ),
-  rate: choice(VALUES.rate, "Requests a second, of all clients together (default: 100)"),
-  timeMs: choice(
+  rate: declare(VALUES.rate, "Requests per second, over all clients (default: 100)"),
+  timeMs: declare(
     VALUES.timeMs,
-    "How long clients ask (default: 5s, or until the last planned fault; for echo, 300ms)",
+    "How long clients send requests (default: 5s, or until the last planned fault; for echo, " +
+      "300ms)",
   ),
-  neighbours: choice(
+  neighbours: declare(
     VALUES.neighbours,
-    `With broadcast, the neighbours that nodes are told: ${
-      NEIGHBOURHOODS.join(", ")
-    } (default: grid)`,
+    `With broadcast, the neighbours suggested to nodes: ${NEIGHBOURHOODS.join(", ")} (default: ` +
+      "grid)",
   ),
 });
 
 export const claimOptions = object("What the program claims", {
-  order: choice(
+  order: declare(
     VALUES.order,
     "With multicast: reliable (no order), fifo, causal (includes fifo) or total, or several, such " +
       "as causal,total (default: total)",
   ),
   uniform: toggle(
     ["--uniform"],
-    "What a node has delivered, shown or acknowledged counts even if it crashes for good",
+    "A node's deliveries, reads and acknowledgements count even if it crashes permanently",
   ),
-  isolation: choice(
+  isolation: declare(
     VALUES.isolation,
     `With transactions: ${ISOLATION_LEVELS.join(", ")} (default: the last)`,
   ),
-  availability: choice(
+  availability: declare(
     VALUES.availability,
-    "The share of the requests to running nodes that succeed (default: a tenth, or the run is inconclusive; for echo, 100%)",
+    "The share of requests to running nodes that must succeed (default: a tenth, or the run is " +
+      "inconclusive; for echo, 100%)",
   ),
-  timeoutMs: choice(
+  timeoutMs: declare(
     VALUES.timeoutMs,
-    "How long an answer may take; to init, at least twice that (default: 5s)",
+    "How long an answer may take; init gets at least twice as long (default: 5s)",
   ),
-  settleMs: choice(
+  settleMs: declare(
     VALUES.settleMs,
     "How long nodes may still differ after requests and faults have ended (default: 10s)",
   ),
 });
 
 export const faultOptions = object("Faults", {
-  topology: choice(
+  topology: declare(
     VALUES.topology,
-    "Put the nodes into regions, one after the other: aws-2020, lan or a file",
+    "Assign the nodes to regions in turn: aws-2020, lan or a file",
   ),
-  link: linkOption("What links between nodes do to messages"),
+  link: linkOption("Delay, loss and other faults of the links between nodes"),
   cuts: several(
     ...VALUES.cuts,
     "Cut nodes off from each other: with 0,1/2,3,4@2s-4s, n0 and n1 reach none of the others. " +
@@ -157,31 +165,32 @@ export const faultOptions = object("Faults", {
   crashes: several(...VALUES.crashes, "Kill a node, as by kill -9, such as 2@3s"),
   restarts: several(
     ...VALUES.restarts,
-    "Start a killed node again, such as 2@4s. It keeps what it has put into the folder $MPCOMM_DATA",
+    "Restart a killed node, such as 2@4s. It keeps its files in the folder $MPCOMM_DATA",
   ),
-  stops: several(...VALUES.stops, "Make a node stand still, as by SIGSTOP, such as 2@1s-3s"),
-  faults: choice(
+  stops: several(...VALUES.stops, "Pause a node, as by SIGSTOP, such as 2@1s-3s"),
+  faults: declare(
     VALUES.faults,
-    "Let each seed plan faults of these kinds: cut, stop, crash (of a minority, for good), restart",
+    "Generate random faults of these kinds from each seed: cut, stop, crash (of a minority, " +
+      "permanently), restart",
   ),
 });
 
 export const runOptions = object("Runs", {
-  seed: choice(
+  seed: declare(
     VALUES.seed,
     "Seed for requests, faults and the fate of each message (default: a new one, which is printed)",
   ),
-  runs: choice(
+  runs: declare(
     VALUES.runs,
-    "Try up to K seeds. The first run that fails is then made smaller (default: one run)",
+    "Try up to K seeds, and shrink the first run that fails (default: one run)",
   ),
-  memoryBytes: choice(
+  memoryBytes: declare(
     VALUES.memoryBytes,
-    "How much memory a node may take, with its children (default: 1GiB)",
+    "How much memory a node may use, including its children (default: 1GiB)",
   ),
-  maxTimeMs: choice(
+  maxTimeMs: declare(
     VALUES.maxTimeMs,
-    "Give up on a program after this time, for all of its runs (default: never; with --grade, 10m)",
+    "Time limit for all runs of a program (default: none; with --grade, 10m)",
   ),
 });
 
@@ -190,19 +199,22 @@ export const testParser = merge(
   object("Arguments", {
     workload: maybeArgument(
       word({ metavar: "WORKLOAD", noun: "workload", known: WORKLOADS }),
-      `What clients ask: ${WORKLOADS.join(", ")}`,
+      `The requests that clients send: ${WORKLOADS.join(", ")}`,
     ),
     command: multiple(
       argument(anyText("COMMAND"), { description: [text("The program and its arguments")] }),
     ),
   }),
-  loadOptions, claimOptions, faultOptions, runOptions,
+  loadOptions,
+  claimOptions,
+  faultOptions,
+  runOptions,
   object("Options", {
-    noShrink: toggle(["--no-shrink"], "With --runs, leave the run that fails as it is"),
+    noShrink: toggle(["--no-shrink"], "With --runs, don't shrink the run that fails"),
     jobs: maybe(
       "--jobs",
       wholeNumber("N", { min: 1, max: 256 }),
-      "How many runs, or programs of a class, go on at once (default: one for each core)",
+      "How many runs, or programs of a class, to test in parallel (default: one for each core)",
     ),
     trace: toggle(["--trace"], "Print each message, and each line of the nodes' stderr"),
     report: maybe(
@@ -223,40 +235,40 @@ export const testParser = merge(
 /** The options of `mpcomm test`. */
 export type TestOptions = InferValue<typeof testParser>;
 
-const AS_IN = "as in 'mpcomm test echo -- python3 echo.py'";
+const EXAMPLE = "as in 'mpcomm test echo -- python3 echo.py'";
 
 /** What to write instead of Maelstrom's options and other likely guesses. */
-export const FOREIGN_OPTIONS: Readonly<Record<string, string>> =  {
-    "-w": `the workload comes first, ${AS_IN}`,
-    "--workload": `the workload comes first, ${AS_IN}`,
-    "--bin": `the program comes last, behind --, ${AS_IN}`,
-    "--node-count": "write --nodes",
-    "--time-limit": "write --time",
-    "--concurrency": "write --clients with the number of all clients",
-    "--latency": "write --link delay=100ms",
-    "--latency-dist": "write --link delay=100ms,jitter=100ms",
-    "--nemesis": "write --faults cut",
-    "--nemesis-interval": "state each cut, as in --cut 0,1/2,3,4@2s-4s",
-    "--consistency-models": "write --isolation",
-    "--key-count": "leave it out: transactions use four keys at a time",
-    "--max-txn-length": "leave it out: a transaction has up to four steps",
-    "--max-writes-per-key": "leave it out: a key is written 16 times",
-    "--test-count": "write --runs",
-    "--log-stderr": "write --trace",
-    "--log-net-send": "write --trace",
-    "--log-net-recv": "write --trace",
-    "--neighbors": "write --neighbours",
-    "--shrink": "with --runs, the run that fails is made smaller anyway",
-  };
+export const FOREIGN_OPTIONS: Readonly<Record<string, string>> = {
+  "-w": `the workload comes first, ${EXAMPLE}`,
+  "--workload": `the workload comes first, ${EXAMPLE}`,
+  "--bin": `the program comes last, after --, ${EXAMPLE}`,
+  "--node-count": "write --nodes",
+  "--time-limit": "write --time",
+  "--concurrency": "write --clients with the number of all clients",
+  "--latency": "write --link delay=100ms",
+  "--latency-dist": "write --link delay=100ms,jitter=100ms",
+  "--nemesis": "write --faults cut",
+  "--nemesis-interval": "state each cut, as in --cut 0,1/2,3,4@2s-4s",
+  "--consistency-models": "write --isolation",
+  "--key-count": "leave it out: transactions use four keys at a time",
+  "--max-txn-length": "leave it out: a transaction has up to four steps",
+  "--max-writes-per-key": "leave it out: a key is written 16 times",
+  "--test-count": "write --runs",
+  "--log-stderr": "write --trace",
+  "--log-net-send": "write --trace",
+  "--log-net-recv": "write --trace",
+  "--neighbors": "write --neighbours",
+  "--shrink": "with --runs, the run that fails is shrunk by default",
+};
 
-/** What the options say. */
+/** The options that define a test. */
 export type Choices =
   & InferValue<typeof loadOptions>
   & InferValue<typeof claimOptions>
   & InferValue<typeof faultOptions>
   & InferValue<typeof runOptions>;
 
-/** A program, and how it is to be tested. */
+/** A program, and how to test it. */
 export interface Test extends Choices {
   readonly workload: WorkloadName;
   readonly command: readonly [string, ...string[]];
@@ -267,36 +279,36 @@ export function isGiven(value: unknown): boolean {
   return value !== undefined && value !== false && !(Array.isArray(value) && value.length === 0);
 }
 
-/** The name of an option. */
+/** Returns the command-line name of an option. */
 export function optionOf(field: keyof Choices): string {
   return field === "uniform" ? "--uniform" : VALUES[field][0];
 }
 
-/** The options as words of a command line. */
-export function choiceWords(choices: Partial<Choices>): string[] {
-  const words = Object.entries(VALUES).flatMap(([field, [name, kind]]) => {
-    const value = choices[field as keyof typeof VALUES];
+/** Formats options as command-line arguments. */
+export function choiceWords(flags: Partial<Choices>): string[] {
+  const args = Object.entries(VALUES).flatMap(([field, [name, kind]]) => {
+    const value = flags[field as keyof typeof VALUES];
     return isGiven(value) ? [name, kind.format(value as never)] : [];
   });
-  return choices.uniform ? [...words, "--uniform"] : words;
+  return flags.uniform ? [...args, "--uniform"] : args;
 }
 
-/** The words behind `mpcomm`, with some more options. */
-export function testWords(test: Test, ...more: readonly string[]): string[] {
-  return ["test", test.workload, ...choiceWords(test), ...more, "--", ...test.command];
+/** Returns the arguments after `mpcomm` that run a test, with extra options. */
+export function testWords(test: Test, ...extra: readonly string[]): string[] {
+  return ["test", test.workload, ...choiceWords(test), ...extra, "--", ...test.command];
 }
 
-/** Also takes n2 for 2. */
+/** Also accepts n2 for 2. */
 function withNodeNames<T>(kind: ValueParser<"sync", T>) {
   return withSynonym(kind, /\bn(?=\d)/g, "");
 }
 
-/** Also takes another word, such as Maelstrom's. */
-function withSynonym<T>(kind: ValueParser<"sync", T>, theirs: string | RegExp, ours: string) {
-  return { ...kind, parse: (text: string) => kind.parse(text.replace(theirs, ours)) };
+/** Also accepts a synonym, such as Maelstrom's term. */
+function withSynonym<T>(kind: ValueParser<"sync", T>, synonym: string | RegExp, canonical: string) {
+  return { ...kind, parse: (text: string) => kind.parse(text.replace(synonym, canonical)) };
 }
 
-/** `100`, as Maelstrom has it, or `100/s`. */
+/** Parses `100`, as in Maelstrom, or `100/s`. */
 function requestRate(): ValueParser<"sync", number> {
   return valueParser({
     metavar: "RATE",
@@ -310,7 +322,7 @@ function requestRate(): ValueParser<"sync", number> {
   });
 }
 
-/** A duration, or seconds, as Maelstrom has them. */
+/** Parses a duration, or plain seconds as in Maelstrom. */
 function loadTime(): ValueParser<"sync", number> {
   return valueParser({
     metavar: "DURATION",

@@ -1,9 +1,7 @@
 /**
- * What `mpcomm test` says of a run: to people, and as JSON.
+ * Prints the results of `mpcomm test`, as text and as JSON.
  *
- * Whatever comes from the program under test is made printable here.
- *
- * @module
+ * Everything that comes from the program under test is sanitized for the terminal here.
  */
 
 import { printable } from "../../core/cli/quote.ts";
@@ -31,12 +29,12 @@ import { sizeOf } from "./test_settings.ts";
 /** How much of a message `--trace` prints. */
 const TRACED_LENGTH = 400;
 
-/** The command line that runs a test. */
-export function commandOf(test: Test, ...more: readonly string[]): string {
-  return commandLine(["mpcomm", ...testWords(test, ...more)]);
+/** Returns the command line that runs a test. */
+export function commandOf(test: Test, ...extra: readonly string[]): string {
+  return commandLine(["mpcomm", ...testWords(test, ...extra)]);
 }
 
-/** "5 nodes, 100 requests a second for 5s". */
+/** Formats a size such as "5 nodes, 100 requests a second for 5s". */
 export function describeSize(test: Test): string {
   const { nodes, rate, timeMs } = sizeOf(test);
   return `${counted(nodes, "node")}, ${counted(rate, "request")} a second for ${
@@ -44,14 +42,14 @@ export function describeSize(test: Test): string {
   }`;
 }
 
-/** The numbers of a run. */
+/** Computes the statistics of a run. */
 export function summaryOf({ test: { workload }, record }: JudgedRun): TrialSummary {
   if (workload === "multicast") return summarize(record, { delivered: lastDeliveryTimes(record) });
   if (workload !== "broadcast" && workload !== "g-set") return summarize(record);
   return summarize(record, { stale: staleTimes(record, SET_WORDS[workload]) });
 }
 
-/** The event of a run. */
+/** Builds the `trial` JSON event for a run. */
 export function trialEvent(run: JudgedRun): Readonly<Record<string, unknown>> {
   const { test, verdict, findings } = run;
   return {
@@ -69,7 +67,7 @@ export function trialEvent(run: JudgedRun): Readonly<Record<string, unknown>> {
   };
 }
 
-/** Why a run wasn't right, as fields of an event; they are null if it was. */
+/** Returns the event fields that explain why a run didn't pass. They are null if it did. */
 export function reasonFields(run: JudgedRun | null) {
   const { property = null, sentence = null, advice = null, witness = null } = run?.reason ?? {};
   return {
@@ -92,11 +90,11 @@ export function reasonFields(run: JudgedRun | null) {
   };
 }
 
-/** Prints the tables of a run, unless it broke off. */
+/** Prints the tables of a run, unless a node error aborted it. */
 export function printTables(run: JudgedRun, terminal: Terminal): void {
   if (run.record.trouble !== null) return;
   const summary = summaryOf(run);
-  const look = { styleHeader: terminal.bold, maxWidth: terminal.tableWidth };
+  const style = { styleHeader: terminal.bold, maxWidth: terminal.tableWidth };
   const [header, rows] = requestTable(summary);
   const verdicts = run.findings.map(({ property, outcome, isPromised, sentence }) => [
     property,
@@ -109,57 +107,57 @@ export function printTables(run: JudgedRun, terminal: Terminal): void {
       : terminal[outcome === "holds" ? "green" : "red"](outcome),
   ]);
   const blocks = [
-    rows.length > 0 && formatTable(header, rows, { ...look, alignRight: [1, 2, 3, 4, 5, 6, 7] }),
+    rows.length > 0 && formatTable(header, rows, { ...style, alignRight: [1, 2, 3, 4, 5, 6, 7] }),
     tellSummary(summary, run.record.isFull).join("\n"),
-    formatTable(["property", "verdict"], verdicts, look),
+    formatTable(["property", "verdict"], verdicts, style),
   ];
   terminal.say(`\n${blocks.filter(Boolean).join("\n\n")}\n`);
 }
 
-/** A verdict as a word, in its colour. */
+/** Colours a verdict. */
 export function verdictWord(verdict: Verdict, terminal: Terminal, word: string = verdict): string {
   return terminal[verdict === "right" ? "green" : verdict === "wrong" ? "red" : "bold"](word);
 }
 
-/** "fifo was violated: ...", as a whole sentence. */
-function tellFinding({ property, outcome, sentence }: Finding): string {
+/** Formats a finding as a full sentence: "fifo was violated: ...". */
+function describeFinding({ property, outcome, sentence }: Finding): string {
   const isPlain = outcome === "inconclusive" || property === "protocol";
-  return withStop(isPlain ? sentence! : `${property} was violated: ${sentence}`);
+  return withFullStop(isPlain ? sentence! : `${property} was violated: ${sentence}`);
 }
 
-/** The lines that say what is wrong with a run, and what to do. */
+/** Returns the lines that explain a failure and give advice. */
 export function explanationOf(run: JudgedRun): string[] {
   const { advice } = run.reason!;
   return [
-    tellFinding(run.reason!),
-    ...advice === null ? [] : [withStop(advice)],
+    describeFinding(run.reason!),
+    ...advice === null ? [] : [withFullStop(advice)],
     ...stderrLines(run),
   ]
     .map(printable);
 }
 
-/** What of stderr may say why a run wasn't right, below a title. */
+/** Returns the stderr lines that may explain a failure, with a heading. */
 export function stderrLines({ lastWords, reason }: JudgedRun): string[] {
   if (lastWords === null || reason === null) return [];
   const name = nodeName(lastWords.node);
   return [
     lastWords.isException
       ? `${name} also wrote an exception to stderr:`
-      : `The last that ${name} wrote to stderr:`,
+      : `The end of ${name}'s stderr:`,
     ...lastWords.lines.map((line) => `  ${line.replaceAll("\t", "  ")}`),
   ];
 }
 
-function withStop(sentence: string): string {
+function withFullStop(sentence: string): string {
   return sentence.endsWith("?") ? sentence : `${sentence}.`;
 }
 
-/** Prints each message when its way ends, and each line of stderr. */
+/** Prints each message when it arrives or is dropped, and each line of stderr. */
 export function tracer(
   terminal: Terminal,
   timeOf: (at: number) => number | null,
 ): TranscriptListener {
-  const tell = (at: number, text: string, event: Readonly<Record<string, unknown>>) => {
+  const print = (at: number, text: string, event: Readonly<Record<string, unknown>>) => {
     const atMs = timeOf(at);
     if (terminal.json) return terminal.event({ ...event, atMs });
     const time = atMs === null ? "start" : (atMs / 1000).toFixed(4);
@@ -169,11 +167,11 @@ export function tracer(
     onFlight({ from, to, body, endedAt, fate, isDuplicate }) {
       const remark = fate !== "arrived" ? ` (${fate})` : isDuplicate ? " (again)" : "";
       const event = { event: "message", from, to, body, fate, duplicate: isDuplicate };
-      tell(endedAt, `${from} -> ${to}${remark} ${briefText(body, TRACED_LENGTH)}`, event);
+      print(endedAt, `${from} -> ${to}${remark} ${briefText(body, TRACED_LENGTH)}`, event);
     },
     onRemark({ node, at, text }) {
       const name = nodeName(node);
-      tell(at, `${name} stderr: ${text}`, { event: "stderr", node: name, text });
+      print(at, `${name} stderr: ${text}`, { event: "stderr", node: name, text });
     },
   };
 }

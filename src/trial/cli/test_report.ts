@@ -1,8 +1,4 @@
-/**
- * Makes the report of a test's run. For `multicast`, it also has the pictures that `compare` makes.
- *
- * @module
- */
+/** Builds the report of a test run. For `multicast`, it includes the same diagrams as `compare`. */
 
 import { BUILD } from "../../core/cli/version.ts";
 import { commandLine } from "../../core/host/shell_quote.ts";
@@ -17,10 +13,10 @@ import { tellSummary } from "../report/trial_summary.ts";
 import type { JudgedRun } from "./judged_run.ts";
 import { commandOf, describeSize, stderrLines, summaryOf } from "./test_output.ts";
 
-/** @param story The verdict, in sentences. */
+/** @param verdictText The verdict, in sentences. */
 export async function testReport(
   run: JudgedRun,
-  story: readonly string[],
+  verdictText: readonly string[],
   file: string,
 ): Promise<ReportData> {
   const { test, record } = run;
@@ -34,7 +30,7 @@ export async function testReport(
       command: commandOf(test, "--report", file),
       facts: [["Run", describeSize(test)], ["Seed", String(test.seed)]],
     },
-    story,
+    story: verdictText,
     orders: hasDeliveries ? [await deliveryReport(run)] : [],
     ring: null,
     gossip: null,
@@ -67,7 +63,7 @@ async function deliveryReport({ test, record, findings }: JudgedRun): Promise<Or
   );
   return {
     ...report,
-    // None of our orders: the program promises what it claims.
+    // This isn't one of mpcomm's orders, so the program's claims count as its promises.
     event: { ...event, order: "Multicasts and deliveries", promised: demanded },
     verdicts: report.verdicts.map(({ isDemanded = false, ...verdict }) => (
       { ...verdict, isPromised: isDemanded }

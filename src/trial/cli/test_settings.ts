@@ -1,8 +1,4 @@
-/**
- * From a test's options to the settings of its trials; and what doesn't go together.
- *
- * @module
- */
+/** Validates a test's options and converts them to the settings of its runs. */
 
 import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { loadTopology } from "../../core/cli/topology_file.ts";
@@ -29,22 +25,27 @@ import {
   type Test,
 } from "./test_options.ts";
 
-/** A test with everything stated that is drawn: one run. */
+/** A test with all random choices fixed, which defines one run. */
 export interface SeededTest extends Test {
   readonly seed: number;
 }
 
-/** The random streams of a seed, behind those that the trial has itself. */
+/** Random stream ids. They follow those that `TestRun` uses itself. */
 const Stream = { links: 10, faults: 11 } as const;
 
-/** How long clients go on after the last planned fault, unless `--time` says. */
+/** How long clients continue after the last planned fault, unless `--time` is given. */
 const AFTER_FAULTS_MS = 500;
 
 const EVENTUAL: readonly WorkloadName[] = [
-"broadcast", "multicast", "g-set", "g-counter", "pn-counter", "kafka",
+  "broadcast",
+  "multicast",
+  "g-set",
+  "g-counter",
+  "pn-counter",
+  "kafka",
 ];
 
-/** The options that only mean something for some workloads. */
+/** The options that apply only to some workloads. */
 const ONLY_FOR: Readonly<Partial<Record<keyof Choices, readonly WorkloadName[]>>> = {
   order: ["multicast"],
   neighbours: ["broadcast"],
@@ -52,29 +53,30 @@ const ONLY_FOR: Readonly<Partial<Record<keyof Choices, readonly WorkloadName[]>>
   uniform: EVENTUAL,
 };
 
-/** The options of those given that mean nothing for a workload. */
-export function idleChoices(choices: Choices, workload: WorkloadName): (keyof Choices)[] {
+/** Returns the given options that don't apply to a workload. */
+export function idleChoices(flags: Choices, workload: WorkloadName): (keyof Choices)[] {
   return (Object.keys(ONLY_FOR) as (keyof Choices)[])
-    .filter((field) => isGiven(choices[field]) && !ONLY_FOR[field]!.includes(workload));
+    .filter((field) => isGiven(flags[field]) && !ONLY_FOR[field]!.includes(workload));
 }
 
-/** The size of a test, with defaults for what it doesn't say. */
+/** Returns the size of a test, with defaults filled in. */
 export function sizeOf(
   test: Test,
 ): { nodes: number; clients: number; rate: number; timeMs: Millis } {
-  const usual = test.workload === "echo" ? ECHO_DEFAULTS : DEFAULTS;
-  const { nodes = usual.nodes, clients = DEFAULTS.clientsPerNode * nodes } = test;
-  const plannedMs = endOf(test);
-  const { timeMs = plannedMs < usual.timeMs ? usual.timeMs : plannedMs + AFTER_FAULTS_MS } = test;
+  const defaults = test.workload === "echo" ? ECHO_DEFAULTS : DEFAULTS;
+  const { nodes = defaults.nodes, clients = DEFAULTS.clientsPerNode * nodes } = test;
+  const plannedMs = planEnd(test);
+  const { timeMs = plannedMs < defaults.timeMs ? defaults.timeMs : plannedMs + AFTER_FAULTS_MS } =
+    test;
   return { nodes, clients, rate: test.rate ?? DEFAULTS.rate, timeMs };
 }
 
-function endOf({ crashes, restarts, stops, cuts }: FaultPlan): Millis {
+function planEnd({ crashes, restarts, stops, cuts }: FaultPlan): Millis {
   const moments = [...crashes, ...restarts].map(({ atMs }) => atMs);
   return Math.max(0, ...moments, ...[...stops, ...cuts].map(({ untilMs }) => untilMs));
 }
 
-/** @throws {UsageError} naming an option, if the test can't be run. */
+/** @throws {UsageError} If the test can't be run. The message names the option. */
 export function checkTest(test: Test): void {
   const { workload, faults } = test;
   const { nodes, clients, rate, timeMs } = sizeOf(test);
@@ -92,13 +94,13 @@ export function checkTest(test: Test): void {
   if (clients < nodes) refuse(`--clients: each of the ${nodes} nodes needs one, got ${clients}`);
   if (rate * timeMs / 1000 > REQUESTS_MAX) {
     refuse(
-      `--rate: a run has at most ${REQUESTS_MAX} requests: ask fewer, or for a shorter --time`,
+      `--rate: a run has at most ${REQUESTS_MAX} requests: use a lower rate, or a shorter --time`,
     );
   }
-  if (endOf(test) > timeMs) {
-const over = formatDuration(timeMs);
-const needed = formatDuration(endOf(test));
-    refuse(`--time: after ${over} the run is over, but faults are planned until ${needed}`);
+  if (planEnd(test) > timeMs) {
+    const actual = formatDuration(timeMs);
+    const needed = formatDuration(planEnd(test));
+    refuse(`--time: after ${actual} the run is over, but faults are planned until ${needed}`);
   }
   if (faults !== undefined && firstPlanned(test) !== null) {
     refuse(`--faults: can't be used with ${firstPlanned(test)}`);
@@ -117,7 +119,7 @@ const needed = formatDuration(endOf(test));
   }
 }
 
-/** @throws {UsageError} if the test names a topology that there isn't. */
+/** @throws {UsageError} If the test names a topology that doesn't exist. */
 export async function topologyOf(
   { topology }: Pick<Test, "topology">,
   warn: Warn,
@@ -129,7 +131,7 @@ export async function topologyOf(
   }
 }
 
-/** The run of a test that a seed stands for. */
+/** Returns the run of a test for one seed. */
 export function seeded(test: Test, seed: number): SeededTest {
   const run = { ...test, seed, runs: undefined, maxTimeMs: undefined, faults: undefined };
   if (test.faults === undefined) return run;
@@ -138,7 +140,7 @@ export function seeded(test: Test, seed: number): SeededTest {
   return { ...run, ...plan, timeMs };
 }
 
-/** What a test's program is judged by. */
+/** Returns the guarantees that the program is checked against. */
 export function claimsOf(test: Test): Claims {
   const { workload, uniform, order = DEFAULTS.order, isolation = DEFAULTS.isolation } = test;
   const { availability = workload === "echo" ? ECHO_DEFAULTS.availability : 0 } = test;
@@ -146,12 +148,12 @@ export function claimsOf(test: Test): Claims {
   return { workload, order, uniform, isolation, availability, timeoutMs };
 }
 
-/** The settings of a run. Services are in the region of the first node. */
+/** Returns the settings of a run. Services are in the region of the first node. */
 export function settingsOf(test: SeededTest, topology: Topology | null): TrialSettings {
   const { workload, seed, neighbours = DEFAULTS.neighbours, settleMs = DEFAULTS.settleMs } = test;
   const size = sizeOf(test);
   const claims = claimsOf(test);
-  const specOf = (from: number, to: number) => {
+  const linkSpec = (from: number, to: number) => {
     const [a, b] = [from, to].map((each) =>
       topology && regionOf(topology, each < size.nodes ? each : 0)
     );
@@ -160,7 +162,7 @@ export function settingsOf(test: SeededTest, topology: Topology | null): TrialSe
   let delayMs = 0;
   for (let from = 0; from < size.nodes; from++) {
     for (let to = 0; to < size.nodes; to++) {
-      const spec = specOf(from, to);
+      const spec = linkSpec(from, to);
       const heldMs = spec.reorderRate > 0 ? holdBackMs(spec) : 0;
       delayMs = Math.max(delayMs, spec.delayMs + spec.jitterMs + heldMs);
     }
@@ -176,7 +178,7 @@ export function settingsOf(test: SeededTest, topology: Topology | null): TrialSe
     timeoutMs: claims.timeoutMs,
     awaitsAll: claims.availability > 0,
     linkOf(from, to) {
-      const spec = specOf(from, to);
+      const spec = linkSpec(from, to);
       const fate = new LinkFate(spec, new Random([seed, Stream.links, from, to]));
       return { delayMs: spec.delayMs, next: () => fate.next() };
     },

@@ -1,8 +1,4 @@
-/**
- * What happened in a trial, and the questions that checkers and reports ask about it.
- *
- * @module
- */
+/** The history of a test run, and the queries that checkers and reports share. */
 
 import type { FaultSpan } from "../../core/history/network_trace.ts";
 import { restartAfter } from "../../core/protocol/fault_plan.ts";
@@ -14,56 +10,58 @@ export type { Body, WorkloadName } from "../protocol/messages.ts";
 export type { Standing } from "../protocol/settling.ts";
 export type * from "../protocol/trial_record.ts";
 
-/** Something that a node wrote to stderr. */
+/** A line that a node wrote to stderr. */
 export interface Remark {
   readonly node: number;
-  /** When it was read. */
+  /** When the line was read. */
   readonly at: Millis;
   readonly text: string;
 }
 
-/** What was kept for people to read. Times count as those of the record do. */
+/**
+ * The messages and stderr that were kept for the report. Times have the same origin as in the
+ * record.
+ */
 export interface Transcribed {
-  /** In the order in which their ways ended. */
+  /** In the order in which they arrived or were dropped. */
   readonly flights: readonly Flight[];
   readonly remarks: readonly Remark[];
-  /** Whether nothing was left out for lack of room. */
+  /** Whether everything fitted within the limits. */
   readonly isWhole: boolean;
 }
 
 /** The verdict on one property. */
 export interface Finding {
   readonly property: string;
-  /** A sentence without a full stop, like the next two. */
+  /** Like the next two texts, a sentence without a full stop. */
   readonly meaning: string;
-  /** Whether the program is wrong if it is violated. */
+  /** Whether a violation fails the test. */
   readonly isPromised: boolean;
   readonly outcome: "holds" | "violated" | "inconclusive";
-  /** How it was violated, or why the trial can't tell; null if it holds. */
+  /** How the property was violated, or why the result is inconclusive; null if it holds. */
   readonly sentence: string | null;
-  /** What may have caused that, or what to do. */
+  /** The likely cause, or what to do. */
   readonly advice: string | null;
-  /** Whether a violation would be gone if nodes caught up. */
+  /** Whether the violation would disappear once the nodes catch up. */
   readonly mayMend: boolean;
-  /** Non-null exactly if it is violated. */
+  /** Non-null if and only if the property is violated. */
   readonly witness: Witness | null;
 }
 
-/** Where a violation can be seen. */
+/** The evidence for a violation. */
 export interface Witness {
   readonly nodes: readonly number[];
   readonly at: Millis;
   readonly requests: readonly Request[];
-  /** Places among the trial's deliveries. */
+  /** Indices into the record's deliveries. */
   readonly deliveries: readonly number[];
 }
 
-/** The numbers of all nodes. */
 export function nodesOf({ nodes }: Pick<TrialRecord, "nodes">): number[] {
   return Array.from({ length: nodes }, (_, node) => node);
 }
 
-/** The nodes that crashed for good. */
+/** Returns the nodes that crashed and weren't restarted. */
 export function goneIn({ plan: { crashes, restarts }, endedAt }: TrialRecord): ReadonlySet<number> {
   return new Set(
     crashes.filter((crash) => crash.atMs <= endedAt && !restartAfter(restarts, crash))
@@ -71,7 +69,7 @@ export function goneIn({ plan: { crashes, restarts }, endedAt }: TrialRecord): R
   );
 }
 
-/** The faults that began before the trial's end, in that order. */
+/** Returns the faults that started before the run ended, in time order. */
 export function faultsIn(record: TrialRecord): FaultSpan[] {
   const { plan: { crashes, restarts, stops, cuts }, requests, endedAt } = record;
   const span = (kind: FaultSpan["kind"], process: number | null, at: Millis, end = Infinity) => (
@@ -87,7 +85,7 @@ export function faultsIn(record: TrialRecord): FaultSpan[] {
       links: linksBetween(cut.parts),
     })),
   ];
-  // Without a request, the trial may never have come to its faults.
+  // Without any request, the run may never have reached its faults.
   if (requests.length === 0 && record.trouble !== null) return [];
-  return faults.filter(({ at }) => at <= endedAt).sort((one, other) => one.at - other.at);
+  return faults.filter(({ at }) => at <= endedAt).sort((a, b) => a.at - b.at);
 }

@@ -1,11 +1,9 @@
 /**
- * Starts the process of a node, in a session of its own and with the user's environment.
+ * Spawns a node's process in a new session, with the user's environment.
  *
- * It uses `node:child_process`, whose pipes take a message there and back in 35 µs, where those of
- * `Deno.Command` take 60. But that passes only text, and a variable that isn't UTF-8 can only be
- * inherited. If there is one, `Deno.Command` starts the process.
- *
- * @module
+ * This uses `node:child_process`, whose pipes have a round trip of 35 µs, against 60 µs for
+ * `Deno.Command`. But it passes only text, and a variable that isn't UTF-8 can only be inherited.
+ * If there is such a variable, `Deno.Command` spawns the process instead.
  */
 
 import { spawn } from "node:child_process";
@@ -15,9 +13,9 @@ import type { ReadableStream as NodeReadableStream } from "node:stream/web";
 import { binaryVariables, userEnvironment, type Variables } from "../../core/host/environment.ts";
 import { startNodeChild, startProgram } from "../../core/host/subprocess.ts";
 
-/** The part of a child of `node:child_process` that a node needs. */
+/** The subset of `ChildProcess` that a node needs. */
 export interface NodeChild {
-  /** Undefined if it couldn't be started; an `error` event follows. */
+  /** Undefined if spawning failed; an `error` event follows. */
   readonly pid?: number | undefined;
   readonly stdin: Writable;
   readonly stdout: Readable;
@@ -29,15 +27,15 @@ export interface NodeChild {
 
 let mustInherit: boolean | undefined;
 
-/** Starts a program with `more` added to the user's variables. */
-export function spawnNode(command: string, args: string[], more: Variables): NodeChild {
+/** Spawns a program with `extraEnv` added to the user's environment. */
+export function spawnNode(command: string, args: string[], extraEnv: Variables): NodeChild {
   mustInherit ??= binaryVariables().length > 0;
-  if (mustInherit) return new InheritingChild(command, args, more);
-  const env = { ...userEnvironment(), ...more };
+  if (mustInherit) return new InheritingChild(command, args, extraEnv);
+  const env = { ...userEnvironment(), ...extraEnv };
   return startNodeChild(() => spawn(command, args, { detached: true, env }));
 }
 
-/** A child of `Deno.Command`, with the streams and events of `node:child_process`. */
+/** Adapts a child of `Deno.Command` to the streams and events of `node:child_process`. */
 class InheritingChild extends EventEmitter implements NodeChild {
   readonly pid: number | undefined;
   readonly stdin: Writable;
@@ -59,10 +57,10 @@ class InheritingChild extends EventEmitter implements NodeChild {
     this.stdin = Writable.fromWeb(child.stdin);
     this.stdout = Readable.fromWeb(child.stdout as NodeReadableStream);
     this.stderr = Readable.fromWeb(child.stderr as NodeReadableStream);
-    void this.#reportEnd(child);
+    void this.#reportExit(child);
   }
 
-  async #reportEnd(child: Deno.ChildProcess): Promise<void> {
+  async #reportExit(child: Deno.ChildProcess): Promise<void> {
     const closed = [this.stdout, this.stderr].map((stream) =>
       new Promise((resolve) => stream.once("close", resolve))
     );
@@ -73,7 +71,7 @@ class InheritingChild extends EventEmitter implements NodeChild {
   }
 }
 
-/** Adds the `code` that `node:child_process` would give this failure to start a program. */
+/** Adds the `code` that `node:child_process` would give this spawn error. */
 function withCode(error: Error): Error {
   if (error instanceof Deno.errors.NotFound) return Object.assign(error, { code: "ENOENT" });
   if (error instanceof Deno.errors.PermissionDenied) {

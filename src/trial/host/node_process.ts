@@ -1,8 +1,4 @@
-/**
- * One copy of somebody's program: its process, its three streams, and what is wrong with them.
- *
- * @module
- */
+/** One copy of the program under test: its process, its three streams, and their errors. */
 
 import type { Buffer } from "node:buffer";
 import { waitAtMost } from "../../core/host/pause.ts";
@@ -18,81 +14,80 @@ import { type NodeChild, spawnNode } from "./node_child.ts";
 /** The program under test. */
 export interface Program {
   readonly command: readonly [string, ...string[]];
-  /** The most that a node may have in memory, with its children. */
+  /** The memory limit of a node, including its children. */
   readonly memoryBytes: number;
 }
 
-/** Who hears of a node. */
+/** Receives a node's output and errors. */
 export interface NodeListener {
-  /** Takes the messages that have come at once. */
+  /** Receives the messages that were read together. */
   onMessages(node: number, messages: readonly Message[]): void;
   onStderr(node: number, bytes: Buffer): void;
-  onTrouble(trouble: Trouble): void;
-  /** Something went wrong that isn't the program's fault. */
+  onTrouble(error: Trouble): void;
+  /** Reports an error that isn't the program's fault. */
   onFailure(error: Error): void;
 }
 
-/** How much may wait for a node to read it. */
+/** The maximum amount of input that may be waiting for a node. */
 const UNREAD_BYTES_MAX = 64 * 2 ** 20;
 
-/** How long a whole message may stay without its line break. */
+/** How long to wait for the newline after a complete message. */
 const LINE_BREAK_MS = 1000;
 
-/** How long a process gets for its last words: those that it has written, or has held back. */
-const LAST_WORDS_MS = 2000;
+/** How long to wait for a process's remaining output, whether already written or still buffered. */
+const DRAIN_MS = 2000;
 
-/** Why a program can't be started, if it is its own fault: see execve(2). */
-const PROGRAMS_FAULTS = ["ENOENT", "EACCES", "ENOEXEC"];
+/** The spawn errors that are the program's own fault; see execve(2). */
+const PROGRAM_ERROR_CODES = ["ENOENT", "EACCES", "ENOEXEC"];
 
-const FLUSH = "Flush stdout after each message: print(..., flush=True) in Python, " +
+const FLUSH_ADVICE = "Flush stdout after each message: print(..., flush=True) in Python, " +
   "$stdout.sync = true in Ruby, fflush(stdout) in C, std::endl in C++, Flush() for a buffered writer";
 
-/** A node's process. */
 export class NodeProcess {
   readonly #node: number;
   readonly #program: Program;
   readonly #listener: NodeListener;
-  readonly #warden: Warden;
+  readonly #reaper: Warden;
   readonly #child: NodeChild;
-  readonly #family: Family | null;
+  readonly #tree: Family | null;
   readonly #closed = Promise.withResolvers<void>();
   readonly #lines = new LineSplitter();
   #unwritten = "";
-  /** Whether nobody wants to hear of it any more. */
-  #isOver = false;
+  /** Whether to ignore all further output and errors. */
+  #isDone = false;
   #isStopped = false;
-  /** What had no line break at the last inspection, and since when. */
-  #unended = { lines: -1, length: 0, since: 0 };
+  /** The unterminated output at the last inspection, and when it last changed. */
+  #unterminated = { lines: -1, length: 0, since: 0 };
 
-  /** Starts it. */
-  constructor(node: number, program: Program, warden: Warden, listener: NodeListener) {
+  /** Spawns the process. */
+  constructor(node: number, program: Program, reaper: Warden, listener: NodeListener) {
     this.#node = node;
     this.#program = program;
     this.#listener = listener;
-    this.#warden = warden;
-    const folder = `${warden.folder}/${nodeName(node)}`;
+    this.#reaper = reaper;
+    const folder = `${reaper.folder}/${nodeName(node)}`;
     Deno.mkdirSync(folder, { recursive: true });
-    const mark = warden.newMark();
+    const tag = reaper.newMark();
     const [command, ...args] = program.command;
-    const env = { [DATA_VARIABLE]: folder, [MARK_VARIABLE]: mark };
+    const env = { [DATA_VARIABLE]: folder, [MARK_VARIABLE]: tag };
     const child = this.#child = spawnNode(command, args, env);
-    this.#family = child.pid === undefined ? null : warden.adopt(child.pid, mark);
+    this.#tree = child.pid === undefined ? null : reaper.adopt(child.pid, tag);
     child.on("error", (error: Error & { readonly code?: string }) => {
-      if (PROGRAMS_FAULTS.includes(error.code ?? "")) {
-        this.#complain("end", whyNotStarted(command, error));
+      if (PROGRAM_ERROR_CODES.includes(error.code ?? "")) {
+        this.#fail("end", diagnoseSpawnError(command, error));
       } else {listener.onFailure(
           new Error(`Can't start ${nodeName(node)}: ${error.message}`, { cause: error }),
         );}
     });
     child.on("exit", (code, signal) => void this.#onExit(code, signal));
     child.on("close", () => this.#closed.resolve());
-    if (this.#family === null) return;
-    child.stdin.on("error", () => {}); // It has ended, or closed its input; either shows soon.
+    if (this.#tree === null) return;
+    child.stdin.on("error", () => {}); // The process exited or closed its input, which is detected elsewhere.
     child.stdout.setEncoding("utf8").on("data", (text: string) => this.#read(text));
     child.stderr.on("data", (bytes: Buffer) => listener.onStderr(node, bytes));
   }
 
-  /** Adds a line to what the next `flush` writes; returns whether it is the first. */
+  /** Buffers a line for the next `flush`. Returns whether the buffer was empty. */
   write(line: string): boolean {
     const isFirst = this.#unwritten === "";
     this.#unwritten += `${line}\n`;
@@ -102,156 +97,166 @@ export class NodeProcess {
   flush(): void {
     const text = this.#unwritten;
     this.#unwritten = "";
-    if (this.#isOver || this.#family === null) return;
+    if (this.#isDone || this.#tree === null) return;
     this.#child.stdin.write(text);
     if (this.#child.stdin.writableLength <= UNREAD_BYTES_MAX) return;
-    this.#complain("excess", {
+    this.#fail("excess", {
       sentence: `has ${UNREAD_BYTES_MAX / 2 ** 20} MiB of messages waiting that it hasn't read`,
-      advice: "Either it has stopped reading, or nodes flood each other: pass a message on only " +
-        "when it is new, and wait for a while before sending it again",
+      advice:
+        "Either it has stopped reading, or the nodes flood each other: forward a message only " +
+        "when it is new, and wait before retransmitting it",
     });
   }
 
-  /** Makes it stand still, or go on. */
+  /** Pauses or resumes the process. */
   setStopped(isStopped: boolean): void {
     this.#isStopped = isStopped;
     this.#signal(isStopped ? "SIGSTOP" : "SIGCONT");
   }
 
-  /** Kills it with its children. Only its stderr is still heard. */
+  /** Kills the process and its children. Only its stderr is still read. */
   kill(): void {
-    if (this.#family?.groups.size === 0) return;
-    this.#isOver = true;
+    if (this.#tree?.groups.size === 0) return;
+    this.#isDone = true;
     this.#signal("SIGKILL");
-    this.#family?.groups.clear();
-    if (this.#child.pid !== undefined) this.#warden.release(this.#child.pid);
+    this.#tree?.groups.clear();
+    if (this.#child.pid !== undefined) this.#reaper.release(this.#child.pid);
   }
 
-  /** Kills it while the trial goes on. */
+  /** Kills the process as an injected fault, while the run continues. */
   crash(): void {
     this.kill();
-    if (this.#family !== null) this.#warden.sweep(this.#family);
+    if (this.#tree !== null) this.#reaper.sweep(this.#tree);
   }
 
-  /** Resolves when a killed process is gone, and all is read. */
+  /** Resolves when a killed process has exited and all its output has been read. */
   async close(): Promise<void> {
-    if (this.#family === null) return;
-    await waitAtMost(LAST_WORDS_MS, this.#closed.promise);
+    if (this.#tree === null) return;
+    await waitAtMost(DRAIN_MS, this.#closed.promise);
     const { stdin, stdout, stderr } = this.#child;
     for (const stream of [stdin, stdout, stderr]) stream.destroy();
   }
 
-  /** Complains of what only shows with time. */
+  /** Checks for errors that only show over time: memory use, and a missing newline. */
   inspect(now: Millis): void {
     const { memoryBytes } = this.#program;
-    if ((this.#family?.residentBytes ?? 0) > memoryBytes) {
-      const has = this.#family!.residentBytes / 2 ** 20;
-const may = memoryBytes / 2 ** 20;
-      return this.#complain("excess", {
-        sentence: `took ${Math.ceil(has)} MiB of memory, and may have ${Math.floor(may)}`,
+    if ((this.#tree?.residentBytes ?? 0) > memoryBytes) {
+      const usedMiB = this.#tree!.residentBytes / 2 ** 20;
+      const limitMiB = memoryBytes / 2 ** 20;
+      return this.#fail("excess", {
+        sentence: `used ${Math.ceil(usedMiB)} MiB of memory, but the limit is ${
+          Math.floor(limitMiB)
+        }`,
         advice: "Look for something that only grows, or allow more with --max-memory",
       });
     }
     const { lines, rest: { length } } = this.#lines;
-    if (this.#isStopped || lines !== this.#unended.lines || length !== this.#unended.length) {
-      this.#unended = { lines, length, since: now };
-    } else if (now - this.#unended.since >= LINE_BREAK_MS && isWhole(this.#lines.rest)) {
-      this.#complain("output", this.#missingLineBreak());
+    if (
+      this.#isStopped || lines !== this.#unterminated.lines || length !== this.#unterminated.length
+    ) {
+      this.#unterminated = { lines, length, since: now };
+    } else if (
+      now - this.#unterminated.since >= LINE_BREAK_MS && isCompleteMessage(this.#lines.rest)
+    ) {
+      this.#fail("output", this.#missingLineBreak());
     }
   }
 
-  /** Finds out why it is silent, by ending its input: a program that then ends prints what was in its
-   * buffer. Null if that doesn't tell. */
+  /**
+   * Diagnoses a silent node by closing its input: a program that then exits flushes its buffered
+   * output. Returns null if that reveals nothing.
+   */
   async explainSilence({ sentence }: Trouble): Promise<Complaint | null> {
-    this.#isOver = true;
-    if (isWhole(this.#lines.rest)) {
-      const { sentence: what, advice } = this.#missingLineBreak();
-      return { sentence: `${nodeName(this.#node)} ${what}`, advice };
+    this.#isDone = true;
+    if (isCompleteMessage(this.#lines.rest)) {
+      const { sentence: problem, advice } = this.#missingLineBreak();
+      return { sentence: `${nodeName(this.#node)} ${problem}`, advice };
     }
     let late = "";
     this.#child.stdout.on("data", (text: string) => late = (late + text).slice(0, 2 ** 16));
     this.#child.stdin.end();
-    await waitAtMost(LAST_WORDS_MS, this.#closed.promise);
+    await waitAtMost(DRAIN_MS, this.#closed.promise);
     const line = (this.#lines.rest + late).split("\n").find((each) => each.includes("_ok"));
     if (line === undefined) return null;
     return {
-      sentence: `${sentence}; only after its input was closed came ${shown(line)}`,
+      sentence: `${sentence}; only after its input was closed did it print ${shown(line)}`,
       advice:
-        `${FLUSH}. Read stdin line by line, not up to its end. If it does both, it is slow: ` +
+        `${FLUSH_ADVICE}. Read stdin line by line, not up to its end. If it does both, it is slow: ` +
         "allow more with --timeout",
     };
   }
 
   #missingLineBreak(): Complaint {
     return {
-      sentence: `printed a message without a line break behind it: ${shown(this.#lines.rest)} ` +
-        `(line ${this.#lines.lines + 1} of its output)`,
+      sentence:
+        `printed a message without a line break after it: ${shown(this.#lines.rest)} (line ` +
+        `${this.#lines.lines + 1} of its output)`,
       advice: "End each message with a newline",
     };
   }
 
   #read(text: string): void {
-    if (this.#isOver) return;
+    if (this.#isDone) return;
     const messages: Message[] = [];
-    let complaint: Complaint | null = null;
+    let diagnostic: Complaint | null = null;
     this.#lines.push(text, (line) => {
       const read = parseLine(line);
       if (read === null) return true;
       if ("body" in read) return messages.push(read) > 0;
       const sentence = `${read.sentence} (line ${this.#lines.lines} of its output)`;
-      complaint = { ...read, sentence };
+      diagnostic = { ...read, sentence };
       return false;
     });
     this.#listener.onMessages(this.#node, messages);
-    complaint ??= this.#lines.overflow;
-    if (complaint !== null) this.#complain("output", complaint);
+    diagnostic ??= this.#lines.overflow;
+    if (diagnostic !== null) this.#fail("output", diagnostic);
   }
 
   async #onExit(code: number | null, signal: string | null): Promise<void> {
-    if (this.#isOver) return;
+    if (this.#isDone) return;
     // Its children may hold its streams open.
     this.#signal("SIGKILL");
-    await waitAtMost(LAST_WORDS_MS, this.#closed.promise);
-    const how = signal === null ? `ended with exit code ${code}` : `was ended by ${signal}`;
+    await waitAtMost(DRAIN_MS, this.#closed.promise);
+    const how = signal === null ? `exited with code ${code}` : `was killed by ${signal}`;
     const { lines } = this.#lines;
-    this.#complain("end", {
+    this.#fail("end", {
       sentence: lines === 0
         ? `${how} before it had printed a line`
         : `${how} after ${lines === 1 ? "its first line" : `${lines} lines`}`,
       advice: code === 0
         ? "A node reads stdin, line by line, and answers until it is killed"
         : code === 127
-        ? "That is what a shell or env says when a program isn't installed, or when the first line " +
-          "of a script ends as on Windows"
-        : "What it wrote to stderr may say why; --trace shows what it was told",
+        ? "A shell or env exits with that code when a program isn't installed, or when a " +
+          "script's first line has a Windows line ending"
+        : "Its stderr may explain why; --trace shows the messages that it received",
     });
   }
 
   #signal(signal: Deno.Signal): void {
-    for (const group of this.#family?.groups ?? []) signalGroup(group, signal);
+    for (const group of this.#tree?.groups ?? []) signalGroup(group, signal);
   }
 
-  #complain(kind: Trouble["kind"], { sentence, advice }: Complaint): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+  #fail(kind: Trouble["kind"], { sentence, advice }: Complaint): void {
+    if (this.#isDone) return;
+    this.#isDone = true;
     const node = this.#node;
     this.#listener.onTrouble({ kind, node, sentence: `${nodeName(node)} ${sentence}`, advice });
   }
 }
 
-/** Whether a text is one message or several, with nothing missing but line breaks. */
-function isWhole(text: string): boolean {
+/** Whether a text consists of complete messages, with only newlines missing. */
+function isCompleteMessage(text: string): boolean {
   const trimmed = text.trim().replace(/(?:\\n|\/n)$/, "");
   if (!trimmed.endsWith("}")) return false;
   return /\}\s*(?:\\n|\/n)?\{"/.test(trimmed) || "body" in parseLine(trimmed)!;
 }
 
-function whyNotStarted(command: string, error: Error & { readonly code?: string }): Complaint {
+function diagnoseSpawnError(command: string, error: Error & { readonly code?: string }): Complaint {
   return {
     sentence: `can't be started: ${
       error.code === "ENOENT" ? "its interpreter is missing" : error.message
     }`,
-    advice: `Look at the first line of ${command}: does it begin with #!, name a program that is ` +
-      "installed, and end as lines do on Unix?",
+    advice: `Look at the first line of ${command}: does it start with #!, name a program that is ` +
+      "installed, and have a Unix line ending?",
   };
 }

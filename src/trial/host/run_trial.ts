@@ -1,8 +1,4 @@
-/**
- * Runs a trial with real processes, in real time.
- *
- * @module
- */
+/** Executes a test run with real processes, in real time. */
 
 import { WakeUpTimer } from "../../core/host/wake_up_timer.ts";
 import type { Millis } from "../../core/protocol/process.ts";
@@ -16,54 +12,58 @@ import { Warden } from "./warden.ts";
 export type { Phase, Program, TranscriptListener, TrialSettings };
 export type { Finding, Flight, Remark, TrialRecord } from "../history/trial_history.ts";
 
-/** How a trial is watched. */
+/** Controls and observes a test run. */
 export interface TrialWatch {
-  /** Ends it early. */
+  /** Ends the run early. */
   readonly stop: AbortSignal;
   /** Whether messages and stderr are kept. */
   readonly isTranscribed: boolean;
-  /** Makes whoever is told of them as they come, given a way to turn the times of those into the
-   * trial's own: null before its load. */
+  /**
+   * Creates a listener for messages and stderr as they occur. `timeOf` converts their times to the
+   * run's own, and returns null before the load phase.
+   */
   readonly listen?: ((timeOf: (at: Millis) => Millis | null) => TranscriptListener) | undefined;
-  /** Is called four times a second. */
+  /** Called four times a second. */
   readonly onProgress?: ((phase: Phase, record: TrialRecord) => void) | undefined;
 }
 
-/** A trial that has come to its end. */
+/** A finished test run. */
 export interface TrialRun {
   readonly record: TrialRecord;
   readonly transcript: Transcribed;
   readonly lastWords: LastWords | null;
 }
 
-/** How often memory is looked at. */
+/** How often memory use is checked. */
 const INSPECTION_MS = 250;
 
-/** Runs a trial, and leaves no process behind. Returns null if it was stopped. */
+/** Executes a test run, and leaves no process behind. Returns null if it was stopped. */
 export async function runTrial(
   settings: TrialSettings,
   program: Program,
-  watch: TrialWatch,
+  hooks: TrialWatch,
 ): Promise<TrialRun | null> {
-  if (watch.stop.aborted) return null;
-  return await new TrialHost(settings, program, watch).run();
+  if (hooks.stop.aborted) return null;
+  return await new TestRunHost(settings, program, hooks).run();
 }
 
-/** Counts from a trial's start, but not while mpcomm itself stands still: suspended, or busy with a
- * verdict. No message moves then, so that time must not count against the program. */
-class TrialClock {
+/**
+ * Counts time from the start of a run, except while mpcomm itself is suspended or busy checking. No
+ * message moves then, so that time must not count against the program.
+ */
+class RunClock {
   #origin = performance.now();
-  #read: Millis = 0;
+  #lastRead: Millis = 0;
 
-  /** Ask at each inspection, at least. */
+  /** Must be called at least once per inspection. */
   now(): Millis {
-    const gapMs = performance.now() - this.#origin - this.#read;
+    const gapMs = performance.now() - this.#origin - this.#lastRead;
     const countedMs = Math.min(gapMs, 2 * INSPECTION_MS);
     this.#origin += gapMs - countedMs;
-    return this.#read += countedMs;
+    return this.#lastRead += countedMs;
   }
 
-  /** Does something in no time. */
+  /** Runs `work` with the clock paused. */
   without<T>(work: () => T): T {
     const start = performance.now();
     const result = work();
@@ -72,29 +72,30 @@ class TrialClock {
   }
 }
 
-class TrialHost {
+class TestRunHost {
   readonly #program: Program;
-  readonly #watch: TrialWatch;
-  readonly #clock = new TrialClock();
-  readonly #trial: Trial;
+  readonly #hooks: TrialWatch;
+  readonly #clock = new RunClock();
+  readonly #testRun: Trial;
   readonly #transcript: Transcript;
-  readonly #warden = new Warden(() => this.#inspect());
-  readonly #timer = new WakeUpTimer(() => this.#turn());
-  /** The latest of each node, and all that there have been. */
+  readonly #reaper = new Warden(() => this.#inspect());
+  readonly #timer = new WakeUpTimer(() => this.#step());
+  /** The current process of each node, and all processes that were ever started. */
   readonly #nodes: NodeProcess[] = [];
   readonly #all: NodeProcess[] = [];
-  /** Those that have lines to be written. */
+  /** The processes that have buffered input. */
   #unflushed: NodeProcess[] = [];
-  readonly #over = Promise.withResolvers<void>();
+  readonly #finished = Promise.withResolvers<void>();
 
-  constructor(settings: TrialSettings, program: Program, watch: TrialWatch) {
+  constructor(settings: TrialSettings, program: Program, hooks: TrialWatch) {
     this.#program = program;
-    this.#watch = watch;
-    const timeOf = (at: Millis) => this.#trial.beganAt === null ? null : at - this.#trial.beganAt;
-    this.#transcript = new Transcript(watch.isTranscribed, watch.listen?.(timeOf) ?? null);
+    this.#hooks = hooks;
+    const timeOf = (at: Millis) =>
+      this.#testRun.beganAt === null ? null : at - this.#testRun.beganAt;
+    this.#transcript = new Transcript(hooks.isTranscribed, hooks.listen?.(timeOf) ?? null);
     const standingOf = (record: TrialRecord) =>
       this.#clock.without(() => settings.standingOf(record));
-    this.#trial = new Trial({ ...settings, standingOf }, {
+    this.#testRun = new Trial({ ...settings, standingOf }, {
       observe: this.#transcript.observe,
       write: (node, line) => {
         const process = this.#nodes[node]!;
@@ -109,32 +110,32 @@ class TrialHost {
   }
 
   async run(): Promise<TrialRun | null> {
-    const { stop } = this.#watch;
-    const giveUp = () => this.#over.resolve();
+    const { stop } = this.#hooks;
+    const onAbort = () => this.#finished.resolve();
     const inspections = setInterval(() => {
-      this.#clock.now(); // It must not take an idle trial for a stall.
-      this.#warden.list();
+      this.#clock.now(); // Otherwise the clock would mistake an idle run for a stall.
+      this.#reaper.list();
     }, INSPECTION_MS);
-    stop.addEventListener("abort", giveUp);
+    stop.addEventListener("abort", onAbort);
     let record: TrialRecord | null = null;
     try {
-      this.#trial.start();
-      this.#turn();
-      await this.#over.promise;
-      if (this.#trial.isOver) record = await this.#explained(this.#trial.record);
+      this.#testRun.start();
+      this.#step();
+      await this.#finished.promise;
+      if (this.#testRun.isOver) record = await this.#diagnose(this.#testRun.record);
     } finally {
-      this.#trial.end(null, this.#now());
-      stop.removeEventListener("abort", giveUp);
+      this.#testRun.end(null, this.#now());
+      stop.removeEventListener("abort", onAbort);
       clearInterval(inspections);
       this.#timer.stop();
       for (const process of this.#all) process.kill();
-      await this.#warden[Symbol.asyncDispose]();
+      await this.#reaper[Symbol.asyncDispose]();
       await Promise.all(this.#all.map((process) => process.close()));
     }
     this.#transcript.close(this.#now());
     return record && {
       record,
-      transcript: this.#transcript.since(this.#trial.beganAt ?? 0),
+      transcript: this.#transcript.since(this.#testRun.beganAt ?? 0),
       lastWords: this.#transcript.lastWords(record.trouble?.node ?? null),
     };
   }
@@ -144,42 +145,42 @@ class TrialHost {
   }
 
   #start(node: number): void {
-    const process = new NodeProcess(node, this.#program, this.#warden, this.#listener);
+    const process = new NodeProcess(node, this.#program, this.#reaper, this.#listener);
     this.#all.push(this.#nodes[node] = process);
   }
 
   readonly #listener: NodeListener = {
     onMessages: (node, messages) => {
       const now = this.#now();
-      for (const message of messages) this.#trial.take(node, message, now);
-      this.#turn();
+      for (const message of messages) this.#testRun.take(node, message, now);
+      this.#step();
     },
     onStderr: (node, bytes) => this.#transcript.addStderr(node, bytes, this.#now()),
     onTrouble: (trouble: Trouble) => {
-      this.#trial.end(trouble, this.#now());
-      this.#over.resolve();
+      this.#testRun.end(trouble, this.#now());
+      this.#finished.resolve();
     },
-    onFailure: (error) => this.#over.reject(error),
+    onFailure: (error) => this.#finished.reject(error),
   };
 
-  /** Does what is due, and writes all that has come of it: one write for each node. */
-  #turn(): void {
-    this.#trial.tick(this.#now());
+  /** Runs the work that is due, then flushes the output with one write for each node. */
+  #step(): void {
+    this.#testRun.tick(this.#now());
     const unflushed = this.#unflushed;
     this.#unflushed = [];
-    if (this.#trial.isOver) return this.#over.resolve();
+    if (this.#testRun.isOver) return this.#finished.resolve();
     for (const process of unflushed) process.flush();
-    this.#timer.set(this.#trial.deadline, this.#now());
+    this.#timer.set(this.#testRun.deadline, this.#now());
   }
 
   #inspect(): void {
-    this.#turn(); // The record's time goes on, even if nothing happens.
-    if (this.#trial.isOver) return;
+    this.#step(); // Advance the record's time, even if nothing happens.
+    if (this.#testRun.isOver) return;
     for (const process of this.#nodes) process.inspect(this.#now());
-    this.#watch.onProgress?.(this.#trial.phase, this.#trial.record);
+    this.#hooks.onProgress?.(this.#testRun.phase, this.#testRun.record);
   }
 
-  async #explained(record: TrialRecord): Promise<TrialRecord> {
+  async #diagnose(record: TrialRecord): Promise<TrialRecord> {
     const { trouble } = record;
     if (trouble?.kind !== "silence") return record;
     const explanation = await this.#nodes[trouble.node]!.explainSilence(trouble);

@@ -1,8 +1,6 @@
 /**
- * What is kept of a trial for people to read: its messages, and what its nodes wrote to stderr. Both up
- * to a limit; the end of each node's stderr in any case.
- *
- * @module
+ * Records a test run's messages and its nodes' stderr, each up to a limit. The tail of each node's
+ * stderr is always kept.
  */
 
 import { Buffer } from "node:buffer";
@@ -12,23 +10,23 @@ import type { Remark, Transcribed } from "../history/trial_history.ts";
 import type { Flight } from "../protocol/trial_record.ts";
 import { LineSplitter } from "../wire/node_lines.ts";
 
-/** Who wants to know as it happens. Times are on the host's clock. */
+/** Receives entries as they occur. Times are on the host's clock. */
 export interface TranscriptListener {
   onFlight(flight: Flight): void;
-  onRemark(remark: Remark): void;
+  onRemark(entry: Remark): void;
 }
 
 const FLIGHTS_MAX = 300_000;
 const FLIGHT_CHARACTERS_MAX = 2 ** 27;
-/** For each node. */
+/** Limits for each node. */
 const STDERR_BYTES_MAX = 4 * 2 ** 20;
-const REMARKS_MAX = 50_000;
-const REMARK_LENGTH_MAX = 2000;
+const STDERR_LINES_MAX = 50_000;
+const STDERR_LINE_LENGTH_MAX = 2000;
 
 /** How much of the end of stderr is kept. */
 const TAIL_BYTES = 4096;
 
-/** How Python, Java, Go, Rust and Ruby begin to tell of an exception that nobody has caught. */
+/** How Python, Java, Go, Rust and Ruby start the report of an uncaught exception. */
 const EXCEPTIONS = [
   "Traceback (most recent",
   "Exception in thread",
@@ -37,15 +35,15 @@ const EXCEPTIONS = [
   "terminated with exception",
 ];
 
-/** Some lines of a node's stderr that may say what went wrong. */
+/** Lines of a node's stderr that may explain a failure. */
 export interface LastWords {
   readonly node: number;
-  /** Whether they are the first exception that it told of, and not its last lines. */
+  /** Whether the lines are the first exception, rather than the tail. */
   readonly isException: boolean;
   readonly lines: readonly string[];
 }
 
-const LAST_WORDS_MAX = 14;
+const EXCERPT_LINES_MAX = 14;
 
 interface Stderr {
   readonly decoder: TextDecoder;
@@ -54,19 +52,18 @@ interface Stderr {
   tail: Uint8Array;
 }
 
-/** A transcript. */
 export class Transcript {
-  /** Takes each message; null if they aren't wanted. */
+  /** Receives each message; null if messages are neither kept nor traced. */
   readonly observe: ((flight: Flight) => void) | null;
   readonly #isKept: boolean;
   readonly #listener: TranscriptListener | null;
   readonly #flights: Flight[] = [];
-  readonly #remarks: Remark[] = [];
+  readonly #stderrLines: Remark[] = [];
   readonly #stderrs = new Map<number, Stderr>();
-  /** The first that any node has told of, and what followed it. */
+  /** The first exception of any node, with the output that followed it. */
   #exception: { readonly node: number; text: string } | null = null;
   #characters = 0;
-  #isWhole = true;
+  #isComplete = true;
 
   constructor(isKept: boolean, listener: TranscriptListener | null) {
     this.#isKept = isKept;
@@ -74,62 +71,63 @@ export class Transcript {
     this.observe = isKept || listener !== null ? (flight) => this.#addFlight(flight) : null;
   }
 
-  /** Takes what a node has written to stderr. */
   addStderr(node: number, bytes: Buffer, at: Millis): void {
-    const own = this.#stderrs.getOrInsertComputed(node, () => (
+    const stderr = this.#stderrs.getOrInsertComputed(node, () => (
       { decoder: new TextDecoder(), lines: new LineSplitter(), bytes: 0, tail: new Uint8Array() }
     ));
-    own.tail = endOf(own.tail, bytes);
-    this.#noteException(node, bytes);
+    stderr.tail = appendTail(stderr.tail, bytes);
+    this.#scanForException(node, bytes);
     if (this.observe === null) return;
-    const hasRoom = (own.bytes += bytes.length) <= STDERR_BYTES_MAX &&
-      own.lines.lines < REMARKS_MAX;
-    this.#isWhole &&= hasRoom;
+    const hasRoom = (stderr.bytes += bytes.length) <= STDERR_BYTES_MAX &&
+      stderr.lines.lines < STDERR_LINES_MAX;
+    this.#isComplete &&= hasRoom;
     if (!hasRoom && this.#listener === null) return;
-    own.lines.push(own.decoder.decode(bytes, { stream: true }), (line) => {
-      const remark = { node, at, text: shortened(line.trimEnd(), REMARK_LENGTH_MAX) };
-      this.#listener?.onRemark(remark);
-      if (this.#isKept && hasRoom) this.#remarks.push(remark);
+    stderr.lines.push(stderr.decoder.decode(bytes, { stream: true }), (line) => {
+      const entry = { node, at, text: shortened(line.trimEnd(), STDERR_LINE_LENGTH_MAX) };
+      this.#listener?.onRemark(entry);
+      if (this.#isKept && hasRoom) this.#stderrLines.push(entry);
       return true;
     });
-    own.lines.rest = own.lines.rest.slice(0, 2 * REMARK_LENGTH_MAX);
+    stderr.lines.rest = stderr.lines.rest.slice(0, 2 * STDERR_LINE_LENGTH_MAX);
   }
 
-  /** Ends the lines that have no line break. */
+  /** Flushes unterminated lines. */
   close(at: Millis): void {
     for (const [node, { lines }] of this.#stderrs) {
       if (lines.rest !== "") this.addStderr(node, Buffer.from("\n"), at);
     }
   }
 
-  /** The last lines of a node that is in trouble; without one, the first exception of any. Null if there
-   * is nothing. */
-  lastWords(troubled: number | null): LastWords | null {
+  /**
+   * Returns the stderr tail of the failed node or, if no node failed, the first exception of any.
+   * Returns null if there is nothing to show.
+   */
+  lastWords(failedNode: number | null): LastWords | null {
     const exception = this.#exception;
-    if (troubled === null) {
-      const lines = linesOf(exception?.text ?? "").slice(0, LAST_WORDS_MAX);
+    if (failedNode === null) {
+      const lines = nonEmptyLines(exception?.text ?? "").slice(0, EXCERPT_LINES_MAX);
       return exception && { node: exception.node, isException: true, lines };
     }
-    const lines = linesOf(new TextDecoder().decode(this.#stderrs.get(troubled)?.tail));
+    const lines = nonEmptyLines(new TextDecoder().decode(this.#stderrs.get(failedNode)?.tail));
     if (lines.length === 0) return null;
-    return { node: troubled, isException: false, lines: lines.slice(-LAST_WORDS_MAX) };
+    return { node: failedNode, isException: false, lines: lines.slice(-EXCERPT_LINES_MAX) };
   }
 
-  /** All that was kept, with times that count from a moment of the host's clock. */
+  /** Returns everything that was kept, with times relative to `origin` on the host's clock. */
   since(origin: Millis): Transcribed {
     return {
       flights: this.#flights.map((flight) => (
         { ...flight, sentAt: flight.sentAt - origin, endedAt: flight.endedAt - origin }
       )),
-      remarks: this.#remarks.map((remark) => ({ ...remark, at: remark.at - origin })),
-      isWhole: this.#isWhole,
+      remarks: this.#stderrLines.map((entry) => ({ ...entry, at: entry.at - origin })),
+      isWhole: this.#isComplete,
     };
   }
 
-  #noteException(node: number, bytes: Buffer): void {
+  #scanForException(node: number, bytes: Buffer): void {
     if (this.#exception === null) {
       const start = Math.min(
-        ...EXCEPTIONS.map((words) => bytes.indexOf(words)).filter((at) => at >= 0),
+        ...EXCEPTIONS.map((marker) => bytes.indexOf(marker)).filter((at) => at >= 0),
       );
       if (start === Infinity) return;
       this.#exception = { node, text: "" };
@@ -146,16 +144,16 @@ export class Transcript {
     this.#characters += flight.length;
     const hasRoom = this.#flights.length < FLIGHTS_MAX && this.#characters <= FLIGHT_CHARACTERS_MAX;
     if (hasRoom) this.#flights.push(flight);
-    else this.#isWhole = false;
+    else this.#isComplete = false;
   }
 }
 
-function linesOf(text: string): string[] {
+function nonEmptyLines(text: string): string[] {
   return text.split("\n").map((line) => line.trimEnd()).filter(Boolean);
 }
 
-/** The last bytes of two arrays in a row. */
-function endOf(before: Uint8Array, bytes: Uint8Array): Uint8Array {
+/** Returns the last `TAIL_BYTES` of the concatenation of two arrays. */
+function appendTail(before: Uint8Array, bytes: Uint8Array): Uint8Array {
   const last = bytes.subarray(Math.max(0, bytes.length - TAIL_BYTES));
   const kept = before.subarray(Math.max(0, before.length + last.length - TAIL_BYTES));
   const tail = new Uint8Array(kept.length + last.length);

@@ -1,15 +1,13 @@
 /**
- * The warden of a trial: a shell that sees to it that nothing of the trial is left behind.
+ * The reaper is a shell that makes sure that a test run leaves no processes or files behind.
  *
- * Nodes have sessions of their own, so that they can be killed with their children; so nothing would
- * end them if mpcomm were killed. The warden does so when its standard input ends, for whatever
- * reason. On Linux it also finds those that have left their parents and their process groups, as
- * daemons do: they still have a variable with their node's mark.
+ * Each node has its own session, so that it can be killed with its children. Nothing would then
+ * stop the nodes if mpcomm itself were killed, so the reaper kills them when its stdin closes, for
+ * whatever reason. On Linux it also finds daemons that have left their parent and process group, by
+ * an environment variable with their node's tag.
  *
- * It lists the machine's processes, too, because to start a process for that would hold up the
- * network for milliseconds.
- *
- * @module
+ * The reaper also lists the machine's processes, because spawning a process for that would block
+ * the network for milliseconds.
  */
 
 import { type ChildProcessByStdio, spawn } from "node:child_process";
@@ -23,7 +21,7 @@ import {
 } from "../../core/host/process_table.ts";
 import { startNodeChild } from "../../core/host/subprocess.ts";
 
-/** The variable by which all that a node starts is known. */
+/** The environment variable that identifies all descendants of a node. */
 export const MARK_VARIABLE = "MPCOMM_NODE";
 
 const SCRIPT = `
@@ -48,7 +46,7 @@ sweep "$2"
 rm -rf "$1"
 `;
 
-/** What a node has started, itself included. */
+/** A node's process and all its descendants. */
 export interface Family {
   readonly mark: string;
   /** Process groups. */
@@ -56,98 +54,101 @@ export interface Family {
   residentBytes: number;
 }
 
-/** A warden. */
 export class Warden implements AsyncDisposable {
-  /** Is removed in the end. */
+  /** A temporary folder that the reaper removes when it exits. */
   readonly folder: string;
   readonly #shell: ChildProcessByStdio<Writable, Readable, null>;
-  readonly #ended: Promise<unknown>;
-  /** By the process group of each living node. */
-  readonly #families = new Map<number, Family>();
+  readonly #exited: Promise<unknown>;
+  /** Keyed by the process group of each live node. */
+  readonly #trees = new Map<number, Family>();
   readonly #id = crypto.randomUUID();
-  #marks = 0;
-  #listed = "";
+  #nextTag = 0;
+  #listing = "";
   #isListing = false;
 
-  /** @param onList Is called when the families have been brought up to date. */
+  /** @param onList Called after the process trees have been updated. */
   constructor(onList: () => void) {
     this.folder = makeTemporaryFolder("mpcomm-nodes-");
     const args = ["-c", SCRIPT, "mpcomm-warden", this.folder, this.#id];
     this.#shell = startNodeChild(() =>
       spawn("/bin/sh", args, { detached: true, stdio: ["pipe", "pipe", "ignore"] })
     );
-    this.#ended = once(this.#shell, "close");
-    this.#shell.stdin.on("error", () => {}); // Somebody has killed it; nodes are killed here, too.
+    this.#exited = once(this.#shell, "close");
+    this.#shell.stdin.on("error", () => {}); // The reaper was killed. mpcomm also kills the nodes itself.
     this.#shell.stdout.setEncoding("latin1").on("data", (text: string) => {
-      const [list, pageBytes, rest] = (this.#listed += text).split("\0");
+      const [list, pageBytes, rest] = (this.#listing += text).split("\0");
       if (rest === undefined) return;
-this.#listed = "";
-this.#isListing = false;
+      this.#listing = "";
+      this.#isListing = false;
       this.#update(parseProcesses(list!, Number(pageBytes)));
       onList();
     });
   }
 
-  /** A value for the variable, which begins with no other one. */
+  /** Returns a new tag. No tag is a prefix of another. */
   newMark(): string {
-    return `${this.#id}-${this.#marks++}.`;
+    return `${this.#id}-${this.#nextTag++}.`;
   }
 
-  /** Watches over a process group and all that comes of it. */
-  adopt(group: number, mark: string): Family {
-    const family = { mark, groups: new Set([group]), residentBytes: 0 };
-    this.#families.set(group, family);
-    this.#tellGroups();
-    return family;
+  /** Starts tracking a process group and its descendants. */
+  adopt(group: number, tag: string): Family {
+    const tree = { mark: tag, groups: new Set([group]), residentBytes: 0 };
+    this.#trees.set(group, tree);
+    this.#sendGroups();
+    return tree;
   }
 
-  /** Forgets a family that has been killed, since others may get its numbers. */
+  /** Stops tracking a killed tree, because its ids may be reused. */
   release(group: number): void {
-    if (this.#families.delete(group)) this.#tellGroups();
+    if (this.#trees.delete(group)) this.#sendGroups();
   }
 
-  /** Kills the daemons of a family, soon. In the end, those of all are killed anyway. */
-  sweep({ mark }: Family): void {
-    this.#shell.stdin.write(`sweep ${mark}\n`);
+  /** Asynchronously kills the daemons of one tree. All daemons are killed on exit anyway. */
+  sweep({ mark: tag }: Family): void {
+    this.#shell.stdin.write(`sweep ${tag}\n`);
   }
 
-  /** Brings the families up to date, soon. */
+  /** Asynchronously updates the process trees. */
   list(): void {
     if (!this.#isListing) this.#shell.stdin.write("list\n");
     this.#isListing = true;
   }
 
-  /** Resolves when all is killed and removed. */
+  /** Resolves when all processes are killed and the folder is removed. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#shell.stdin.end();
-    await this.#ended;
+    await this.#exited;
   }
 
   #update(table: ProcessTable): void {
     const owners = new Map<number, Family>();
-    for (const [own, family] of this.#families) {
-      for (const group of family.groups) owners.set(group, family);
-      family.groups.clear();
-      family.groups.add(own);
-      family.residentBytes = 0;
+    for (const [rootGroup, tree] of this.#trees) {
+      for (const group of tree.groups) owners.set(group, tree);
+      tree.groups.clear();
+      tree.groups.add(rootGroup);
+      tree.residentBytes = 0;
     }
     for (const row of table.values()) {
-      let family: Family | undefined;
-      // A table taken while processes came and went might contain cycles.
-      for (let up = row, steps = 0; up !== undefined && steps < table.size && !family; steps++) {
-        family = owners.get(up.group);
-        up = table.get(up.parent)!;
+      let tree: Family | undefined;
+      // A table read while processes were starting and exiting might contain cycles.
+      for (
+        let ancestor = row, steps = 0;
+        ancestor !== undefined && steps < table.size && !tree;
+        steps++
+      ) {
+        tree = owners.get(ancestor.group);
+        ancestor = table.get(ancestor.parent)!;
       }
-      if (family === undefined) continue;
-      family.groups.add(row.group);
-      family.residentBytes += row.residentBytes;
+      if (tree === undefined) continue;
+      tree.groups.add(row.group);
+      tree.residentBytes += row.residentBytes;
     }
-    this.#tellGroups();
+    this.#sendGroups();
   }
 
-  #tellGroups(): void {
-    const groups = [...this.#families.values()].flatMap(({ groups }) => [...groups]);
-    // 0 and 1 would mean the warden's own group and everybody.
+  #sendGroups(): void {
+    const groups = [...this.#trees.values()].flatMap(({ groups }) => [...groups]);
+    // For `kill`, 0 and 1 would mean the reaper's own group and all processes.
     const line = `groups ${groups.filter((group) => group > 1).join(" ")}\n`;
     if (this.#shell.stdin.writable) this.#shell.stdin.write(line);
   }

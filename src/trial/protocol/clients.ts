@@ -1,11 +1,9 @@
 /**
- * The clients of a trial. Each belongs to one node, reaches it without delay, and does one errand at
- * a time.
+ * The clients of a test run. Each is attached to one node, reaches it without delay, and runs one
+ * operation at a time.
  *
- * A client that has waited for a while goes on with its next errand, so that a lost message doesn't
- * take it out of the trial. The answer still counts, whenever it comes.
- *
- * @module
+ * A client that times out continues with its next operation, so that a lost message doesn't remove
+ * it from the run. A late answer still counts.
  */
 
 import { DueQueue } from "../../core/protocol/due_queue.ts";
@@ -16,10 +14,10 @@ import type { Body } from "./messages.ts";
 import type { Delivery, Request } from "./trial_record.ts";
 import type { Errand, Question, Steps, Workload } from "./workloads/workload.ts";
 
-/** `set-up` isn't judged, and must succeed. `final` sees how things have settled. */
+/** `set-up` requests aren't checked and must succeed. `final` requests read the converged state. */
 export type Purpose = "set-up" | "load" | "final";
 
-/** How many errands may wait for a node's clients. */
+/** How many operations may be queued for a node's clients. */
 const BACKLOG_MAX = 16;
 
 interface Task {
@@ -31,102 +29,102 @@ interface Task {
 interface Client {
   readonly name: string;
   readonly node: number;
-  /** What has no answer yet, by `msg_id`. */
+  /** Unanswered requests, by `msg_id`. */
   readonly open: Map<number, { readonly request: Request; readonly purpose: Purpose }>;
-  /** The `msg_id` of its latest request: with a task, the one that it waits for. */
+  /** The `msg_id` of the latest request, which the current task is waiting for. */
   asked: number;
-  /** Up to this `msg_id`, nobody waits for an answer, though one still counts. */
+  /** Answers up to this `msg_id` are no longer expected, but still count if they arrive. */
   abandoned: number;
   task: Task | null;
 }
 
-/** Where the clients are. */
 export interface ClientSurroundings {
   readonly workload: Workload;
   readonly deliveries: readonly Delivery[];
   send(client: string, node: number, body: Body): void;
 }
 
-/** All clients. Times count from the beginning of the requests. */
+/** All clients. Times are relative to the start of the load phase. */
 export class Clients {
   readonly requests: Request[] = [];
-  /** How many errands found no client. */
+  /** The number of operations dropped because no client was free. */
   skipped = 0;
-  readonly #surroundings: ClientSurroundings;
+  readonly #context: ClientSurroundings;
   readonly #byName = new Map<string, Client>();
   readonly #byNode: Client[][];
   readonly #backlogs: { readonly errand: Errand; readonly patienceMs: Millis }[][];
-  /** Until when clients wait, with the `msg_id` that they wait for. */
-  readonly #waits = new DueQueue<readonly [Client, number]>();
+  /** The clients' timeouts, each with the `msg_id` that it applies to. */
+  readonly #timeouts = new DueQueue<readonly [Client, number]>();
   readonly #answeredTypes = new Set<string>();
   #busy = 0;
 
-  /** There are at least as many clients as nodes. */
-  constructor(nodes: number, clients: number, surroundings: ClientSurroundings) {
-    this.#surroundings = surroundings;
+  /** Requires at least as many clients as nodes. */
+  constructor(nodes: number, clients: number, context: ClientSurroundings) {
+    this.#context = context;
     this.#byNode = Array.from({ length: nodes }, () => []);
     this.#backlogs = Array.from({ length: nodes }, () => []);
     for (let number = 0; number < clients; number++) {
-const name = `c${number}`;
-const node = number % nodes;
+      const name = `c${number}`;
+      const node = number % nodes;
       const client = { name, node, open: new Map(), asked: 0, abandoned: 0, task: null };
       this.#byName.set(name, client);
       this.#byNode[node]!.push(client);
     }
   }
 
-  /** When a client may lose its patience next. */
+  /** The next time at which a client may time out. */
   get deadline(): Millis {
-    return this.#waits.nextDue;
+    return this.#timeouts.nextDue;
   }
 
-  /** Whether no client waits for anything. */
+  /** Whether no client is waiting. */
   get areIdle(): boolean {
     return this.#busy === 0;
   }
 
-  /** Whether a node still owes an answer. */
+  /** Whether any expected answer is outstanding. */
   get areOwed(): boolean {
-    return !this.#owed().next().done;
+    return !this.#outstanding().next().done;
   }
 
-  /** A request of a type that no node has ever answered; null if there is none. */
+  /** An outstanding request of a type that no node has ever answered, or null. */
   get ignored(): Request | null {
-    return this.#owed().find(({ body }) => !this.#answeredTypes.has(body.type)) ?? null;
+    return this.#outstanding().find(({ body }) => !this.#answeredTypes.has(body.type)) ?? null;
   }
 
   has(name: string): boolean {
     return this.#byName.has(name);
   }
 
-  /** Asks a node something that it must answer. */
-  setUp(node: number, question: Question, now: Millis): void {
-    this.#ask(this.#byNode[node]![0]!, question, "set-up", now);
+  /** Sends a set-up request, which the node must answer. */
+  setUp(node: number, body: Question, now: Millis): void {
+    this.#sendRequest(this.#byNode[node]![0]!, body, "set-up", now);
   }
 
-  /** Gives an errand to a client of a node, as soon as one is free. */
-  add(node: number, errand: Errand, patienceMs: Millis, now: Millis): void {
-    const own = this.#byNode[node]!;
-    const free = this.#surroundings.workload.isInTurn
-      ? own[0]!.task === null ? own[0] : undefined
-      : own.find(({ task }) => task === null);
+  /** Assigns an operation to one of a node's clients, or queues it until one is free. */
+  add(node: number, operation: Errand, timeoutMs: Millis, now: Millis): void {
+    const clients = this.#byNode[node]!;
+    const free = this.#context.workload.isInTurn
+      ? clients[0]!.task === null ? clients[0] : undefined
+      : clients.find(({ task }) => task === null);
     const backlog = this.#backlogs[node]!;
-    if (free !== undefined) this.#begin(free, errand, "load", patienceMs, now);
-    else if (backlog.length < BACKLOG_MAX) backlog.push({ errand, patienceMs });
-    else this.skipped++;
+    if (free !== undefined) this.#startOperation(free, operation, "load", timeoutMs, now);
+    else if (backlog.length < BACKLOG_MAX) {
+      backlog.push({ errand: operation, patienceMs: timeoutMs });
+    } else this.skipped++;
   }
 
-  /** Has the first client of a node do a final errand. */
-  addFinal(node: number, errand: Errand, patienceMs: Millis, now: Millis): void {
-    this.#begin(this.#byNode[node]![0]!, errand, "final", patienceMs, now);
+  /** Starts a final operation on a node's first client. */
+  addFinal(node: number, operation: Errand, timeoutMs: Millis, now: Millis): void {
+    this.#startOperation(this.#byNode[node]![0]!, operation, "final", timeoutMs, now);
   }
 
-  /** Drops the errands that haven't begun. */
+  /** Drops the operations that haven't started. */
   dropBacklogs(): void {
     for (const backlog of this.#backlogs) this.skipped += backlog.splice(0).length;
   }
 
-  /** Makes the clients of a node stop what they do, and expect nothing of what they have asked. */
+  /** Cancels the operations of a node's clients, and stops expecting answers to their requests. */
   abandon(node: number): void {
     this.#backlogs[node] = [];
     for (const client of this.#byNode[node]!) {
@@ -137,62 +135,70 @@ const node = number % nodes;
   }
 
   /**
-   * Takes a message for a client.
+   * Handles a message for a client.
    *
-   * @returns The request that it is the first to answer, or what is wrong with it as an answer; null if
-   *   it is none.
+   * @returns The request if this is its first answer, a diagnostic if the answer is malformed, or
+   * null if the message answers nothing.
    */
-  answer(name: string, answer: Body, now: Millis): Request | Complaint | null {
+  answer(name: string, handleAnswer: Body, now: Millis): Request | Complaint | null {
     const client = this.#byName.get(name);
     if (client === undefined) return null;
-    const id = answer.in_reply_to as number;
-    const open = client.open.get(id);
-    if (open === undefined) return misdirected(client, answer);
-    const { request, purpose } = open;
-    const { workload } = this.#surroundings;
-    const complaint = complaintAbout(request.body, answer, workload, purpose !== "set-up");
-    if (complaint !== null) return complaint;
+    const id = handleAnswer.in_reply_to as number;
+    const pending = client.open.get(id);
+    if (pending === undefined) return checkUnmatchedAnswer(client, handleAnswer);
+    const { request, purpose } = pending;
+    const { workload } = this.#context;
+    const diagnostic = complaintAbout(request.body, handleAnswer, workload, purpose !== "set-up");
+    if (diagnostic !== null) return diagnostic;
     client.open.delete(id);
     this.#answeredTypes.add(request.body.type);
-    request.outcome = outcomeOf(request.body, answer, workload);
-    request.answer = answer;
+    request.outcome = outcomeOf(request.body, handleAnswer, workload);
+    request.answer = handleAnswer;
     request.answeredAt = now;
-    if (client.asked === id) this.#goOn(client, answer.type === "error" ? null : answer, now);
+    if (client.asked === id) {
+      this.#advance(client, handleAnswer.type === "error" ? null : handleAnswer, now);
+    }
     return request;
   }
 
-  /** Lets those go on who have waited long enough. */
+  /** Advances the clients that have timed out. */
   tick(now: Millis): void {
-    while (this.#waits.nextDue <= now) {
-      const [client, id] = this.#waits.pop()!;
-      if (client.asked === id) this.#goOn(client, null, now);
+    while (this.#timeouts.nextDue <= now) {
+      const [client, id] = this.#timeouts.pop()!;
+      if (client.asked === id) this.#advance(client, null, now);
     }
   }
 
-  *#owed(): Generator<Request> {
-    for (const { open, abandoned } of this.#byName.values()) {
-      for (const [id, { request }] of open) if (id > abandoned) yield request;
+  *#outstanding(): Generator<Request> {
+    for (const { open: pending, abandoned: abandonedUpTo } of this.#byName.values()) {
+      for (const [id, { request }] of pending) if (id > abandonedUpTo) yield request;
     }
   }
 
-  #begin(client: Client, errand: Errand, purpose: Purpose, patienceMs: Millis, now: Millis): void {
+  #startOperation(
+    client: Client,
+    operation: Errand,
+    purpose: Purpose,
+    timeoutMs: Millis,
+    now: Millis,
+  ): void {
     if (client.task === null) this.#busy++;
-    client.task = { steps: errand(client.name, client.node), purpose, patienceMs };
-    this.#goOn(client, null, now);
+    client.task = { steps: operation(client.name, client.node), purpose, patienceMs: timeoutMs };
+    this.#advance(client, null, now);
   }
 
-  #goOn(client: Client, answer: Body | null, now: Millis): void {
+  #advance(client: Client, handleAnswer: Body | null, now: Millis): void {
     const { task } = client;
     if (task === null) return;
-    const step = task.steps.next(answer);
+    const step = task.steps.next(handleAnswer);
     if (!step.done) {
-      this.requests.push(this.#ask(client, step.value, task.purpose, now));
-      this.#waits.push(now + task.patienceMs, [client, client.asked]);
+      this.requests.push(this.#sendRequest(client, step.value, task.purpose, now));
+      this.#timeouts.push(now + task.patienceMs, [client, client.asked]);
       return;
     }
     this.#finish(client);
     const next = this.#backlogs[client.node]!.shift();
-    if (next !== undefined) this.#begin(client, next.errand, "load", next.patienceMs, now);
+    if (next !== undefined) this.#startOperation(client, next.errand, "load", next.patienceMs, now);
   }
 
   #finish(client: Client): void {
@@ -200,7 +206,7 @@ const node = number % nodes;
     client.task = null;
   }
 
-  #ask(client: Client, body: Question, purpose: Purpose, now: Millis): Request {
+  #sendRequest(client: Client, body: Question, purpose: Purpose, now: Millis): Request {
     const { name, node } = client;
     const id = ++client.asked;
     const request: Request = {
@@ -210,21 +216,24 @@ const node = number % nodes;
       body,
       askedAt: now,
       isFinal: purpose === "final",
-      deliveriesBefore: this.#surroundings.deliveries.length,
+      deliveriesBefore: this.#context.deliveries.length,
       outcome: "unknown",
       answer: null,
       answeredAt: Infinity,
     };
     client.open.set(id, { request, purpose });
-    this.#surroundings.send(name, node, { ...body, msg_id: id });
+    this.#context.send(name, node, { ...body, msg_id: id });
     return request;
   }
 }
 
-/** Complains if a message looks like the answer that a client waits for, but names no request. A second
- * answer to the same request is no mistake: the network may have doubled it on its way. */
-function misdirected({ open, asked }: Client, answer: Body): Complaint | null {
-  const type = open.get(asked)?.request.body.type;
+/**
+ * Returns a diagnostic if a message looks like the awaited answer but refers to no request. A
+ * second answer to the same request is allowed, because the network may have duplicated the
+ * request.
+ */
+function checkUnmatchedAnswer({ open: pending, asked }: Client, answer: Body): Complaint | null {
+  const type = pending.get(asked)?.request.body.type;
   const id = answer.in_reply_to;
   const isKnown = typeof id === "number" && id >= 1 && id <= asked;
   if (type === undefined || answer.type !== `${type}_ok` || isKnown) return null;

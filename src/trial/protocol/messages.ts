@@ -1,28 +1,26 @@
 /**
- * The vocabulary of a trial: messages, names, error codes and limits.
+ * The messages, names, error codes and limits of a test run.
  *
- * The messages are those of Maelstrom, as `doc/protocol.md`, `doc/services.md` and
- * `doc/workloads.md` in its repository `jepsen-io/maelstrom` describe them.
- *
- * @module
+ * The messages are Maelstrom's, as described in `doc/protocol.md`, `doc/services.md` and
+ * `doc/workloads.md` of `jepsen-io/maelstrom`.
  */
 
-/** What a message says. */
 export type Body = Readonly<Record<string, unknown>>;
 
 /** A line of a node's output. */
 export interface Message {
-  /** Not always the node that printed it: a node may pass a client's request on as it is. */
+  /**
+   * Not always the node that printed the message: a node may forward a client's request unchanged.
+   */
   readonly src: string;
   readonly dest: string;
   readonly body: Body;
-  /** The line itself, which other nodes get: to write it anew could change its numbers. */
+  /** The original line, which is forwarded as is, because re-encoding could change its numbers. */
   readonly line: string;
-  /** Whether it has an `id` beside these three. */
+  /** Whether the message has a top-level `id`. */
   readonly hasId: boolean;
 }
 
-/** What clients can be told to ask. */
 export const WORKLOADS = [
   "echo",
   "unique-ids",
@@ -37,46 +35,42 @@ export const WORKLOADS = [
   "txn-list-append",
 ] as const;
 
-/** One of them. */
 export type WorkloadName = (typeof WORKLOADS)[number];
 
-/** How `broadcast` can arrange the neighbours that it suggests. */
+/** The topologies that `broadcast` can suggest to nodes. */
 export const NEIGHBOURHOODS = ["grid", "line", "tree2", "tree3", "tree4", "total"] as const;
 
-/** One of them. */
 export type Neighbourhood = (typeof NEIGHBOURHOODS)[number];
 
-/** Whom nodes can ask besides each other. */
+/** The built-in services that nodes can call. */
 export const SERVICES = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"] as const;
 
-/** One of them. */
 export type ServiceName = (typeof SERVICES)[number];
 
-/** Whom a node tells what it delivers. */
+/** The destination to which a node reports its deliveries. */
 export const APPLICATION = "app";
 
-/** The variable that names a node's own folder, which outlives its crashes. */
+/** The variable that names a node's data folder, which survives crashes. */
 export const DATA_VARIABLE = "MPCOMM_DATA";
 
-/** The name of a node, by its number. */
 export function nodeName(node: number): string {
   return `n${node}`;
 }
 
-/** The codes of errors that mean something to clients and services. */
+/** The error codes that clients and services interpret. */
 export const ErrorCode = {
   notSupported: 10,
   keyDoesNotExist: 20,
   preconditionFailed: 22,
 } as const;
 
-/** The codes that say that a request had no effect, and never will. All others leave it open. */
+/** The codes that mean that a request definitely had no effect. All others are indeterminate. */
 export const DEFINITE_CODES: ReadonlySet<unknown> = new Set([1, 10, 11, 12, 14, 20, 21, 22, 30]);
 
-/** The most nodes, clients and requests of a trial. */
+/** The maximum numbers of nodes, clients and requests in a test run. */
 export const NODES_MAX = 200;
 export const CLIENTS_MAX = 2000;
 export const REQUESTS_MAX = 1_000_000;
 
-/** The longest line of a node, in characters. */
+/** The maximum length of a node's output line, in characters. */
 export const LINE_LENGTH_MAX = 16 * 2 ** 20;

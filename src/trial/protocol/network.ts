@@ -1,10 +1,8 @@
 /**
- * The network between the nodes of a trial, and between them and the services.
+ * The emulated network between the nodes of a test run, and between them and the services.
  *
- * Only messages from one node to another are lost, doubled or cut off. Those to and from a service
- * are merely delayed, since programs rely on services as on their disk.
- *
- * @module
+ * Only messages between nodes are lost, duplicated or cut off. Messages to and from a service are
+ * merely delayed, because programs rely on services as they would on a disk.
  */
 
 import { DueQueue } from "../../core/protocol/due_queue.ts";
@@ -16,13 +14,13 @@ import type { Fate, Traffic } from "./trial_record.ts";
 
 /** One direction between two nodes. */
 export interface Link {
-  /** What it takes without any fault. */
+  /** The delay without faults. */
   readonly delayMs: Millis;
-  /** The delay of each copy of the next message that arrives: none, one or two. */
+  /** Returns the delay of each arriving copy of the next message: none, one or two. */
   next(): readonly Millis[];
 }
 
-/** A copy of a message on its way. Nodes have the first numbers, and services the next. */
+/** A copy of a message in flight. Nodes are numbered first, then services. */
 export interface Parcel {
   readonly from: number;
   readonly to: number;
@@ -32,23 +30,23 @@ export interface Parcel {
   readonly isDuplicate: boolean;
 }
 
-/** Where parcels end up. It may send others at once. */
-export type ParcelSink = (parcel: Parcel, fate: Fate, now: Millis) => void;
+/** Receives packets when they arrive or are dropped. It may send other packets synchronously. */
+export type ParcelSink = (packet: Parcel, fate: Fate, now: Millis) => void;
 
-/** The most that may be on its way: characters, and for each message some more. */
-const UNDERWAY_MAX = 2 ** 28;
+/** The limit on data in flight, in characters. Each message counts `OVERHEAD` extra. */
+const IN_FLIGHT_MAX = 2 ** 28;
 const OVERHEAD = 512;
 
-/** How many types of messages are counted by name. */
+/** The maximum number of message types that are counted separately. */
 const TYPES_MAX = 40;
 const TYPE_LENGTH_MAX = 40;
 
 /** Lateness is counted up to a second, in tenths of a millisecond. */
 const LATENESS_STEPS = 10_000;
 
-const AT_ONCE: readonly Millis[] = [0];
+const NO_DELAY: readonly Millis[] = [0];
 
-/** Delays, loses and doubles messages. */
+/** Delays, drops and duplicates messages. */
 export class Network {
   readonly traffic: Traffic = {
     messages: 0,
@@ -59,19 +57,19 @@ export class Network {
     types: new Map(),
     lateness: new Uint32Array(LATENESS_STEPS + 1),
   };
-  /** Whether links lose, double and reorder. They delay in any case. */
+  /** Whether links drop, duplicate and reorder messages. They always delay them. */
   isFaulty = false;
   readonly #nodes: number;
   readonly #linkOf: (from: number, to: number) => Link;
   readonly #links = new Map<number, Link>();
   readonly #sink: ParcelSink;
   readonly #queue = new DueQueue<Parcel>();
-  /** When each cut ended, as long as something from before that may be on its way. */
+  /** The end time of each cut, kept while a message sent before then may still be in flight. */
   readonly #cuts = new Map<PlannedCut, Millis>();
   #longestMs = 0;
-  #underway = 0;
+  #inFlight = 0;
 
-  /** @param linkOf Is called once for each pair that is used. */
+  /** @param linkOf Called once for each pair that is used. */
   constructor(nodes: number, linkOf: (from: number, to: number) => Link, sink: ParcelSink) {
     this.#nodes = nodes;
     this.#linkOf = linkOf;
@@ -83,17 +81,17 @@ export class Network {
     return this.#queue.nextDue;
   }
 
-  /** Whether more is on its way than can be kept. */
+  /** Whether the data in flight exceeds the limit. */
   get isFlooded(): boolean {
-    return this.#underway > UNDERWAY_MAX;
+    return this.#inFlight > IN_FLIGHT_MAX;
   }
 
-  /** Begins a cut. */
+  /** Starts a partition. */
   cut(cut: PlannedCut): void {
     this.#cuts.set(cut, Infinity);
   }
 
-  /** Ends it. */
+  /** Ends a partition. */
   mend(cut: PlannedCut, now: Millis): void {
     for (const [old, endedAt] of this.#cuts) {
       if (endedAt + this.#longestMs < now) this.#cuts.delete(old);
@@ -101,37 +99,37 @@ export class Network {
     this.#cuts.set(cut, now);
   }
 
-  /** Takes a message. What has no delay arrives at the next `tick`. */
-  send(parcel: Parcel): void {
-    const { from, to, message, sentAt: now } = parcel;
+  /** Sends a packet. One without delay arrives at the next `tick`. */
+  send(packet: Parcel): void {
+    const { from, to, message, sentAt: now } = packet;
     this.#count(message);
-    // Drawn first, so that a cut doesn't change the fates of later messages.
+    // Draw the delays first, so that a cut doesn't change the fates of later messages.
     const delays = this.#delays(from, to);
-    if (this.#isCut(parcel)) return this.#drop(parcel, "cut", now);
-    if (delays.length === 0) return this.#drop(parcel, "lost", now);
-    this.#enter(parcel, now + Math.min(...delays));
+    if (this.#isCut(packet)) return this.#drop(packet, "cut", now);
+    if (delays.length === 0) return this.#drop(packet, "lost", now);
+    this.#enqueue(packet, now + Math.min(...delays));
     if (delays.length === 1) return;
     this.traffic.duplicated++;
-    this.#enter({ ...parcel, isDuplicate: true }, now + Math.max(...delays));
+    this.#enqueue({ ...packet, isDuplicate: true }, now + Math.max(...delays));
   }
 
-  /** Lets arrive what is due. */
+  /** Delivers the packets that are due. */
   tick(now: Millis): void {
     for (let due = this.deadline; due <= now; due = this.deadline) {
-      const parcel = this.#leave();
+      const packet = this.#dequeue();
       this.traffic.lateness[Math.min(Math.floor(10 * (now - due)), LATENESS_STEPS)]!++;
-      if (this.#isCut(parcel)) this.#drop(parcel, "cut", now);
-      else this.#sink(parcel, "arrived", now);
+      if (this.#isCut(packet)) this.#drop(packet, "cut", now);
+      else this.#sink(packet, "arrived", now);
     }
   }
 
-  /** Gives up what is on its way. */
+  /** Discards the packets that are still in flight. */
   close(now: Millis): void {
-    while (this.#queue.size > 0) this.#sink(this.#leave(), "underway", now);
+    while (this.#queue.size > 0) this.#sink(this.#dequeue(), "underway", now);
   }
 
   #delays(from: number, to: number): readonly Millis[] {
-    if (from === to) return AT_ONCE;
+    if (from === to) return NO_DELAY;
     const pair = from * 2 ** 10 + to;
     let link = this.#links.get(pair);
     if (link === undefined) this.#links.set(pair, link = this.#linkOf(from, to));
@@ -145,29 +143,29 @@ export class Network {
     return false;
   }
 
-  #enter(parcel: Parcel, due: Millis): void {
-    this.#underway += parcel.message.line.length + OVERHEAD;
-    this.#longestMs = Math.max(this.#longestMs, due - parcel.sentAt);
-    this.#queue.push(due, parcel);
+  #enqueue(packet: Parcel, due: Millis): void {
+    this.#inFlight += packet.message.line.length + OVERHEAD;
+    this.#longestMs = Math.max(this.#longestMs, due - packet.sentAt);
+    this.#queue.push(due, packet);
   }
 
-  #leave(): Parcel {
-    const parcel = this.#queue.pop()!;
-    this.#underway -= parcel.message.line.length + OVERHEAD;
-    return parcel;
+  #dequeue(): Parcel {
+    const packet = this.#queue.pop()!;
+    this.#inFlight -= packet.message.line.length + OVERHEAD;
+    return packet;
   }
 
-  #drop(parcel: Parcel, fate: "lost" | "cut", now: Millis): void {
+  #drop(packet: Parcel, fate: "lost" | "cut", now: Millis): void {
     this.traffic[fate]++;
-    this.#sink(parcel, fate, now);
+    this.#sink(packet, fate, now);
   }
 
   #count({ line, body: { type } }: Message): void {
     const { traffic, traffic: { types } } = this;
     traffic.messages++;
     traffic.characters += line.length;
-    const own = typeof type === "string" ? shortened(type, TYPE_LENGTH_MAX) : "(no type)";
-    const name = types.size < TYPES_MAX || types.has(own) ? own : "(others)";
+    const typeName = typeof type === "string" ? shortened(type, TYPE_LENGTH_MAX) : "(no type)";
+    const name = types.size < TYPES_MAX || types.has(typeName) ? typeName : "(others)";
     types.set(name, (types.get(name) ?? 0) + 1);
   }
 }

@@ -1,11 +1,9 @@
 /**
- * The lives of a trial's nodes: each is started and set up, and may be stopped, killed, and started
- * again.
+ * The lifecycle of a test run's nodes: each is started and set up, and may be paused, killed and
+ * restarted.
  *
- * A node is told who it is, and then whatever its workload needs. At first, all nodes have answered the
- * one before any is told the other, as in Maelstrom.
- *
- * @module
+ * A node receives `init`, and then any set-up request of its workload. At the start, all nodes
+ * answer `init` before any receives the set-up request, as in Maelstrom.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -14,129 +12,133 @@ import { nodeName } from "./messages.ts";
 import type { Post } from "./post.ts";
 import type { Question } from "./workloads/workload.ts";
 
-/** What a host can do with a node's process. */
+/** The actions that a host can perform on a node's process. */
 export type NodeAction = "start" | "kill" | "stop" | "continue";
 
-/** Where the nodes are. */
 export interface NodeSurroundings {
   readonly nodes: number;
   readonly timeoutMs: Millis;
-  /** What each is told after `init`. */
+  /** The request that each node receives after `init`. */
   readonly setUp: Question | undefined;
   readonly post: Post;
   readonly clients: Clients;
   control(node: number, action: NodeAction): void;
-  /** The time of the trial, and that of the host. */
+  /** The run's clock, and the host's. */
   now(): Millis;
   hostNow(): Millis;
 }
 
-/** A request that hasn't been answered in its time. */
+/** A set-up request that timed out. */
 export interface Silence {
   readonly node: number;
   readonly type: string;
   readonly waitedMs: Millis;
 }
 
-/** So many nodes start within twice the timeout; more of them get more time. */
-const NODES_AT_ONCE = 5;
+/** This many nodes must start within twice the timeout; more get proportionally longer. */
+const NODES_PER_TIMEOUT = 5;
 
-/** All nodes. */
 export class NodeLives {
-  readonly #around: NodeSurroundings;
-  /** How many stops last now, by node. */
+  readonly #context: NodeSurroundings;
+  /** The number of active pauses, by node. */
   readonly #stops: number[];
-  /** The type of the request that a node has to answer before it is ready. */
-  readonly #owed = new Map<number, string>();
-  /** Whether some haven't answered their first `init`. */
-  #isBeginning = true;
-  /** When a node was last asked, or last answered: on few cores they start one after the other. */
+  /** By node: the type of the request that it must answer before it is ready. */
+  readonly #awaitedTypes = new Map<number, string>();
+  /** Whether some nodes haven't answered their first `init`. */
+  #isStarting = true;
+  /**
+   * The last time that any node was asked or answered. With few cores, nodes start one after the
+   * other.
+   */
   #progressAt: Millis = 0;
 
-  constructor(surroundings: NodeSurroundings) {
-    this.#around = surroundings;
-    this.#stops = new Array(surroundings.nodes).fill(0);
+  constructor(context: NodeSurroundings) {
+    this.#context = context;
+    this.#stops = new Array(context.nodes).fill(0);
   }
 
-  /** When a node that isn't ready counts as silent. */
+  /** When a node that isn't ready times out. */
   get deadline(): Millis {
-    return this.#awaited() === undefined ? Infinity : this.#progressAt + this.#patienceMs;
+    return this.#awaited() === undefined ? Infinity : this.#progressAt + this.#setUpTimeoutMs;
   }
 
-  /** Whether all that live are set up. */
+  /** Whether all live nodes are set up. */
   get areReady(): boolean {
-    return this.#owed.size === 0;
+    return this.#awaitedTypes.size === 0;
   }
 
-  /** The node that is overdue; null if none is. */
+  /** The node that has timed out, or null. */
   get silence(): Silence | null {
-    if (this.#around.now() < this.deadline) return null;
+    if (this.#context.now() < this.deadline) return null;
     const node = this.#awaited()!;
-    return { node, type: this.#owed.get(node)!, waitedMs: this.#patienceMs };
+    return { node, type: this.#awaitedTypes.get(node)!, waitedMs: this.#setUpTimeoutMs };
   }
 
   get all(): number[] {
     return [...this.#stops.keys()];
   }
 
-  /** Whether a node lives, and is set up. */
+  /** Whether a node is alive and set up. */
   isReady(node: number): boolean {
-    return !this.#around.post.dead.has(node) && !this.#owed.has(node);
+    return !this.#context.post.dead.has(node) && !this.#awaitedTypes.has(node);
   }
 
   start(node: number): void {
-    const { post, control, hostNow } = this.#around;
-    post.setAlive(node, true, hostNow());
+    const { post: router, control, hostNow } = this.#context;
+    router.setAlive(node, true, hostNow());
     control(node, "start");
     const names = this.all.map(nodeName);
-    this.#ask(node, { type: "init", node_id: names[node], node_ids: names });
+    this.#sendSetUp(node, { type: "init", node_id: names[node], node_ids: names });
   }
 
   crash(node: number): void {
-    const { post, clients, control, hostNow } = this.#around;
+    const { post: router, clients, control, hostNow } = this.#context;
     this.#stops[node] = 0;
-    this.#owed.delete(node);
-    post.setAlive(node, false, hostNow());
+    this.#awaitedTypes.delete(node);
+    router.setAlive(node, false, hostNow());
     clients.abandon(node);
     control(node, "kill");
   }
 
-  /** Begins a stop, or ends one. They may overlap. */
+  /** Starts (1) or ends (-1) a pause. Pauses may overlap. */
   stop(node: number, by: 1 | -1): void {
     const wasStopped = this.#stops[node]! > 0;
     const isStopped = (this.#stops[node] = Math.max(0, this.#stops[node]! + by)) > 0;
     if (wasStopped === isStopped) return;
-    this.#progressAt = this.#around.now();
-    this.#around.control(node, isStopped ? "stop" : "continue");
+    this.#progressAt = this.#context.now();
+    this.#context.control(node, isStopped ? "stop" : "continue");
   }
 
-  /** Takes the answer to a request; most are none of its business. */
+  /** Handles an answer. Only answers to set-up requests matter here. */
   noteAnswer(node: number, type: string): void {
-    if (this.#owed.get(node) !== type) return;
-    const { setUp, post, now, hostNow } = this.#around;
-    this.#owed.delete(node);
+    if (this.#awaitedTypes.get(node) !== type) return;
+    const { setUp, post: router, now, hostNow } = this.#context;
+    this.#awaitedTypes.delete(node);
     this.#progressAt = now();
-    const isNext = type === "init" && setUp !== undefined;
-    // The others are at work already, and their messages would come too early.
-    if (isNext && !this.#isBeginning) return this.#ask(node, setUp);
-    post.open(node, hostNow());
-    if (!this.#isBeginning || !this.areReady) return;
-    this.#isBeginning = false;
-    if (isNext) { for (const each of this.all) this.#ask(each, setUp); }
+    const needsSetUp = type === "init" && setUp !== undefined;
+    // The other nodes are already running, so keep holding their messages until the set-up is
+    // complete.
+    if (needsSetUp && !this.#isStarting) return this.#sendSetUp(node, setUp);
+    router.open(node, hostNow());
+    if (!this.#isStarting || !this.areReady) return;
+    this.#isStarting = false;
+    if (needsSetUp) { for (const each of this.all) this.#sendSetUp(each, setUp); }
   }
 
-  get #patienceMs(): Millis {
-    const { timeoutMs, nodes } = this.#around;
-    return 2 * timeoutMs * Math.max(1, nodes / NODES_AT_ONCE);
+  get #setUpTimeoutMs(): Millis {
+    const { timeoutMs, nodes } = this.#context;
+    return 2 * timeoutMs * Math.max(1, nodes / NODES_PER_TIMEOUT);
   }
 
   #awaited(): number | undefined {
-    return this.areReady ? undefined : this.#owed.keys().find((node) => this.#stops[node] === 0);
+    return this.areReady
+      ? undefined
+      : this.#awaitedTypes.keys().find((node) => this.#stops[node] === 0);
   }
 
-  #ask(node: number, question: Question): void {
-    this.#owed.set(node, question.type);
-    this.#progressAt = this.#around.now();
-    this.#around.clients.setUp(node, question, this.#progressAt);
+  #sendSetUp(node: number, request: Question): void {
+    this.#awaitedTypes.set(node, request.type);
+    this.#progressAt = this.#context.now();
+    this.#context.clients.setUp(node, request, this.#progressAt);
   }
 }

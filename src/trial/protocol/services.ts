@@ -1,23 +1,20 @@
 /**
- * The services that nodes may build on: three stores that differ in how fresh their answers are, and
- * a source of timestamps.
- *
- * @module
+ * The services that nodes may build on: three key-value stores with different consistency, and a
+ * timestamp oracle.
  */
 
 import { briefText, sortedText } from "../../core/protocol/json_text.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import { type Body, ErrorCode, type ServiceName } from "./messages.ts";
 
-/** Answers a request of a node. */
+/** Answers a node's request. */
 export type Service = (request: Body, from: string) => Body;
 
-/** How many writes an answer of `seq-kv` may be behind. */
+/** How many writes behind an answer of `seq-kv` may be. */
 const STALE_WRITES_MAX = 31;
 /** How many replicas `lww-kv` has. */
 const REPLICAS = 2;
 
-/** Makes all services, empty. */
 export function createServices(random: Random): Readonly<Record<ServiceName, Service>> {
   return {
     "lin-kv": linearizable(),
@@ -27,13 +24,13 @@ export function createServices(random: Random): Readonly<Record<ServiceName, Ser
   };
 }
 
-/** What a request comes to: an answer, and the key's new value, if it gets one. */
+/** The result of a request: an answer, and the key's new value if it was written. */
 interface Effect {
   readonly answer: Body;
   readonly written?: unknown;
 }
 
-/** Carries a request out on a key; its value is undefined if it doesn't exist. */
+/** Applies a request to a key. `value` is undefined if the key doesn't exist. */
 function apply(request: Body, value: unknown): Effect {
   const missing = () => failure(ErrorCode.keyDoesNotExist, "key does not exist");
   switch (request.type) {
@@ -62,7 +59,7 @@ function unsupported({ type }: Body, known: string): Effect {
   return failure(ErrorCode.notSupported, `this service knows ${known}, not ${briefText(type)}`);
 }
 
-/** One copy. */
+/** A single copy. */
 function linearizable(): Service {
   const values = new Map<string, unknown>();
   return (request) => {
@@ -73,11 +70,14 @@ function linearizable(): Service {
   };
 }
 
-/** One sequence of states, in which each node moves on at its own pace. A request that changes nothing
- * may happen in the past; any other one happens at the end, and takes its node there. */
+/**
+ * A single sequence of states, through which each node advances at its own pace. A request that
+ * changes nothing may take effect in a past state. Any other takes effect in the latest state, and
+ * moves its node there.
+ */
 function sequential(random: Random): Service {
   const values = new Map<string, unknown>();
-  /** The latest writes, oldest first, with what they replaced. */
+  /** The latest writes, oldest first, with the values that they replaced. */
   const undo: { readonly key: string; readonly before: unknown }[] = [];
   /** How many writes each node has seen. */
   const seen = new Map<string, number>();
@@ -87,11 +87,11 @@ function sequential(random: Random): Service {
     const behind = random.below(Math.min(undo.length, writes - (seen.get(from) ?? 0)) + 1);
     const later = undo.slice(undo.length - behind).find((write) => write.key === key);
     const past = later === undefined ? values.get(key) : later.before;
-    const early = apply(request, past);
+    const pastEffect = apply(request, past);
     const isSame = (value: unknown) => past !== undefined && sortedText(value) === sortedText(past);
-    if (early.written === undefined || isSame(early.written)) {
+    if (pastEffect.written === undefined || isSame(pastEffect.written)) {
       seen.set(from, writes - behind);
-      return early.answer;
+      return pastEffect.answer;
     }
     const { answer, written } = apply(request, values.get(key));
     if (written !== undefined) {
@@ -104,21 +104,25 @@ function sequential(random: Random): Service {
   };
 }
 
-/** Replicas that answer by themselves. Now and then one learns what another has for the key, and keeps
- * the later write. */
+/**
+ * Independent replicas. On each request, a random replica learns another's value for the key and
+ * keeps the later write.
+ */
 function lastWriteWins(random: Random): Service {
   const replicas = Array.from(
     { length: REPLICAS },
     () => new Map<string, { readonly value: unknown; readonly time: number }>(),
   );
-  const any = () => replicas[random.below(REPLICAS)]!;
+  const randomReplica = () => replicas[random.below(REPLICAS)]!;
   let time = 0;
   return (request) => {
     const key = sortedText(request.key);
-const told = any().get(key);
-const learner = any();
-    if (told !== undefined && told.time > (learner.get(key)?.time ?? 0)) learner.set(key, told);
-    const replica = any();
+    const gossiped = randomReplica().get(key);
+    const learner = randomReplica();
+    if (gossiped !== undefined && gossiped.time > (learner.get(key)?.time ?? 0)) {
+      learner.set(key, gossiped);
+    }
+    const replica = randomReplica();
     const { answer, written } = apply(request, replica.get(key)?.value);
     if (written !== undefined) replica.set(key, { value: written, time: ++time });
     return answer;

@@ -1,77 +1,78 @@
 /**
- * The end of a trial whose nodes only have to agree eventually: they are asked what they have, in
- * rounds, until they do or their time is over.
+ * The final phase of an eventually consistent workload: polls the nodes' state in rounds until they
+ * converge or time runs out.
  *
- * So a quick program needn't wait for the time that a slow one is allowed. But to be right once isn't
- * enough, since a counter that counts twice passes the right sum on its way: it has to be right again
- * when everything has arrived that was on its way. A program that is wrong gets that time, too, so
- * that what is only late isn't said to be missing.
- *
- * @module
+ * A fast program therefore needn't wait for the time that a slow one is allowed. One correct round
+ * isn't enough, because a counter that counts twice passes through the correct sum: the state must
+ * be correct again after all messages in flight have arrived. An incorrect program gets that time
+ * too, so that late data isn't reported as missing.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
 
-/** `unsettled`: something is wrong that may still come right. */
+/** `unsettled` means that there is a violation that may still resolve. */
 export type Standing = "right" | "unsettled" | "wrong";
 
-/** What is settled, and until when. */
 export interface SettlingParts {
-  /** A round that begins this late is the last. */
+  /** A round that starts at or after this time is the last. */
   readonly endsAt: Millis;
   /** The longest delay of a link. */
   readonly delayMs: Millis;
-  /** Whether no message is on its way. */
+  /** Whether no message is in flight. */
   isQuiet(): boolean;
-  /** Begins a round. */
   ask(): void;
-  /** Whether the round is over. */
+  /** Whether the round is complete. */
   hasAnswers(): boolean;
   standing(): Standing;
 }
 
-/** The pause between two rounds grows from the first of these to the second. */
+/** The pause between rounds doubles from the minimum to the maximum. */
 const PAUSE_MIN_MS = 100;
 const PAUSE_MAX_MS = 500;
 
-/** To judge a round holds up the network, so the first one waits until that is quiet, but no longer than
- * so many delays of a link. */
+/**
+ * Checking a round blocks the network, so the first round waits until the network is quiet, but at
+ * most this many link delays.
+ */
 const FIRST_WAIT_DELAYS = 10;
 
-/** The rounds. */
 export class Settling {
-  readonly #parts: SettlingParts;
+  readonly #options: SettlingParts;
   #pauseMs = PAUSE_MIN_MS;
-  /** When the next round begins; Infinity during one. */
+  /** When the next round starts; Infinity during a round. */
   #nextAt: Millis;
   #isFirst = true;
   #isLast = false;
-  #last: Standing = "unsettled";
+  #lastVerdict: Standing = "unsettled";
 
-  constructor(parts: SettlingParts, now: Millis) {
-    this.#parts = parts;
-    this.#nextAt = Math.min(parts.endsAt, now + FIRST_WAIT_DELAYS * parts.delayMs);
+  constructor(options: SettlingParts, now: Millis) {
+    this.#options = options;
+    this.#nextAt = Math.min(options.endsAt, now + FIRST_WAIT_DELAYS * options.delayMs);
   }
 
   get deadline(): Millis {
     return this.#nextAt;
   }
 
-  /** Does what is due; returns whether the trial is over. */
+  /** Runs the work that is due. Returns whether the test run is over. */
   tick(now: Millis): boolean {
-    const { endsAt, delayMs, isQuiet, ask, hasAnswers, standing } = this.#parts;
+    const { endsAt, delayMs, isQuiet, ask: startRound, hasAnswers, standing: interimVerdict } =
+      this.#options;
     if (now >= this.#nextAt || this.#isFirst && isQuiet()) {
       this.#isFirst = false;
       this.#nextAt = Infinity;
       this.#isLast = now >= endsAt;
-      ask();
+      startRound();
     }
     if (this.#nextAt < Infinity || !hasAnswers()) return false;
-    const present = standing();
-    const isClear = present !== "unsettled";
-    if (this.#isLast || isClear && present === this.#last) return true;
-    this.#last = present;
-    this.#nextAt = Math.min(endsAt, now + (isClear ? PAUSE_MIN_MS + 2 * delayMs : this.#pauseMs));
+    const verdict = interimVerdict();
+    const isDefinite = verdict !== "unsettled";
+    if (this.#isLast || isDefinite && verdict === this.#lastVerdict) return true;
+    this.#lastVerdict = verdict;
+    this.#nextAt = Math.min(
+      endsAt,
+      now + (isDefinite ? PAUSE_MIN_MS + 2 * delayMs : this.#pauseMs),
+    );
     this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MAX_MS);
     return false;
   }

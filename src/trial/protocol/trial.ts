@@ -1,18 +1,16 @@
 /**
- * A trial: everything around the copies of somebody's program. It is their network, their clients and
- * their services, and says when they are to crash.
+ * A test run: the whole environment of the copies of a user's program. It acts as their network,
+ * clients and services, and decides when they crash.
  *
- * A host calls `start` once, `take` for each line that a node prints, and `tick` after that and at the
- * `deadline`, until `isOver`. What it is to do leaves through a {@linkcode TrialOutbox}.
+ * A host calls `start` once, `handleMessage` for each line that a node prints, and `tick` after
+ * that and at the `deadline`, until `isOver`. Effects leave through a {@linkcode TestRunOutbox}.
  *
  * | phase | what happens | until |
  * |---|---|---|
- * | `start` | nodes are told who they are | all have answered |
+ * | `start` | nodes receive `init` | all have answered |
  * | `load` | requests and faults; times count from here | the time is over |
- * | `drain` | the network has healed | clients have their answers, or no more patience |
- * | `settle` | nodes are asked what they have, again and again | the verdict can't improve |
- *
- * @module
+ * | `drain` | the network has healed | clients have their answers, or time out |
+ * | `settle` | the nodes' state is polled | the verdict can't improve |
  */
 
 import { DueQueue } from "../../core/protocol/due_queue.ts";
@@ -31,105 +29,105 @@ import type { Delivery, TrialRecord, Trouble } from "./trial_record.ts";
 import type { Errand, Workload } from "./workloads/workload.ts";
 import { createWorkload, type WorkloadSettings } from "./workloads/workloads.ts";
 
-/** What a trial is to be. */
 export interface TrialSettings extends WorkloadSettings {
   readonly seed: number;
   /** At least one for each node. */
   readonly clients: number;
-  /** Errands a second, of all clients together, at random moments. */
+  /** Operations per second over all clients, at random times. */
   readonly rate: number;
-  /** How long clients ask. All that is planned is over by then. */
+  /** The length of the load phase. All planned faults are over by then. */
   readonly timeMs: Millis;
   readonly plan: FaultPlan;
-  /** How long an answer may take; longer for `init`, since programs take time to start. */
+  /** How long an answer may take. `init` gets longer, because programs take time to start. */
   readonly timeoutMs: Millis;
-  /** How long after the faults nodes may still differ. */
+  /** How long nodes may still differ after the faults have ended. */
   readonly settleMs: Millis;
-  /** Whether unanswered requests count against the program, so that they are worth waiting for. */
+  /** Whether unanswered requests count against the program, which makes them worth waiting for. */
   readonly awaitsAll: boolean;
   /** The longest delay of a link. */
   readonly delayMs: Millis;
-  /** Nodes have the first numbers, and services the next. */
+  /** Nodes are numbered first, then services. */
   linkOf(from: number, to: number): Link;
-  /** How the verdict would be if the trial ended now. */
+  /** Returns the verdict if the run ended now. */
   standingOf(record: TrialRecord): Standing;
 }
 
-/** What a trial wants from its host. It never calls back. */
+/** The effects that a test run needs from its host. The host must not call back into the run. */
 export interface TrialOutbox extends PostOutbox {
-  /** Starts a node's process, kills it, stops it, or lets it continue. */
+  /** Starts, kills, pauses or resumes a node's process. */
   control(node: number, action: NodeAction): void;
 }
 
-/** How far a trial is. */
 export type Phase = "start" | "load" | "drain" | "settle" | "over";
 
-/** The random streams of a seed. */
+/** Random stream ids. */
 const Stream = { moments: 0, errands: 1, services: 2 } as const;
 
-/** How long a client waits before it goes on, besides some round trips. */
-const PATIENCE_MS = 1000;
-const PATIENCE_DELAYS = 10;
+/** A client times out after this long plus `CLIENT_TIMEOUT_DELAYS` link delays. */
+const CLIENT_TIMEOUT_MS = 1000;
+const CLIENT_TIMEOUT_DELAYS = 10;
 
-/** How many characters of answers are kept before clients stop asking. */
+/** Clients stop sending requests once the stored answers reach this many characters. */
 const ANSWERS_MAX = 2 ** 28;
-/** How many messages for clients are no flood yet, beyond all answers and deliveries. */
-const UNASKED_MAX = 100_000;
-/** No message that clients multicast is nearly as long. */
+/** How many unsolicited messages to clients are tolerated, beyond all answers and deliveries. */
+const UNSOLICITED_MAX = 100_000;
+/** No message that clients multicast is nearly this long. */
 const DELIVERED_LENGTH_MAX = 200;
 
 const NETWORK_FLOOD: Complaint = {
-  sentence: "floods the network: hundreds of thousands of messages, or 256 MiB, are on their way",
-  advice: "Pass a message on only when it is new, and wait for a while before sending it again",
+  sentence: "floods the network: hundreds of thousands of messages, or 256 MiB, are in flight",
+  advice: "Forward a message only when it is new, and wait before retransmitting it",
 };
 
-/** A trial. */
 export class Trial {
   readonly #settings: TrialSettings;
   readonly #workload: Workload;
-  readonly #post: Post;
+  readonly #router: Post;
   readonly #clients: Clients;
   readonly #nodes: NodeLives;
   readonly #deliveries: Delivery[] = [];
-  readonly #moments: Random;
-  /** What is planned. */
-  readonly #plans = new DueQueue<() => void>();
+  readonly #arrivals: Random;
+  /** The planned faults, and the end of the load phase. */
+  readonly #schedule = new DueQueue<() => void>();
   #phase: Phase = "start";
-  /** On the host's clock. All other times count from it, or before the load from the start. */
-  #beganAt: Millis | null = null;
+  /**
+   * The start of the load phase, on the host's clock. All other times are relative to it or, before
+   * the load phase, to the start of the run.
+   */
+  #loadStartedAt: Millis | null = null;
   #now: Millis = 0;
-  #nextErrandAt: Millis = Infinity;
-  /** Until when the drain waits for answers that no client waits for any more. */
+  #nextOperationAt: Millis = Infinity;
+  /** Until when the drain phase waits for answers to requests that have already timed out. */
   #drainEndsAt: Millis = Infinity;
   #healedAt: Millis;
-  #settling: Settling | null = null;
+  #poller: Settling | null = null;
   #answerCharacters = 0;
-  #unasked = 0;
-  #trouble: Trouble | null = null;
+  #unsolicited = 0;
+  #nodeError: Trouble | null = null;
 
   constructor(settings: TrialSettings, outbox: TrialOutbox) {
     const { nodes, seed, timeoutMs, linkOf } = settings;
     this.#settings = settings;
     this.#workload = createWorkload(settings, new Random([seed, Stream.errands]));
-    this.#moments = new Random([seed, Stream.moments]);
-    this.#post = new Post({
+    this.#arrivals = new Random([seed, Stream.moments]);
+    this.#router = new Post({
       nodes,
       linkOf,
       outbox,
       random: new Random([seed, Stream.services]),
       isClient: (name) => this.#clients.has(name),
-      hear: (node, message) => this.#hear(node, message),
+      hear: (node, message) => this.#handleClientMessage(node, message),
     });
     this.#clients = new Clients(nodes, settings.clients, {
       workload: this.#workload,
       deliveries: this.#deliveries,
-      send: (client, node, body) => this.#post.ask(client, node, body, this.#hostNow),
+      send: (client, node, body) => this.#router.ask(client, node, body, this.#hostNow),
     });
     this.#nodes = new NodeLives({
       nodes,
       timeoutMs,
       setUp: this.#workload.setUp,
-      post: this.#post,
+      post: this.#router,
       clients: this.#clients,
       control: (node, action) => outbox.control(node, action),
       now: () => this.#now,
@@ -146,25 +144,25 @@ export class Trial {
     return this.#phase === "over";
   }
 
-  /** When the load began, on the host's clock; null if it hasn't. */
+  /** When the load phase started, on the host's clock; null if it hasn't. */
   get beganAt(): Millis | null {
-    return this.#beganAt;
+    return this.#loadStartedAt;
   }
 
-  /** When `tick` has something to do, on the host's clock. */
+  /** When `tick` next has work to do, on the host's clock. */
   get deadline(): Millis {
-    const own = Math.min(
-      this.#plans.nextDue,
-      this.#nextErrandAt,
+    const nextDue = Math.min(
+      this.#schedule.nextDue,
+      this.#nextOperationAt,
       this.#drainEndsAt,
       this.#nodes.deadline,
       this.#clients.deadline,
-      this.#settling?.deadline ?? Infinity,
+      this.#poller?.deadline ?? Infinity,
     );
-    return Math.min((this.#beganAt ?? 0) + own, this.#post.network.deadline);
+    return Math.min((this.#loadStartedAt ?? 0) + nextDue, this.#router.network.deadline);
   }
 
-  /** What has happened so far. */
+  /** The history so far. */
   get record(): TrialRecord {
     const { nodes, plan } = this.#settings;
     const { requests, skipped } = this.#clients;
@@ -174,70 +172,70 @@ export class Trial {
       requests,
       skipped,
       deliveries: this.#deliveries,
-      traffic: this.#post.network.traffic,
+      traffic: this.#router.network.traffic,
       healedAt: this.#healedAt,
       endedAt: this.#now,
       isFull: this.#answerCharacters > ANSWERS_MAX,
-      trouble: this.#trouble,
+      trouble: this.#nodeError,
     };
   }
 
-  /** Starts all nodes. The host's clock shows 0. */
+  /** Starts all nodes. The host's clock must read 0. */
   start(): void {
     for (const node of this.#nodes.all) this.#nodes.start(node);
   }
 
-  /** Takes a line of a node. */
+  /** Handles a message that a node printed. */
   take(node: number, message: Message, hostNow: Millis): void {
     if (this.isOver) return;
     this.#setTime(hostNow);
-    const complaint = this.#post.misaddressed(message);
-    if (complaint !== null) return this.#complain(node, "output", complaint);
-    this.#post.send(node, message, hostNow);
-    if (this.#post.network.isFlooded) this.#complain(node, "excess", NETWORK_FLOOD);
+    const diagnostic = this.#router.misaddressed(message);
+    if (diagnostic !== null) return this.#fail(node, "output", diagnostic);
+    this.#router.send(node, message, hostNow);
+    if (this.#router.network.isFlooded) this.#fail(node, "excess", NETWORK_FLOOD);
   }
 
-  /** Does what is due. */
+  /** Runs the work that is due. */
   tick(hostNow: Millis): void {
     if (this.isOver) return;
     this.#setTime(hostNow);
-    if (this.#phase === "start" && this.#nodes.areReady) this.#beginLoad();
-    // In the order of their times, even if the host is late: the seed says what happens.
-    while (Math.min(this.#plans.nextDue, this.#nextErrandAt) <= this.#now) {
-      if (this.#plans.nextDue <= this.#nextErrandAt) this.#plans.pop()!();
-      else this.#addErrand();
+    if (this.#phase === "start" && this.#nodes.areReady) this.#startLoad();
+    // Run these in time order even if the host is late, so that the seed determines what happens.
+    while (Math.min(this.#schedule.nextDue, this.#nextOperationAt) <= this.#now) {
+      if (this.#schedule.nextDue <= this.#nextOperationAt) this.#schedule.pop()!();
+      else this.#addOperation();
     }
-    this.#post.network.tick(hostNow);
+    this.#router.network.tick(hostNow);
     this.#clients.tick(this.#now);
     const { silence } = this.#nodes;
-    if (silence !== null) this.#giveUp(silence);
+    if (silence !== null) this.#failOnTimeout(silence);
     if (this.#phase === "drain") this.#drain();
-    if (this.#phase === "settle" && this.#settling!.tick(this.#now)) this.end(null, hostNow);
+    if (this.#phase === "settle" && this.#poller!.tick(this.#now)) this.end(null, hostNow);
   }
 
-  /** Ends the trial: because of some trouble, or without. */
-  end(trouble: Trouble | null, hostNow: Millis): void {
+  /** Ends the run, normally or because of a node error. */
+  end(nodeError: Trouble | null, hostNow: Millis): void {
     if (this.isOver) return;
     this.#setTime(hostNow);
     this.#phase = "over";
-    this.#trouble = trouble;
-    this.#post.network.close(hostNow);
+    this.#nodeError = nodeError;
+    this.#router.network.close(hostNow);
   }
 
   get #hostNow(): Millis {
-    return (this.#beganAt ?? 0) + this.#now;
+    return (this.#loadStartedAt ?? 0) + this.#now;
   }
 
   #setTime(hostNow: Millis): void {
-    this.#now = hostNow - (this.#beganAt ?? 0);
+    this.#now = hostNow - (this.#loadStartedAt ?? 0);
   }
 
-  #complain(node: number, kind: Trouble["kind"], { sentence, advice }: Complaint): void {
+  #fail(node: number, kind: Trouble["kind"], { sentence, advice }: Complaint): void {
     this.end({ kind, node, sentence: `${nodeName(node)} ${sentence}`, advice }, this.#hostNow);
   }
 
-  #giveUp({ node, type, waitedMs }: Silence): void {
-    this.#complain(node, "silence", {
+  #failOnTimeout({ node, type, waitedMs }: Silence): void {
+    this.#fail(node, "silence", {
       sentence: `didn't answer ${type} within ${waitedMs / 1000} s`,
       advice:
         `Print a line with "type": "${type}_ok" and "in_reply_to" for it, and flush stdout. ` +
@@ -245,124 +243,123 @@ export class Trial {
     });
   }
 
-  /** Takes what a node tells a client, or the application. */
-  #hear(node: number, message: Message): void {
+  /** Handles a node's message to a client or to the application. */
+  #handleClientMessage(node: number, message: Message): void {
     const { dest, body, line } = message;
     const isDelivery = dest === APPLICATION || body.type === "deliver";
     if (isDelivery && this.#settings.workload === "multicast") {
-      return this.#takeDelivery(node, message);
+      return this.#handleDelivery(node, message);
     }
     const answered = this.#clients.answer(dest, body, this.#now);
-    if (answered === null) return this.#countUnasked(node, message);
-    if ("advice" in answered) return this.#complain(node, "output", answered);
+    if (answered === null) return this.#countUnsolicited(node, message);
+    if ("advice" in answered) return this.#fail(node, "output", answered);
     this.#answerCharacters += line.length;
     this.#nodes.noteAnswer(answered.node, answered.body.type);
   }
 
-  #takeDelivery(node: number, message: Message): void {
+  #handleDelivery(node: number, message: Message): void {
     const { body } = message;
-    const isLacking = body.type !== "deliver" || body.message === undefined;
-    if (isLacking || sortedText(body.message).length > DELIVERED_LENGTH_MAX) {
-      return this.#complain(node, "output", {
-        sentence: `told of a delivery with ${briefText(body)}`,
-        advice:
-          `A delivery needs "type": "deliver", and "message" with what was multicast, as it came`,
+    const isMalformed = body.type !== "deliver" || body.message === undefined;
+    if (isMalformed || sortedText(body.message).length > DELIVERED_LENGTH_MAX) {
+      return this.#fail(node, "output", {
+        sentence: `reported a delivery with ${briefText(body)}`,
+        advice: 'A delivery needs "type": "deliver", and "message" with the multicast message, ' +
+          "unchanged",
       });
     }
     this.#deliveries.push({ node, message: body.message, at: this.#now });
-    this.#countUnasked(node, message);
+    this.#countUnsolicited(node, message);
   }
 
-  #countUnasked(node: number, { dest, body }: Message): void {
+  #countUnsolicited(node: number, { dest, body }: Message): void {
     const expected = this.#clients.requests.length * this.#settings.nodes;
-    if (++this.#unasked <= UNASKED_MAX + expected) return;
-    this.#complain(node, "excess", {
-      sentence: `floods ${dest} with messages that nobody asked for, such as ${briefText(body)}`,
+    if (++this.#unsolicited <= UNSOLICITED_MAX + expected) return;
+    this.#fail(node, "excess", {
+      sentence: `floods ${dest} with unsolicited messages, such as ${briefText(body)}`,
       advice: "Look for a loop that prints",
     });
   }
 
-  #beginLoad(): void {
+  #startLoad(): void {
     const { plan: { crashes, restarts, stops, cuts }, timeMs } = this.#settings;
-    const plans = this.#plans;
-const nodes = this.#nodes;
-const { network } = this.#post;
+    const schedule = this.#schedule;
+    const nodes = this.#nodes;
+    const { network } = this.#router;
     this.#phase = "load";
-    this.#beganAt = this.#now;
+    this.#loadStartedAt = this.#now;
     this.#now = 0;
     network.isFaulty = true;
     for (const { process, fromMs, untilMs } of stops) {
-      plans.push(fromMs, () => nodes.stop(process, 1));
-      plans.push(untilMs, () => nodes.stop(process, -1));
+      schedule.push(fromMs, () => nodes.stop(process, 1));
+      schedule.push(untilMs, () => nodes.stop(process, -1));
     }
-    for (const { process, atMs } of crashes) plans.push(atMs, () => nodes.crash(process));
-    for (const { process, atMs } of restarts) plans.push(atMs, () => nodes.start(process));
+    for (const { process, atMs } of crashes) schedule.push(atMs, () => nodes.crash(process));
+    for (const { process, atMs } of restarts) schedule.push(atMs, () => nodes.start(process));
     for (const cut of cuts) {
-      plans.push(cut.fromMs, () => network.cut(cut));
-      plans.push(cut.untilMs, () => network.mend(cut, this.#hostNow));
+      schedule.push(cut.fromMs, () => network.cut(cut));
+      schedule.push(cut.untilMs, () => network.mend(cut, this.#hostNow));
     }
-    plans.push(timeMs, () => this.#heal());
-    // The first one at once, so that even the shortest trial has one.
-    if (this.#settings.rate > 0) this.#nextErrandAt = 0;
+    schedule.push(timeMs, () => this.#heal());
+    // Start the first operation immediately, so that even the shortest run has one.
+    if (this.#settings.rate > 0) this.#nextOperationAt = 0;
   }
 
-  #addErrand(): void {
+  #addOperation(): void {
     const { nodes, rate, timeoutMs, delayMs } = this.#settings;
-const node = this.#moments.below(nodes);
-const errand = this.#workload.draw();
-    this.#nextErrandAt += this.#moments.exponential(1000 / rate);
+    const node = this.#arrivals.below(nodes);
+    const operation = this.#workload.draw();
+    this.#nextOperationAt += this.#arrivals.exponential(1000 / rate);
     if (this.#answerCharacters > ANSWERS_MAX || !this.#nodes.isReady(node)) return;
-    const patienceMs = this.#workload.isInTurn
+    const clientTimeoutMs = this.#workload.isInTurn
       ? Infinity
-      : Math.min(timeoutMs, PATIENCE_MS + PATIENCE_DELAYS * delayMs);
-    this.#clients.add(node, errand, patienceMs, this.#now);
+      : Math.min(timeoutMs, CLIENT_TIMEOUT_MS + CLIENT_TIMEOUT_DELAYS * delayMs);
+    this.#clients.add(node, operation, clientTimeoutMs, this.#now);
   }
 
   #heal(): void {
     this.#phase = "drain";
-    this.#nextErrandAt = Infinity;
-    this.#post.network.isFaulty = false;
+    this.#nextOperationAt = Infinity;
+    this.#router.network.isFaulty = false;
     this.#clients.dropBacklogs();
-    this.#beginDrain();
+    this.#startDrain();
   }
 
-  #beginDrain(): void {
+  #startDrain(): void {
     this.#healedAt = this.#now;
     this.#drainEndsAt = this.#now + this.#settings.timeoutMs;
   }
 
   #drain(): void {
-    // The faults aren't over before a node that was started again is up.
-    if (!this.#nodes.areReady) return this.#beginDrain();
+    // The faults aren't over until every restarted node is up.
+    if (!this.#nodes.areReady) return this.#startDrain();
     const { awaitsAll, plan, timeoutMs } = this.#settings;
     const isLate = this.#now >= this.#drainEndsAt;
     if (!isLate && !this.#clients.areIdle) return;
     const { ignored, areOwed } = this.#clients;
     if (!isLate && (ignored !== null || awaitsAll && areOwed)) return;
     this.#drainEndsAt = Infinity;
-    // Where messages were lost, a program may rightly still be waiting for them.
-    const { messages, lost, cut } = this.#post.network.traffic;
+    // If messages were lost, a correct program may still be waiting for them.
+    const { messages, lost, cut } = this.#router.network.traffic;
     const isExcused = messages > 0 && lost + cut + plan.crashes.length > 0;
     const { final } = this.#workload;
     if (ignored !== null && !isExcused) {
-      this.#giveUp({ node: ignored.node, type: ignored.body.type, waitedMs: timeoutMs });
+      this.#failOnTimeout({ node: ignored.node, type: ignored.body.type, waitedMs: timeoutMs });
     } else if (final === undefined) this.end(null, this.#hostNow);
     else this.#settle(final);
   }
 
   #settle(final: Errand): void {
-    const { settleMs, delayMs, timeoutMs, standingOf } = this.#settings;
-    const living = this.#nodes.all.filter((node) => this.#nodes.isReady(node));
+    const { settleMs, delayMs, timeoutMs, standingOf: interimVerdict } = this.#settings;
+    const live = this.#nodes.all.filter((node) => this.#nodes.isReady(node));
     this.#phase = "settle";
-    for (const node of living) this.#clients.abandon(node);
-    this.#settling = new Settling({
+    for (const node of live) this.#clients.abandon(node);
+    this.#poller = new Settling({
       endsAt: this.#healedAt + settleMs,
       delayMs,
-      ask: () =>
-        living.forEach((node) => this.#clients.addFinal(node, final, timeoutMs, this.#now)),
-      isQuiet: () => this.#post.network.deadline === Infinity,
+      ask: () => live.forEach((node) => this.#clients.addFinal(node, final, timeoutMs, this.#now)),
+      isQuiet: () => this.#router.network.deadline === Infinity,
       hasAnswers: () => this.#clients.areIdle,
-      standing: () => standingOf(this.record),
+      standing: () => interimVerdict(this.record),
     }, this.#now);
   }
 }

@@ -1,83 +1,89 @@
 /**
- * What a trial notes. Times are in milliseconds since the first request could be asked, unless they
- * say otherwise.
- *
- * @module
+ * The history that a test run records. Times are in milliseconds since the start of the load phase,
+ * unless stated otherwise.
  */
 
 import type { FaultPlan } from "../../core/protocol/fault_plan.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Body } from "./messages.ts";
 
-/** `ok`: answered, if only with an error that is a result, such as that a key doesn't exist.
- * `failed`: it certainly had no effect. `unknown`: it may have had one, or have one later. */
+/**
+ * `ok`: answered, possibly with an error that is a valid result, such as a missing key. `failed`:
+ * definitely had no effect. `unknown`: may have had an effect, or may have one later.
+ */
 export type RequestOutcome = "ok" | "failed" | "unknown";
 
-/** What a client asked, and what it was answered. */
+/** A client's request and its answer. */
 export interface Request {
   readonly client: string;
   readonly node: number;
-  /** Its `msg_id`, which `body` lacks. */
+  /** The `msg_id`, which isn't part of `body`. */
   readonly id: number;
   readonly body: Body & { readonly type: string };
   readonly askedAt: Millis;
-  /** Whether it was asked after the faults had ended, to see how things have settled. */
+  /** Whether the request was sent after the faults had ended, to read the converged state. */
   readonly isFinal: boolean;
-  /** How many messages had been delivered by then, by all nodes together. */
+  /** The total number of deliveries, by all nodes, before the request was sent. */
   readonly deliveriesBefore: number;
   outcome: RequestOutcome;
   answer: Body | null;
-  /** Infinity exactly if there is no answer. */
+  /** Infinity if and only if there is no answer. */
   answeredAt: Millis;
 }
 
-/** What a node said that it delivered. */
+/** A delivery that a node reported. */
 export interface Delivery {
   readonly node: number;
   readonly message: unknown;
   readonly at: Millis;
 }
 
-/** `cut`: its way was cut. `unheard`: its receiver was dead. `underway`: the trial ended first. */
+/**
+ * `cut`: dropped by a partition. `unheard`: the receiver was dead. `underway`: the run ended first.
+ */
 export type Fate = "arrived" | "lost" | "cut" | "unheard" | "underway";
 
-/** A copy of a message on its way. Times are on the host's clock. */
+/** The journey of one copy of a message. Times are on the host's clock. */
 export interface Flight {
-  /** Who printed it, whatever it says. */
+  /** The node that printed the message, regardless of its `src`. */
   readonly from: string;
   readonly to: string;
   readonly body: Body;
-  /** Of its line, in characters. */
+  /** The length of its line, in characters. */
   readonly length: number;
   readonly sentAt: Millis;
   readonly endedAt: Millis;
-  /** The places of these two among all such events, many of which have the same time. */
+  /** Sequence numbers that order the two events among others with the same time. */
   readonly sentRank: number;
   readonly endedRank: number;
   readonly fate: Fate;
-  /** Whether the network made this copy. */
+  /** Whether the network created this copy. */
   readonly isDuplicate: boolean;
 }
 
-/** What nodes and services have sent each other. */
+/** Statistics of the messages between nodes and services. */
 export interface Traffic {
   messages: number;
-  /** Of their lines. */
+  /** The total length of their lines. */
   characters: number;
   lost: number;
   cut: number;
   duplicated: number;
-  /** How many messages had each type. */
+  /** The number of messages of each type. */
   readonly types: Map<string, number>;
-  /** How many messages were handed over how late, by tenths of a millisecond; the last number counts
-   * all that were later still. */
+  /**
+   * A histogram of how late messages were handed over, in tenths of a millisecond. The last bucket
+   * counts all later ones.
+   */
   readonly lateness: Uint32Array;
 }
 
-/** Why a program can't be tested any further. */
+/** An error of a node that ends the test run. */
 export interface Trouble {
-  /** `output`: it printed something wrong. `silence`: it printed nothing. `end`: it has ended.
-   * `excess`: it took too much. */
+  /**
+   * `output`: it printed something invalid. `silence`: it didn't answer. `end`: it exited.
+   * `excess`: it exceeded a resource limit.
+   */
   readonly kind: "output" | "silence" | "end" | "excess";
   readonly node: number;
   /** Sentences without a full stop: what happened, and what to do about it. */
@@ -85,22 +91,22 @@ export interface Trouble {
   readonly advice: string;
 }
 
-/** All that a trial is judged by. */
+/** Everything that the checkers need about a test run. */
 export interface TrialRecord {
   readonly nodes: number;
-  /** In the order in which they were asked. */
+  /** In the order in which they were sent. */
   readonly requests: readonly Request[];
-  /** In the order in which they were told. */
+  /** In the order in which they were reported. */
   readonly deliveries: readonly Delivery[];
   readonly traffic: Traffic;
-  /** What was planned; the trial may have ended before some of it. */
+  /** The planned faults. The run may have ended before some of them. */
   readonly plan: FaultPlan;
-  /** When requests and faults ended, or were to. */
+  /** When requests and faults ended, or were due to end. */
   readonly healedAt: Millis;
   readonly endedAt: Millis;
-  /** How many requests weren't asked, since all clients of their nodes were waiting. */
+  /** How many requests weren't sent because all clients of their node were busy. */
   readonly skipped: number;
-  /** Whether requests ended early, since their answers had become too much to keep. */
+  /** Whether requests ended early because the answers reached their size limit. */
   readonly isFull: boolean;
   readonly trouble: Trouble | null;
 }

@@ -1,24 +1,23 @@
 /**
- * The rows of a trial's diagram: which events pass a filter, and what each row says. No DOM here.
- *
- * @module
+ * The rows of a test run's diagram: which events pass a filter, and the text of each row. Doesn't
+ * use the DOM.
  */
 
 import type { EventKind, TrialDiagram, TrialEvent } from "./trial_events.ts";
 
-/** What can be switched off. */
+/** The groups of events that can be hidden. */
 export const EVENT_GROUPS = {
   "requests and answers": ["request", "answer", "delivery"],
   "messages between nodes": ["send", "arrival"],
   "stderr": ["stderr"],
 } as const satisfies Record<string, readonly EventKind[]>;
 
-/** What is shown. Faults and the violation always are. */
+/** Faults and the violation are always shown. */
 export interface RowFilter {
   readonly hidden: ReadonlySet<EventKind>;
-  /** Only what happens there, or comes from there, or goes there; null for all lanes. */
+  /** Keeps only events on this lane, or messages from or to it; null for all lanes. */
   readonly lane: number | null;
-  /** Only what has this in it. A number is only found as a whole. */
+  /** Keeps only events that contain this text. Numbers match only as a whole. */
   readonly search: string;
 }
 
@@ -26,48 +25,50 @@ const FATES = {
   arrived: "",
   lost: " (lost)",
   cut: " (cut off)",
-  unheard: " (it was dead)",
-  underway: " (still on its way in the end)",
+  unheard: " (receiver was dead)",
+  underway: " (still in flight at the end)",
 } as const;
 
-/** The places of the events that pass. Both ends of a message do, or neither. */
+/**
+ * Returns the indices of the events that pass the filter. Both ends of a message pass, or neither.
+ */
 export function rowsOf({ events }: TrialDiagram, { hidden, lane, search }: RowFilter): number[] {
   const wanted = search.trim().replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
   const pattern = new RegExp(
     `${/^\d/.test(wanted) ? "(?<!\\d)" : ""}${wanted}${/\d$/.test(wanted) ? "(?!\\d)" : ""}`,
     "i",
   );
-  return [...events.keys()].filter((place) => {
-    const event = events[place]!;
+  return [...events.keys()].filter((index) => {
+    const event = events[index]!;
     if (event.lane < 0) return true;
-    const isNear = lane === null || event.lane === lane || event.other === lane;
-    return isNear && !hidden.has(event.kind) && pattern.test(textOf(events, event));
+    const isOnLane = lane === null || event.lane === lane || event.other === lane;
+    return isOnLane && !hidden.has(event.kind) && pattern.test(textOf(events, event));
   });
 }
 
-/** A message's body, a line of stderr, or a sentence. */
+/** Returns a message's body, a line of stderr, or a sentence. */
 export function textOf(events: readonly TrialEvent[], { text, twin }: TrialEvent): string {
   return text ?? events[twin!]!.text!;
 }
 
-/** What stands before that: "n0 sends to n1 (lost)". */
+/** Returns the text that precedes it, such as "n0 sends to n1 (lost)". */
 export function headOf(lanes: readonly string[], event: TrialEvent): string {
   const { kind, lane, other, fate = "arrived", isDuplicate } = event;
-const here = lanes[lane];
-const there = typeof other === "number" ? lanes[other] : other;
+  const name = lanes[lane];
+  const peer = typeof other === "number" ? lanes[other] : other;
   switch (kind) {
     case "request":
-      return `${there} asks ${here}`;
+      return `${peer} asks ${name}`;
     case "answer":
-      return `${here} answers ${there}`;
+      return `${name} answers ${peer}`;
     case "delivery":
-      return `${here} delivers`;
+      return `${name} delivers`;
     case "send":
-      return `${here} sends to ${there}${isDuplicate ? " (the network's copy)" : ""}${FATES[fate]}`;
+      return `${name} sends to ${peer}${isDuplicate ? " (duplicate)" : ""}${FATES[fate]}`;
     case "arrival":
-      return `${here} gets from ${there}${isDuplicate ? " again" : ""}`;
+      return `${name} receives from ${peer}${isDuplicate ? " again" : ""}`;
     case "stderr":
-      return `${here}:`;
+      return `${name}:`;
     default:
       return kind === "violation" ? "✗" : "";
   }

@@ -1,8 +1,4 @@
-/**
- * The events of a trial in one sequence, as its space-time diagram shows them.
- *
- * @module
- */
+/** The events of a test run in one sequence, for its space-time diagram. */
 
 import type { FaultSpan } from "../../core/history/network_trace.ts";
 import { briefText } from "../../core/protocol/json_text.ts";
@@ -20,52 +16,58 @@ import {
   type TrialRecord,
 } from "../history/trial_history.ts";
 
-/** `request`, `answer` and `delivery` are between a node and its clients; `send` and `arrival` are the
- * ends of a message on the network. `gap` stands for events that were left out. */
+/**
+ * `request`, `answer` and `delivery` are between a node and its clients. `send` and `arrival` are
+ * the ends of a message on the network. `gap` stands for omitted events.
+ */
 export type EventKind =
   | ("request" | "answer" | "delivery" | "send" | "arrival")
   | ("stderr" | "fault" | "violation" | "gap");
 
-/** Something that happened. */
 export interface TrialEvent {
   readonly at: Millis;
   readonly kind: EventKind;
-  /** Where; -1 for everywhere. */
+  /** -1 for an event that concerns all lanes. */
   readonly lane: number;
-  /** A message's body, a line of stderr, or a sentence. An arrival has its text from its `twin`. */
+  /**
+   * A message's body, a line of stderr, or a sentence. An arrival takes its text from its `twin`.
+   */
   readonly text?: string;
   /** The other end of a message: a lane, or a client. */
   readonly other?: number | string;
-  /** Of a message on the network. */
+  /** Only for messages on the network. */
   readonly fate?: Fate;
   readonly isDuplicate?: true;
-  /** The place of the event at its other end; absent if there is none, or it was left out. */
+  /**
+   * The index of the event at the message's other end; absent if there is none, or if it was
+   * omitted.
+   */
   readonly twin?: number;
-  /** Whether it shows the violation. */
+  /** Whether the event is evidence for the violation. */
   readonly isWitness?: true;
 }
 
-/** The lanes and what happened in them. */
 export interface TrialDiagram {
   /** The nodes, and the services that were used. */
   readonly lanes: readonly string[];
   readonly events: readonly TrialEvent[];
 }
 
-/** The most events in a report. */
 const EVENTS_MAX = 30_000;
-/** How much of a message is kept; more of those that show the violation. */
+/** How much of a message is kept. Messages that show the violation keep more. */
 const TEXT_MAX = 300;
 const WITNESS_TEXT_MAX = 5000;
 
-/** An event before its place is known. */
+/** An event before its index is known. */
 interface Draft extends Omit<TrialEvent, "twin"> {
-  /** Orders events of the same time. */
+  /** Orders events with the same time. */
   readonly rank: number;
   readonly flight?: Flight;
 }
 
-/** Makes the diagram: all events or, of too many, those around the violation. */
+/**
+ * Builds the diagram from all events or, if there are too many, from those around the violation.
+ */
 export function trialDiagram(
   record: TrialRecord,
   { flights, remarks }: Transcribed,
@@ -76,9 +78,9 @@ export function trialDiagram(
   const services = new Set(flights.map(({ to }) => to).filter((name) => name.includes("-")));
   const lanes = [...nodes, ...services];
   const laneOf = new Map(lanes.map((name, lane) => [name, lane]));
-  const isWitness = witnessTest(reason);
+  const isWitness = witnessPredicate(reason);
   const drafts: Draft[] = [
-    ...flights.flatMap((flight) => draftsOf(flight, laneOf, isWitness(flight))),
+    ...flights.flatMap((flight) => flightDrafts(flight, laneOf, isWitness(flight))),
     ...remarks.map(({ node, at, text }): Draft => ({
       at,
       kind: "stderr",
@@ -93,12 +95,15 @@ export function trialDiagram(
     const at = reason.mayMend ? record.endedAt : reason.witness.at;
     drafts.push({ at, kind: "violation", lane: -1, text, isWitness: true, rank: Infinity });
   }
-  drafts.sort((one, other) => inMicros(one.at) - inMicros(other.at) || one.rank - other.rank);
-  return { lanes, events: finished(excerptOf(drafts, reason?.witness?.at ?? -Infinity)) };
+  drafts.sort((a, other) => inMicros(a.at) - inMicros(other.at) || a.rank - other.rank);
+  return { lanes, events: finalizeEvents(takeExcerpt(drafts, reason?.witness?.at ?? -Infinity)) };
 }
 
-/** Tells which messages show the violation. Ask for all flights, in their order. */
-function witnessTest(reason: Finding | null): (flight: Flight) => boolean {
+/**
+ * Returns a predicate for the messages that show the violation. It is stateful, so call it for
+ * every flight, in order.
+ */
+function witnessPredicate(reason: Finding | null): (flight: Flight) => boolean {
   const requests = new Set(reason?.witness?.requests.map(({ client, id }) => `${client} ${id}`));
   const deliveries = new Set(reason?.witness?.deliveries);
   let delivered = 0;
@@ -112,14 +117,14 @@ function isDelivery(to: string, { type }: Flight["body"]): boolean {
   return type === "deliver" && /^(?:app|c\d+)$/.test(to);
 }
 
-function draftsOf(
+function flightDrafts(
   flight: Flight,
   laneOf: ReadonlyMap<string, number>,
   isWitness: boolean,
 ): Draft[] {
   const { from, to, body, sentAt, endedAt, sentRank, endedRank, fate, isDuplicate } = flight;
-const source = laneOf.get(from);
-const target = laneOf.get(to);
+  const source = laneOf.get(from);
+  const target = laneOf.get(to);
   const sent = { at: sentAt, rank: sentRank, flight, ...isWitness && { isWitness } };
   if (source === undefined) return [{ ...sent, kind: "request", lane: target!, other: from }];
   if (target === undefined) {
@@ -159,31 +164,31 @@ function faultDrafts(
   ));
 }
 
-/** What is near a time, and all faults and witnesses. */
-function excerptOf(drafts: readonly Draft[], focus: Millis): Draft[] {
-  const place = drafts.findIndex(({ at }) => at >= focus);
-  const first = firstHeld(place < 0 ? drafts.length : place, drafts.length, EVENTS_MAX);
+/** Keeps the events near a time, and all faults and witnesses. */
+function takeExcerpt(drafts: readonly Draft[], focus: Millis): Draft[] {
+  const index = drafts.findIndex(({ at }) => at >= focus);
+  const first = firstHeld(index < 0 ? drafts.length : index, drafts.length, EVENTS_MAX);
   const kept: Draft[] = [];
-  let left = 0;
+  let omitted = 0;
   const closeGap = (at: Millis) => {
-    const text = `${left.toLocaleString("en-US")} events are left out`;
-    if (left > 0) kept.push({ at, kind: "gap", lane: -1, text, rank: 0 });
-    left = 0;
+    const text = `${omitted.toLocaleString("en-US")} events are omitted`;
+    if (omitted > 0) kept.push({ at, kind: "gap", lane: -1, text, rank: 0 });
+    omitted = 0;
   };
   for (const [i, draft] of drafts.entries()) {
     if (i >= first && i < first + EVENTS_MAX || draft.isWitness || draft.kind === "fault") {
       closeGap(draft.at);
       kept.push(draft);
-    } else left++;
+    } else omitted++;
   }
   closeGap(drafts.at(-1)?.at ?? 0);
   return kept;
 }
 
-function finished(drafts: readonly Draft[]): TrialEvent[] {
-  const ends = Map.groupBy(drafts.keys(), (place) => drafts[place]!.flight);
-  return drafts.map(({ rank: _, flight, ...event }, place) => {
-    const twin = flight && ends.get(flight)!.find((other) => other !== place);
+function finalizeEvents(drafts: readonly Draft[]): TrialEvent[] {
+  const ends = Map.groupBy(drafts.keys(), (index) => drafts[index]!.flight);
+  return drafts.map(({ rank: _, flight, ...event }, index) => {
+    const twin = flight && ends.get(flight)!.find((other) => other !== index);
     const hasText = flight !== undefined && (twin === undefined || event.kind === "send");
     return {
       ...event,

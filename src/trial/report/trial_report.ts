@@ -1,8 +1,4 @@
-/**
- * What a report says of a trial.
- *
- * @module
- */
+/** Builds the report data for a test run. */
 
 import type { FaultSpan } from "../../core/history/network_trace.ts";
 import { inMicros } from "../../report/simulated_run.ts";
@@ -16,7 +12,7 @@ import {
 import { type TrialDiagram, trialDiagram } from "./trial_events.ts";
 import type { TrialSummary } from "./trial_summary.ts";
 
-/** A request in the picture of latencies; without an answer, it has none. */
+/** A point of the latency chart. The latency is null if there was no answer. */
 export type TimedRequest = readonly [
   type: string,
   askedAt: number,
@@ -24,24 +20,22 @@ export type TimedRequest = readonly [
   outcome: RequestOutcome,
 ];
 
-/** The trial's part of a report. */
 export interface TrialReport extends TrialDiagram {
   readonly findings: readonly Omit<Finding, "witness">[];
-  /** The property that decided; null if the program was right. */
+  /** The property that decided the verdict; null if the program passed. */
   readonly reason: string | null;
   readonly lastWords: readonly string[];
   readonly summary: TrialSummary;
-  /** The numbers in sentences. */
+  /** The statistics, as sentences. */
   readonly numbers: readonly string[];
-  /** Whether all messages and all of stderr could be kept while it ran. */
+  /** Whether all messages and all of stderr were kept during the run. */
   readonly isWhole: boolean;
-  /** All of them, or every so many. */
+  /** All requests, or an even sample of them. */
   readonly requests: readonly TimedRequest[];
   readonly faults: readonly FaultSpan[];
   readonly endedAt: number;
 }
 
-/** What it is made from. */
 export interface TrialReportParts extends Pick<TrialReport, "lastWords" | "summary" | "numbers"> {
   readonly record: TrialRecord;
   readonly transcript: Transcribed;
@@ -52,24 +46,31 @@ export interface TrialReportParts extends Pick<TrialReport, "lastWords" | "summa
 /** More dots than this would stall a browser. */
 const REQUESTS_MAX = 4000;
 
-/** Makes it. */
-export function trialReport(parts: TrialReportParts): TrialReport {
-  const { record, transcript, findings, reason, lastWords, summary, numbers } = parts;
+export function trialReport(input: TrialReportParts): TrialReport {
+  const {
+    record,
+    transcript,
+    findings,
+    reason,
+    lastWords: stderrExcerpt,
+    summary,
+    numbers: statsText,
+  } = input;
   const faults = faultsIn(record);
-  const asked = record.requests.filter(({ isFinal }) => !isFinal);
-  const every = Math.ceil(asked.length / REQUESTS_MAX);
+  const loadRequests = record.requests.filter(({ isFinal }) => !isFinal);
+  const stride = Math.ceil(loadRequests.length / REQUESTS_MAX);
   return {
     ...trialDiagram(record, transcript, faults, reason),
     findings: findings.map((each) => each.property === reason?.property ? reason : each)
       .map(({ witness: _, ...finding }) => finding),
     reason: reason?.property ?? null,
-    lastWords,
+    lastWords: stderrExcerpt,
     summary,
-    numbers,
+    numbers: statsText,
     faults,
     isWhole: transcript.isWhole,
     endedAt: inMicros(record.endedAt),
-    requests: asked.filter((_, i) => i % every === 0).map((request) => {
+    requests: loadRequests.filter((_, i) => i % stride === 0).map((request) => {
       const { body, askedAt, answeredAt, answer, outcome } = request;
       return [body.type, inMicros(askedAt), answer && inMicros(answeredAt - askedAt), outcome];
     }),

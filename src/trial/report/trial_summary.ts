@@ -1,53 +1,48 @@
-/**
- * A trial in numbers: requests, their latencies, and what they cost in messages.
- *
- * @module
- */
+/** The statistics of a test run: requests, their latencies, and their cost in messages. */
 
 import { percentiles } from "../../multicast/history/latencies.ts";
 import { formatCount, formatEach, formatMs } from "../../report/model/formats.ts";
 import type { Request, TrialRecord } from "../history/trial_history.ts";
 
-/** In milliseconds. */
+/** Percentiles in milliseconds. */
 export interface Spread {
   readonly p50: number;
   readonly p99: number;
   readonly max: number;
 }
 
-/** The requests of one type, without those that were asked in the end. */
+/** The requests of one type, excluding final ones. */
 export interface RequestSummary {
   readonly type: string;
   readonly asked: number;
   readonly ok: number;
   readonly failed: number;
   readonly unknown: number;
-  /** Of those that succeeded; null if none did. */
+  /** The latency of successful requests; null if there were none. */
   readonly latencyMs: Spread | null;
 }
 
-/** The numbers. They are fields of a JSON event, too. */
+/** These are also fields of a JSON event. */
 export interface TrialSummary {
   readonly requests: readonly RequestSummary[];
-  /** Requests that weren't asked, since all clients of their nodes were waiting. */
+  /** Requests that weren't sent because all clients of their node were busy. */
   readonly skipped: number;
-  /** Between nodes and services. Those of clients don't count. */
+  /** Messages between nodes and services, excluding those of clients. */
   readonly messages: number;
-  /** Null without a request. */
+  /** Null if there were no requests. */
   readonly messagesPerRequest: number | null;
   readonly messageTypes: Readonly<Record<string, number>>;
   readonly lost: number;
   readonly cut: number;
   readonly duplicated: number;
-  /** Of a set: for how long after its acknowledgement a read still lacked an element. */
+  /** For sets: how long after its acknowledgement a read still missed an element. */
   readonly staleMs: Spread | null;
-  /** Of a multicast: how long it took until all had delivered it. */
+  /** For multicast: how long it took until all nodes had delivered a message. */
   readonly deliveredMs: Spread | null;
-  /** How much later than its link says mpcomm handed a message over; null without messages. */
+  /** How much later than its link's delay mpcomm handed a message over; null without messages. */
   readonly lateMs: Spread | null;
 }
 
-/** Sums a trial up. */
 export function summarize(
   record: TrialRecord,
   times: { readonly stale?: readonly number[]; readonly delivered?: readonly number[] } = {},
@@ -56,7 +51,9 @@ export function summarize(
   const requests = record.requests.filter(({ isFinal }) => !isFinal);
   return {
     requests: [...Map.groupBy(requests, ({ body }) => body.type)]
-      .map(([type, own]) => summarizeRequests(type, own)).sort((a, b) => a.type < b.type ? -1 : 1),
+      .map(([type, ofType]) => summarizeRequests(type, ofType)).sort((a, b) =>
+        a.type < b.type ? -1 : 1
+      ),
     skipped,
     messages,
     messagesPerRequest: requests.length === 0 ? null : rounded(messages / requests.length),
@@ -64,9 +61,9 @@ export function summarize(
     lost,
     cut,
     duplicated,
-    staleMs: spreadOf(times.stale ?? []),
-    deliveredMs: spreadOf(times.delivered ?? []),
-    lateMs: latenessOf(lateness),
+    staleMs: roundedPercentiles(times.stale ?? []),
+    deliveredMs: roundedPercentiles(times.delivered ?? []),
+    lateMs: latenessPercentiles(lateness),
   };
 }
 
@@ -78,21 +75,21 @@ function summarizeRequests(type: string, requests: readonly Request[]): RequestS
     ok: ok.length,
     failed: failed.length,
     unknown: unknown.length,
-    latencyMs: spreadOf(ok.map(({ askedAt, answeredAt }) => answeredAt - askedAt)),
+    latencyMs: roundedPercentiles(ok.map(({ askedAt, answeredAt }) => answeredAt - askedAt)),
   };
 }
 
-function spreadOf(values: readonly number[]): Spread | null {
-  const spread = percentiles(Float64Array.from(values));
-  return spread && { p50: rounded(spread.p50), p99: rounded(spread.p99), max: rounded(spread.max) };
+function roundedPercentiles(values: readonly number[]): Spread | null {
+  const stats = percentiles(Float64Array.from(values));
+  return stats && { p50: rounded(stats.p50), p99: rounded(stats.p99), max: rounded(stats.max) };
 }
 
-/** From counts by tenths of a millisecond, rounded up. */
-function latenessOf(counts: Uint32Array): Spread | null {
+/** Computes percentiles from a histogram in tenths of a millisecond, rounding up. */
+function latenessPercentiles(counts: Uint32Array): Spread | null {
   const total = counts.reduce((sum, count) => sum + count, 0);
-  const atRank = (share: number) => {
+  const atRank = (fraction: number) => {
     let sum = 0;
-    return (1 + counts.findIndex((count) => (sum += count) >= share * total)) / 10;
+    return (1 + counts.findIndex((count) => (sum += count) >= fraction * total)) / 10;
   };
   return total === 0 ? null : { p50: atRank(0.5), p99: atRank(0.99), max: atRank(1) };
 }
@@ -101,7 +98,7 @@ function rounded(value: number): number {
   return Math.round(1000 * value) / 1000;
 }
 
-/** The header and the rows of a table of the requests. */
+/** Returns the header and the rows of the request table. */
 export function requestTable({ requests }: TrialSummary): [string[], string[][]] {
   return [
     ["request", "asked", "ok", "failed", "unknown", "p50", "p99", "max"],
@@ -113,28 +110,30 @@ export function requestTable({ requests }: TrialSummary): [string[], string[][]]
   ];
 }
 
-/** From this lateness on, in milliseconds, latencies say more about the machine than the program. */
+/** With at least this much lateness, latencies reflect the machine more than the program. */
 const LATE_MS = 20;
 
-/** The other numbers, in sentences. */
+/** Describes the other statistics in sentences. */
 export function tellSummary(summary: TrialSummary, isFull: boolean): string[] {
   const { requests, skipped, messages, lost, cut, duplicated, staleMs, deliveredMs, lateMs } =
     summary;
   const asked = requests.reduce((sum, { asked }) => sum + asked, 0);
-  const each = asked === 0 || messages === 0 ? "" : `, ${formatEach(messages, asked)} per request`;
-  const fates = Object.entries({ "lost": lost, "cut off": cut, "doubled": duplicated })
+  const perRequest = asked === 0 || messages === 0
+    ? ""
+    : `, ${formatEach(messages, asked)} per request`;
+  const fates = Object.entries({ "lost": lost, "cut off": cut, "duplicated": duplicated })
     .flatMap(([fate, count]) => count === 0 ? [] : `${formatCount(count)} ${fate}`);
-  const told = (spread: Spread) =>
-    `p50 ${formatMs(spread.p50)}, p99 ${formatMs(spread.p99)}, max ${formatMs(spread.max)}`;
+  const format = (stats: Spread) =>
+    `p50 ${formatMs(stats.p50)}, p99 ${formatMs(stats.p99)}, max ${formatMs(stats.max)}`;
   return [
-    `Messages between nodes: ${formatCount(messages)}${each}${
+    `Messages between nodes: ${formatCount(messages)}${perRequest}${
       fates.length === 0 ? "" : `; ${fates.join(", ")}`
     }.`,
-    staleMs !== null && `Reads still lacked what was acknowledged after: ${told(staleMs)}.`,
-    deliveredMs !== null && `All had delivered a message after: ${told(deliveredMs)}.`,
-    skipped > 0 && `Requests left out, since clients were still waiting: ${formatCount(skipped)}.`,
+    staleMs !== null && `Stale reads after an acknowledgement: ${format(staleMs)}.`,
+    deliveredMs !== null && `Time until all nodes had delivered: ${format(deliveredMs)}.`,
+    skipped > 0 && `Requests skipped because clients were still waiting: ${formatCount(skipped)}.`,
     isFull && "Clients stopped early: their answers had reached 256 MiB.",
     lateMs !== null && lateMs.p99 >= LATE_MS &&
-    `This machine was too busy to hand messages over in time; they were late by ${told(lateMs)}.`,
+    `This machine was too busy to hand messages over in time; they were late by ${format(lateMs)}.`,
   ].filter((sentence) => sentence !== false);
 }

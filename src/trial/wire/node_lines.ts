@@ -1,6 +1,6 @@
 /**
- * Reads what a node prints: one message a line. What is wrong with a line is said so that its author
- * knows what to change.
+ * Parses a node's output, one message per line. Errors come with advice on what to change in the
+ * program.
  *
  * ```ts
  * import { parseLine } from "./node_lines.ts";
@@ -8,44 +8,45 @@
  * console.assert("body" in parseLine('{"src": "n0", "dest": "c0", "body": {}}')!);
  * console.assert("advice" in parseLine("got a message!")!);
  * ```
- *
- * @module
  */
 
 import { briefText, shortened } from "../../core/protocol/json_text.ts";
 import type { Complaint } from "../protocol/answers.ts";
 import { type Body, LINE_LENGTH_MAX, type Message } from "../protocol/messages.ts";
 
-/** A number with so many digits may not fit into one of ours. */
+/** A number with this many digits may not fit in a double. */
 const LONG_NUMBER = /\d{16}/;
 
-/** How deeply a message may be nested: far more than any needs, far less than overflows a stack. */
+/**
+ * The maximum nesting depth: far more than any message needs, and far less than overflows the
+ * stack.
+ */
 const DEPTH_MAX = 500;
 
 const SHOWN_LENGTH = 120;
 
 const FORM = `A message is {"src": ..., "dest": ..., "body": {...}}`;
 
-/** Cuts a stream of text into lines. */
+/** Splits a stream of text into lines. */
 export class LineSplitter {
-  /** How many lines have ended. */
+  /** The number of complete lines so far. */
   lines = 0;
-  /** What came behind the last line break. */
+  /** The text after the last newline. */
   rest = "";
 
-  /** Takes more text, and hands over the lines that it ends, as long as `take` returns true. */
-  push(text: string, take: (line: string) => boolean): void {
+  /** Appends text and passes each completed line to `onLine`, until it returns false. */
+  push(text: string, onLine: (line: string) => boolean): void {
     let start = 0;
     for (let end; (end = text.indexOf("\n", start)) >= 0; start = end + 1) {
       const line = this.rest + text.slice(start, end);
       this.rest = "";
       this.lines++;
-      if (!take(line)) return;
+      if (!onLine(line)) return;
     }
     this.rest += text.slice(start);
   }
 
-  /** Complains if the line that hasn't ended is too long already. */
+  /** A diagnostic if the unterminated line is already too long; otherwise null. */
   get overflow(): Complaint | null {
     if (this.rest.length <= LINE_LENGTH_MAX) return null;
     return {
@@ -57,9 +58,9 @@ export class LineSplitter {
   }
 }
 
-/** Reads a line; null if it is blank. */
+/** Parses a line. Returns null if it is blank. */
 export function parseLine(text: string): Message | Complaint | null {
-  // Without a carriage return and a byte order mark, too.
+  // This also removes a carriage return and a byte order mark.
   const line = text.trim();
   if (line === "") return null;
   if (line.length > 2 * DEPTH_MAX && isTooDeep(line)) {
@@ -68,24 +69,36 @@ export function parseLine(text: string): Message | Complaint | null {
   }
   let value: unknown;
   try {
-    value = LONG_NUMBER.test(line) ? JSON.parse(line, keepLong) : JSON.parse(line);
+    value = LONG_NUMBER.test(line) ? JSON.parse(line, preserveLongIntegers) : JSON.parse(line);
   } catch {
-    return { sentence: `printed a line that isn't JSON: ${shown(line)}`, advice: adviceOn(line) };
+    return {
+      sentence: `printed a line that isn't JSON: ${shown(line)}`,
+      advice: adviseOnSyntax(line),
+    };
   }
   const { src, dest, body, id } = isObject(value) ? value : {} as Body;
   if (typeof src === "string" && typeof dest === "string" && isObject(body)) {
     return { src, dest, body, line, hasId: id !== undefined };
   }
-  return { sentence: `printed a line that is no message: ${shown(line)}`, advice: lackOf(value) };
+  return {
+    sentence: `printed a line that isn't a message: ${shown(line)}`,
+    advice: adviseOnShape(value),
+  };
 }
 
-/** The beginning of a line, as it is. */
+/** Truncates a line for an error message. */
 export function shown(line: string): string {
   return shortened(line, SHOWN_LENGTH);
 }
 
-/** Keeps whole numbers beyond 2^53 as they were written: ids of 64 bits differ in their last digits. */
-function keepLong(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
+/**
+ * Keeps integers beyond 2^53 as they were written, because 64-bit ids differ in their last digits.
+ */
+function preserveLongIntegers(
+  _key: string,
+  value: unknown,
+  context?: { readonly source?: string },
+): unknown {
   if (typeof value !== "number" || Number.isSafeInteger(value)) return value;
   const { rawJSON } = JSON as unknown as { rawJSON(text: string): unknown };
   return /^-?\d+$/.test(context!.source!) ? rawJSON(context!.source!) : value;
@@ -96,21 +109,21 @@ function isObject(value: unknown): value is Body {
 }
 
 function isTooDeep(line: string): boolean {
-let depth = 0;
-let isText = false;
+  let depth = 0;
+  let inString = false;
   for (let i = 0; i < line.length && depth <= DEPTH_MAX; i++) {
     const character = line[i];
     if (character === "\\") i++;
-    else if (character === '"') isText = !isText;
-    else if (isText) continue;
+    else if (character === '"') inString = !inString;
+    else if (inString) continue;
     else if (character === "[" || character === "{") depth++;
     else if (character === "]" || character === "}") depth--;
   }
   return depth > DEPTH_MAX;
 }
 
-/** The likeliest cause of a line that isn't JSON. */
-function adviceOn(line: string): string {
+/** Guesses why a line isn't JSON. */
+function adviseOnSyntax(line: string): string {
   if (/^\{.*\}\s*(?:\\n)?\{"/.test(line.slice(0, 10_000))) {
     return "It has several messages: end each with a newline, and let only one thread print at a time";
   }
@@ -126,11 +139,13 @@ function adviceOn(line: string): string {
   return "Stdout is only for messages: print everything else to stderr";
 }
 
-function lackOf(value: unknown): string {
-  if (typeof value === "string") return `${FORM}, not a text: was it encoded twice?`;
+function adviseOnShape(value: unknown): string {
+  if (typeof value === "string") return `${FORM}, not a string: was it encoded twice?`;
   if (!isObject(value)) return `${FORM}: print everything else to stderr`;
   const name = ["src", "dest"].find((name) => typeof value[name] !== "string") ?? "body";
   if (name === "src" && value.src === null) return `"src" is null: keep the "node_id" of init`;
   if (value[name] === undefined) return `${FORM}, and this one has no "${name}"`;
-  return `${FORM}, with names as text, and this one has "${name}": ${briefText(value[name], 40)}`;
+  return `${FORM}, with names as strings, and this one has "${name}": ${
+    briefText(value[name], 40)
+  }`;
 }

@@ -1,8 +1,6 @@
 /**
- * The part of the page about gossip: epidemics in cycles, beside the figures of a paper, or a network of
- * whole nodes.
- *
- * @module
+ * The gossip section of the page: cycle-based epidemics compared with the paper's results, or a
+ * simulated network of full nodes.
  */
 
 import { formatCount } from "../../../report/model/formats.ts";
@@ -18,22 +16,20 @@ import type {
 import { courseFigures } from "./simulated/course_figures.ts";
 import { swarmParts } from "./simulated/swarm_parts.ts";
 
-/** The parts of the page, from top to bottom. */
 export function epidemicParts({ nodes, tables, summary }: EpidemicReport): Child[] {
   return [
     h(
       "p",
       { class: "story" },
-      `One rumor among ${
-        formatCount(nodes)
-      } nodes, in synchronous cycles. The higher k, the longer a ` +
-        "node keeps telling it. Residue: the share of nodes that never hear it. Traffic: how often it " +
-        "is sent, per node. Last and average cycle: when the last node and the average node hear it.",
+      `One rumor among ${formatCount(nodes)} nodes, in synchronous cycles. The higher k, the ` +
+        "longer a node keeps spreading it. Residue: the share of nodes that never hear it. " +
+        "Traffic: how often it is sent, per node. Last and average cycle: when the last node and " +
+        "the average node hear it.",
     ),
     summary === null ? null : h("p", { class: "story" }, h("strong", {}, summary)),
     ...tables.flatMap((table) => [
       h("h3", {}, tables.length > 1 ? table.title : `Results: ${table.title}`),
-      h("div", { class: "scroll table-box" }, figures(table)),
+      h("div", { class: "scroll table-box" }, resultsTable(table)),
       h("div", { class: "side-by-side" }, ...courseFigures(table)),
     ]),
   ];
@@ -45,8 +41,8 @@ const MEASURES = [
   ["tLast", "last cycle", 1],
 ] as const;
 
-/** The rows, each figure beside the paper's, if any. */
-function figures({ title, rows }: EpidemicTable): HTMLElement {
+/** Builds the results table, with the paper's values if they were compared. */
+function resultsTable({ title, rows }: EpidemicTable): HTMLElement {
   const isCompared = rows.some(({ residue }) => residue.paper !== null);
   const header = [
     "k",
@@ -59,22 +55,23 @@ function figures({ title, rows }: EpidemicTable): HTMLElement {
     header,
     rows.map((row) => [
       String(row.k),
-      ...MEASURES.flatMap(([measure, , unit]) => cells(row[measure], measure, unit)),
+      ...MEASURES.flatMap(([measure, , unit]) => measurementCells(row[measure], measure, unit)),
       row.tAverage.mean.toFixed(1),
       formatCount(row.trials),
     ]),
   );
 }
 
-function cells(
+function measurementCells(
   { mean, standardError, paper }: MeasuredFigure,
   measure: "residue" | "traffic" | "tLast",
   unit: number,
 ): string[] {
-  const digits = (value: number) => measure === "tLast" ? value.toFixed(1) : significant(value);
+  const digits = (value: number) =>
+    measure === "tLast" ? value.toFixed(1) : formatThreeDigits(value);
   const error = standardError === null || standardError === 0
     ? ""
-    : ` ±\u00a0${roughly(standardError)}`;
+    : ` ±\u00a0${formatOneDigit(standardError)}`;
   const ours = `${digits(mean)}${error}`;
   if (paper === null) return [ours];
   return [ours, String(paper.value), deviation(paper.deviation * unit, measure, paper.verdict)];
@@ -92,22 +89,20 @@ function deviation(
   return `${signed}${measure === "tLast" ? "" : " %"} ${MARKS[verdict]}`;
 }
 
-/** 3 significant digits, or 1. */
-function significant(value: number): string {
-  return decimals(value, 2);
+function formatThreeDigits(value: number): string {
+  return formatSignificant(value, 2);
 }
 
-function roughly(value: number): string {
-  return decimals(value, 0);
+function formatOneDigit(value: number): string {
+  return formatSignificant(value, 0);
 }
 
-/** A decimal with this many digits after the first significant one. */
-function decimals(value: number, more: number): string {
+/** Formats a number with `extraDigits` digits after the first significant one, and no exponent. */
+function formatSignificant(value: number, extraDigits: number): string {
   if (value === 0) return "0";
-  return value.toFixed(Math.max(0, more - Math.floor(Math.log10(Math.abs(value)))));
+  return value.toFixed(Math.max(0, extraDigits - Math.floor(Math.log10(Math.abs(value)))));
 }
 
-/** The part of the page. */
 export const gossipSection: Section = ({ report }) => {
   const { story } = report;
   const gossip = report.gossip as GossipReport | null;

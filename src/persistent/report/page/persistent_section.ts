@@ -1,8 +1,6 @@
 /**
- * The picture of a persistent multicast: who was online when, and who got which message at once or
- * later.
- *
- * @module
+ * The persistent multicast section of the page: when each member was online, and which deliveries
+ * were immediate or delayed.
  */
 
 import { counted, formatAt, formatCount, formatSpan } from "../../../report/model/formats.ts";
@@ -24,13 +22,12 @@ import {
 import { persistentSteps } from "../model/steps/persistent_steps.ts";
 import type { MemberStay, MulticastMessage, PersistentReport } from "../persistent_report.ts";
 
-/** This page section. */
 export const persistentSection: Section = ({ report }) => {
   const { story } = report;
   const persistent = report.persistent as PersistentReport | null;
   if (persistent === null) return null;
   const { messages, members } = persistent;
-  const chosen = choice(
+  const selector = choice(
     "Message",
     "none selected",
     messages.map(({ seq, sender, text }) =>
@@ -38,92 +35,91 @@ export const persistentSection: Section = ({ report }) => {
     ),
     () => {
       lanes.redraw();
-      const message = messages[chosen.value ?? -1];
+      const message = messages[selector.value ?? -1];
       if (message !== undefined) lanes.show(message.storedAt);
-      told.replaceChildren(...(message === undefined ? [] : [whoGotIt(message, persistent)]));
+      details.replaceChildren(
+        ...(message === undefined ? [] : [deliveryTable(message, persistent)]),
+      );
     },
   );
-  const told = h("div", { class: "scroll chosen", "aria-live": "polite" });
-  const delays = delayFigure(persistent);
-  const lanes = lanesFigure(persistent, chosen, [delays]);
+  const details = h("div", { class: "scroll chosen", "aria-live": "polite" });
+  const delays = delayChart(persistent);
+  const lanes = lanesChart(persistent, selector, [delays]);
   return sectionElement(
     "persistent",
     "Persistent multicast",
     ...runVerdict(
       persistent.run,
       story,
-      breachLinks(persistentBreaches(persistent), chosen, lanes),
+      breachLinks(persistentBreaches(persistent), selector, lanes),
     ),
-    h("p", { class: "story" }, summary(persistent)),
+    h("p", { class: "story" }, summarizeDeliveries(persistent)),
     leftBehind(persistent.messagesLeft, "messages"),
-    messages.length === 0 ? null : h("p", {}, chosen.element),
-    told,
+    messages.length === 0 ? null : h("p", {}, selector.element),
+    details,
     lanes.element,
     messages.length === 0 ? null : delays.element,
   );
 };
 
-function summary({ atOnce, later, momentMs, tdMs }: PersistentReport): string {
-  return `${formatCount(atOnce)} ${atOnce === 1 ? "delivery" : "deliveries"} at once (within ${
-    formatSpan(momentMs)
-  } of the message reaching the coordinator), ` +
-    `${formatCount(later)} later. td is ${
-      formatSpan(tdMs)
-    }: a member that was away for longer gets ` +
-    `only what was sent in the last ${formatSpan(tdMs)} before it came back.`;
+function summarizeDeliveries({ atOnce, later, momentMs, tdMs }: PersistentReport): string {
+  return `${formatCount(atOnce)} immediate ${atOnce === 1 ? "delivery" : "deliveries"} (within ` +
+    `${formatSpan(momentMs)} of the message reaching the coordinator), ${formatCount(later)} ` +
+    `later. td is ${formatSpan(tdMs)}: a member that was offline for longer gets only the ` +
+    `messages sent in the last ${formatSpan(tdMs)} before it reconnected.`;
 }
 
-/** When each participant got a message, and its state when the message was sent. */
-function whoGotIt(message: MulticastMessage, report: PersistentReport): HTMLElement {
+/** Lists when each participant delivered a message, and its state when the message was stored. */
+function deliveryTable(message: MulticastMessage, report: PersistentReport): HTMLElement {
   const { members, momentMs } = report;
   const { seq, storedAt, deliveries } = message;
-  const got = Map.groupBy(deliveries, ([member]) => member);
+  const byMember = Map.groupBy(deliveries, ([member]) => member);
   return dataTable(
-    `Who got message ${seq}`,
-    ["participant", `when message ${seq} was stored`, "got it at", "after", "which is"],
+    `Deliveries of message ${seq}`,
+    ["participant", `when message ${seq} was stored`, "delivered at", "after", "timing"],
     members.flatMap((name, member) => {
       const state = stateAt(report, member, storedAt);
-      const times = got.get(member);
+      const times = byMember.get(member);
       if (times === undefined) return [[name, state, "never", "–", "–"]];
-      // More than once, if something is wrong.
+      // A violation can cause several deliveries to one member.
       return times.map(([, at]) => {
         const delayMs = at - storedAt;
-        const which = delayMs <= momentMs ? "at once" : "later";
-        return [name, state, formatAt(at), formatSpan(delayMs), which];
+        const timing = delayMs <= momentMs ? "immediate" : "later";
+        return [name, state, formatAt(at), formatSpan(delayMs), timing];
       });
     }),
   );
 }
 
 function stateAt({ stays }: PersistentReport, member: number, at: number): string {
-  const stay = stays.find((one) => one.member === member && one.from <= at && at < one.to);
-  return stay?.state ?? "not a member";
+  const period = stays.find((each) => each.member === member && each.from <= at && at < each.to);
+  return period?.state ?? "not a member";
 }
 
-function whatItGets({ to, missesUntil }: MemberStay): string {
+function describeCatchUp({ to, missesUntil }: MemberStay): string {
   if (missesUntil === null) return "yes";
   return missesUntil < to ? `from ${formatAt(missesUntil)} on` : "no";
 }
 
-function lanesFigure(report: PersistentReport, chosen: Choice, others: readonly Figure[]) {
+function lanesChart(report: PersistentReport, selector: Choice, others: readonly Figure[]) {
   const { durationMs, members, stays, faults } = report;
   return timeline({
-    title: "Who was online, and when messages arrived",
+    title: "Online periods and deliveries",
     durationMs,
     opensWith: null,
-    items: () => persistentLanes(report, chosen.value, (message) => chosen.choose(message)),
-    steps: () => persistentSteps(report, chosen.value),
+    items: () => persistentLanes(report, selector.value, (message) => selector.choose(message)),
+    steps: () => persistentSteps(report, selector.value),
     names: [COORDINATOR, ...members],
     others,
     description:
-      `The coordinator and ${counted(members.length, "participant")}, one lane each: when it ` +
-      "was online, when messages were stored and delivered, and what went wrong",
+      `The coordinator and ${counted(members.length, "participant")}, one lane each: online ` +
+      "periods, when messages were stored and delivered, and faults",
     legend: legendOf([
       { sign: SIGNS.life, text: "online, according to the coordinator" },
       { sign: SIGNS.offline, text: "offline; will get the messages that it misses" },
       { sign: SIGNS.missed, text: "offline; will never get the messages that it misses" },
-      { sign: SIGNS.tick, text: "message stored: the lower, the lower its sender's lane" },
-      { sign: SIGNS.dot, text: "delivered at once" },
+      { sign: SIGNS.tick, text: "message stored; its height shows the sender's lane" },
+      { sign: SIGNS.dot, text: "delivered immediately" },
       { sign: SIGNS.diamond, text: "delivered later" },
       { sign: SIGNS.pause, text: "paused, or the disk is full" },
       { sign: SIGNS.crash, text: "crashed" },
@@ -136,12 +132,12 @@ function lanesFigure(report: PersistentReport, chosen: Choice, others: readonly 
         dataTable(
           "When participants were members",
           ["participant", "state", "from", "to", "gets messages sent meanwhile"],
-          stays.map((stay) => [
-            members[stay.member]!,
-            stay.state,
-            formatAt(stay.from),
-            formatAt(stay.to),
-            whatItGets(stay),
+          stays.map((period) => [
+            members[period.member]!,
+            period.state,
+            formatAt(period.from),
+            formatAt(period.to),
+            describeCatchUp(period),
           ]),
         ),
         faultTable(faults, members, COORDINATOR),
@@ -149,10 +145,10 @@ function lanesFigure(report: PersistentReport, chosen: Choice, others: readonly 
   });
 }
 
-/** The figure. */
-function delayFigure(report: PersistentReport): Figure {
+/** Plots how long each delivery took. */
+function delayChart(report: PersistentReport): Figure {
   const { momentMs, durationMs } = report;
-  const durations = durationsOf(report);
+  const durations = deliveryDurations(report);
   return durationsFigure({
     title: "How long deliveries took",
     durations,
@@ -167,7 +163,7 @@ function delayFigure(report: PersistentReport): Figure {
       {},
       processLegend(report.members),
       legendOf([
-        { sign: SIGNS.dot, text: `filled: at once, within ${formatSpan(momentMs)}` },
+        { sign: SIGNS.dot, text: `filled: immediate, within ${formatSpan(momentMs)}` },
         { sign: SIGNS.circle, text: "hollow: later" },
       ]),
     ),
@@ -175,7 +171,7 @@ function delayFigure(report: PersistentReport): Figure {
   });
 }
 
-function durationsOf({ members, messages, momentMs }: PersistentReport): Duration[] {
+function deliveryDurations({ members, messages, momentMs }: PersistentReport): Duration[] {
   return messages.flatMap(({ seq, storedAt, deliveries }) =>
     deliveries.map(([member, at]): Duration => {
       const tookMs = at - storedAt;

@@ -1,35 +1,31 @@
-/**
- * Marks violations in the lanes of the processes concerned. No DOM here.
- *
- * @module
- */
+/** Marks violations in the lanes of the processes involved. Doesn't use the DOM. */
 
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
 import type { ShownRun } from "../../simulated_run.ts";
 import type { LaneMark, LaneRule } from "./lane_items.ts";
 import { formatAt } from "../formats.ts";
 
-/** The part of a message or rumor that locates a violation. */
+/** The fields of a message or rumor that are needed to locate a violation. */
 export interface SentMessage {
-  /** The name that violations use for it. */
+  /** Identifies the message in violations. */
   readonly key: string;
   readonly sentAt: Millis;
   readonly arrivals: readonly (readonly [process: ProcessId, at: Millis, ...unknown[]])[];
 }
 
-/** A violation that can be shown in a picture. */
+/** A violation with a position on the timeline. */
 export interface ShownBreach {
   readonly property: string;
   readonly sentence: string;
   readonly isPromised: boolean;
-  /** The index of its message; null if it has none, or if that is missing. */
+  /** The index of its message; null if it has none, or if the report omits that message. */
   readonly message: number | null;
   readonly at: Millis;
-  /** The processes concerned, each with a time. */
+  /** The processes involved, each with a time. */
   readonly places: readonly (readonly [process: ProcessId, at: Millis])[];
 }
 
-/** Finds the violations whose place is known. */
+/** Locates the violations on the timeline, skipping those without a known location. */
 export function shownBreaches(
   { properties }: ShownRun,
   messages: readonly SentMessage[],
@@ -40,8 +36,8 @@ export function shownBreaches(
     const message = messages[index];
     const sentAt = place.at ?? message?.sentAt;
     if (sentAt === undefined) return [];
-    const places = place.processes.map((process) => {
-      // If a process got it repeatedly, the last time counts.
+    const points = place.processes.map((process) => {
+      // If a process received the message more than once, use the last time.
       const arrival = message?.arrivals.findLast(([receiver]) => receiver === process);
       return [process, place.at ?? arrival?.[1] ?? sentAt] as const;
     });
@@ -49,20 +45,20 @@ export function shownBreaches(
       property,
       sentence,
       isPromised,
-      places,
+      places: points,
       message: message === undefined ? null : index,
-      at: places[0]?.[1] ?? sentAt,
+      at: points[0]?.[1] ?? sentAt,
     }];
   });
 }
 
-/** A cross at the top of the lane of each process concerned. */
+/** Returns a cross at the top of the lane of each process involved. */
 export function breachMarks(
   breaches: readonly ShownBreach[],
   laneOf: (process: ProcessId) => number,
 ): LaneMark[] {
-  return breaches.flatMap(({ property, sentence, isPromised, places }) =>
-    places.map(([process, at]): LaneMark => ({
+  return breaches.flatMap(({ property, sentence, isPromised, places: points }) =>
+    points.map(([process, at]): LaneMark => ({
       lane: laneOf(process),
       at,
       place: 0.13,
@@ -74,7 +70,7 @@ export function breachMarks(
   );
 }
 
-/** A line through all lanes for each violation. */
+/** Returns a vertical line through all lanes for each violation. */
 export function breachRules(breaches: readonly ShownBreach[]): LaneRule[] {
   return breaches.map(({ property, isPromised, at }) => ({
     at,

@@ -1,33 +1,28 @@
-/**
- * Items that are drawn in lanes: bars, marks and lines. No DOM here.
- *
- * @module
- */
+/** The items that are drawn in timeline lanes: bars, marks and lines. Doesn't use the DOM. */
 
 import type { TimeSpan } from "./window_frame.ts";
 
-/** Something with a duration. */
+/** An item with a duration. */
 export interface LaneBar {
-  /** Bars of the same kind look the same if they are too short to be told apart. */
+  /** Sub-pixel bars of the same kind are merged. */
   readonly kind: string;
   readonly lane: number;
   readonly from: number;
   readonly to: number;
-  /** The part of the lane's height that it takes, from 0 at the top to 1 at the bottom. */
+  /** The vertical extent in the lane, from 0 at the top to 1 at the bottom. */
   readonly top: number;
   readonly bottom: number;
   readonly fill: string;
   readonly opacity: number;
   readonly stroke: string;
-  /** A label, shown if there is room. */
+  /** Shown if there is room. */
   readonly label: string;
-  /** The colour of the label. */
   readonly ink: string;
   /** The tooltip. */
   readonly tip: string;
 }
 
-/** Something without a duration. */
+/** An item at a single point in time. */
 export interface LaneMark {
   readonly lane: number;
   readonly at: number;
@@ -37,7 +32,7 @@ export interface LaneMark {
   readonly isFilled: boolean;
   readonly color: string;
   readonly tip: string;
-  /** Called when somebody clicks on it. */
+  /** Called on a click. */
   readonly onChoose?: () => void;
 }
 
@@ -57,7 +52,6 @@ export interface LaneRule {
   readonly isAlarm?: boolean;
 }
 
-/** Everything to draw. */
 export interface LaneItems {
   readonly lanes: readonly string[];
   readonly bars: readonly LaneBar[];
@@ -66,17 +60,21 @@ export interface LaneItems {
   readonly rules: readonly LaneRule[];
 }
 
-const PLAIN_BAR = { opacity: 1, stroke: "none", label: "", ink: "var(--fg)" } as const;
+const BAR_DEFAULTS = { opacity: 1, stroke: "none", label: "", ink: "var(--fg)" } as const;
 
 /** Creates a bar with default values. */
 export function bar(
-  parts: Omit<LaneBar, keyof typeof PLAIN_BAR> & Partial<Pick<LaneBar, keyof typeof PLAIN_BAR>>,
+  fields:
+    & Omit<LaneBar, keyof typeof BAR_DEFAULTS>
+    & Partial<Pick<LaneBar, keyof typeof BAR_DEFAULTS>>,
 ): LaneBar {
-  return { ...PLAIN_BAR, ...parts };
+  return { ...BAR_DEFAULTS, ...fields };
 }
 
-/** The bars in the window, clipped to it. Of bars shorter than `pixelMs` that would be drawn over
- * each other, only one is kept for each kind and lane. */
+/**
+ * Returns the bars in the window, clipped to it. Of overlapping bars shorter than `pixelMs`, only
+ * one is kept for each kind and lane.
+ */
 export function visibleBars(
   bars: readonly LaneBar[],
   { from, to }: TimeSpan,
@@ -84,14 +82,14 @@ export function visibleBars(
 ): LaneBar[] {
   const drawnTo = new Map<string, number>();
   const visible: LaneBar[] = [];
-  for (const one of bars) {
-    if (one.to < from || one.from > to) continue;
-    const key = `${one.kind} ${one.lane} ${one.top}`;
-    if (one.to - one.from < pixelMs && one.to < (drawnTo.get(key) ?? -Infinity)) continue;
+  for (const item of bars) {
+    if (item.to < from || item.from > to) continue;
+    const key = `${item.kind} ${item.lane} ${item.top}`;
+    if (item.to - item.from < pixelMs && item.to < (drawnTo.get(key) ?? -Infinity)) continue;
     const shown = {
-      ...one,
-      from: Math.max(one.from, from),
-      to: Math.min(Math.max(one.to, one.from + pixelMs / 2), to),
+      ...item,
+      from: Math.max(item.from, from),
+      to: Math.min(Math.max(item.to, item.from + pixelMs / 2), to),
     };
     drawnTo.set(key, shown.from + pixelMs);
     visible.push(shown);
@@ -99,7 +97,7 @@ export function visibleBars(
   return visible;
 }
 
-/** Assigns overlapping spans to rows, each to the first free one; at most `max` rows. */
+/** Assigns each span to the first free row, using at most `max` rows. */
 export function rowsOf(
   spans: readonly { readonly from: number; readonly to: number }[],
   max: number,
@@ -120,37 +118,43 @@ export interface DrawnPlace {
   readonly look: string;
 }
 
-/** Identical signs closer than this, in pixels, can't be told apart. */
+/** Identical marks closer than this are indistinguishable. */
 const CELL_PX = 2;
 
-/** Keeps only the first of identical items in the same place. */
-export function thinOut<T>(items: readonly T[], placeOf: (item: T) => DrawnPlace): T[] {
+/** Keeps only the first of identical items that would be drawn on top of each other. */
+export function thinOut<T>(items: readonly T[], locate: (item: T) => DrawnPlace): T[] {
   const taken = new Set<string>();
   return items.filter((item) => {
-    const { x, y, look } = placeOf(item);
-    const cell = `${Math.floor(x / CELL_PX)} ${Math.floor(y / CELL_PX)} ${look}`;
+    const { x, y, look: styleKey } = locate(item);
+    const cell = `${Math.floor(x / CELL_PX)} ${Math.floor(y / CELL_PX)} ${styleKey}`;
     if (taken.has(cell)) return false;
     taken.add(cell);
     return true;
   });
 }
 
-/** The domain of the values, at least one power of ten; 1 to 10 without values. */
+/**
+ * Returns a domain for a logarithmic scale that spans at least a factor of ten; 1 to 10 without
+ * values.
+ */
 export function logDomain(values: readonly number[]): [number, number] {
-let least = Infinity;
-let most = 0;
+  let min = Infinity;
+  let max = 0;
   for (const value of values) {
-    least = Math.min(least, value);
-    most = Math.max(most, value);
+    min = Math.min(min, value);
+    max = Math.max(max, value);
   }
-  return least === Infinity ? [1, 10] : [least, Math.max(most, 10 * least)];
+  return min === Infinity ? [1, 10] : [min, Math.max(max, 10 * min)];
 }
 
-/** The position of a value on a scale of a height in pixels, relative to any fixed point. */
+/**
+ * Returns the position of a value on a logarithmic scale of `height` pixels, from an arbitrary
+ * origin.
+ */
 export function logPlace(
   value: number,
-  [least, most]: readonly [number, number],
+  [min, max]: readonly [number, number],
   height: number,
 ): number {
-  return Math.log10(Math.max(value, least)) * height / Math.log10(most / least);
+  return Math.log10(Math.max(value, min)) * height / Math.log10(max / min);
 }

@@ -1,8 +1,4 @@
-/**
- * Faults and violations as steps. No DOM here.
- *
- * @module
- */
+/** Converts faults and violations to steps. Doesn't use the DOM. */
 
 import type { FaultSpan, TracedFault } from "../../../core/history/network_trace.ts";
 import type { SimulatedWorld } from "../../simulated_run.ts";
@@ -10,18 +6,19 @@ import type { ShownBreach } from "../lanes/breaches.ts";
 import { describeLinks } from "../lanes/fault_bars.ts";
 import { inOrder, type Step } from "./step.ts";
 
-/** A fault of any kind. */
 type Fault = FaultSpan | TracedFault;
 
-/** What is said when a fault begins and when it ends; null for nothing. The name of the process
- * comes first; those of links come last. */
-const WORDS: Readonly<
-  Record<Fault["kind"], readonly [began: string | null, ended: string | null]>
+/**
+ * The text for the start and the end of each kind of fault; null for no step. A process name is put
+ * before the text, and link names after it.
+ */
+const FAULT_TEXTS: Readonly<
+  Record<Fault["kind"], readonly [started: string | null, ended: string | null]>
 > = {
   late: [null, "started"],
-  crash: ["crashed", "started again"],
-  leave: ["left", "came back"],
-  pause: ["was paused", "went on after a pause"],
+  crash: ["crashed", "restarted"],
+  leave: ["left", "rejoined"],
+  pause: ["was paused", "resumed"],
   slow: ["became slow", "was no longer slow"],
   cut: ["links cut", "links work again"],
   partition: ["links cut", "links work again"],
@@ -32,72 +29,75 @@ const WORDS: Readonly<
   deletion: ["had messages deleted from its store", null],
 };
 
-/** The steps of faults. At the same time, what a fault made impossible follows its end, and what was
- * still possible comes before its beginning. */
+/**
+ * The steps of faults. Starts and ends are separate, because among steps with equal times the ends
+ * must sort before the protocol's steps, and the starts after them.
+ */
 export interface FaultSteps {
   readonly began: readonly Step[];
   readonly ended: readonly Step[];
 }
 
 /**
- * The beginning and the end of each fault.
+ * Returns the steps for the start and the end of each fault.
  *
- * @param nameOf Names the process or the links concerned.
- * @param numberOf The number of the process concerned, among those that steps name.
+ * @param nameOf Names the affected process or links.
+ * @param numberOf Converts a fault's process to the number that steps use.
  */
 export function faultSteps<F extends Fault>(
   faults: readonly F[],
   nameOf: (fault: F) => string,
   numberOf: (process: number | null) => number = Number,
 ): FaultSteps {
-  const step = (fault: F, at: number | null, words: string | null): Step[] => {
+  const step = (fault: F, at: number | null, text: string | null): Step[] => {
     const { links, process } = fault;
-    if (at === null || words === null) return [];
+    if (at === null || text === null) return [];
     const ends = new Set(links.flatMap(({ from, to }) => [numberOf(from), numberOf(to)]));
     const name = nameOf(fault);
     return links.length > 0
-      ? [{ at, processes: [...ends], kind: "fault", words: `${words}: ${name}` }]
-      : [{ at, processes: [numberOf(process)], kind: "fault", words: `${name} ${words}` }];
+      ? [{ at, processes: [...ends], kind: "fault", words: `${text}: ${name}` }]
+      : [{ at, processes: [numberOf(process)], kind: "fault", words: `${name} ${text}` }];
   };
   return {
-    began: faults.flatMap((fault) => step(fault, fault.at, WORDS[fault.kind][0])),
-    ended: faults.flatMap((fault) => step(fault, fault.end, WORDS[fault.kind][1])),
+    began: faults.flatMap((fault) => step(fault, fault.at, FAULT_TEXTS[fault.kind][0])),
+    ended: faults.flatMap((fault) => step(fault, fault.end, FAULT_TEXTS[fault.kind][1])),
   };
 }
 
 /**
- * The steps of a simulated world, in order: what its processes did, its faults, and its violations.
+ * Merges the protocol steps, faults and violations of a simulated run in time order.
  *
- * @param own What its processes did.
- * @param breaches Where the picture shows the violations.
- * @param names The processes, by the numbers that steps use.
- * @param numberOf The number of the process concerned by a fault or a violation.
+ * @param violations The violations that have a position on the timeline.
+ * @param names The process names, indexed by the numbers that steps use.
+ * @param numberOf Converts the process of a fault or violation to the number that steps use.
  */
 export function worldSteps(
   { run, durationMs, healedAt, faults }: SimulatedWorld,
-  own: readonly Step[],
+  protocolSteps: readonly Step[],
   breaches: readonly ShownBreach[],
   names: readonly string[],
   numberOf: (process: number | null) => number = Number,
 ): Step[] {
   const nameOf = ({ links, process }: FaultSpan) =>
     links.length > 0 ? describeLinks(links, names) : names[numberOf(process)]!;
-  const { began, ended } = faultSteps(faults, nameOf, numberOf);
+  const { began: started, ended } = faultSteps(faults, nameOf, numberOf);
   const healed: Step = { at: healedAt, processes: [], kind: "fault", words: "the faults ended" };
-  const broken = run.properties.flatMap(({ property, sentence, isPromised }): Step[] => {
+  const violationSteps = run.properties.flatMap(({ property, sentence, isPromised }): Step[] => {
     if (sentence === null) return [];
-    const shown = breaches.find((breach) => breach.property === property);
+    const located = breaches.find((breach) => breach.property === property);
     return [{
-      // Those without a place come at the end.
-      at: shown?.at ?? durationMs,
-      processes: shown?.places.map(([process]) => numberOf(process)) ?? [],
+      // Violations without a location come last.
+      at: located?.at ?? durationMs,
+      processes: located?.places.map(([process]) => numberOf(process)) ?? [],
       ...violationWords(property, sentence, isPromised),
     }];
   });
-  return inOrder([...ended, healed, ...own, ...began, ...broken]);
+  return inOrder([...ended, healed, ...protocolSteps, ...started, ...violationSteps]);
 }
 
-/** What a step says of a violation. One that breaks no promise is as bad as a fault. */
+/**
+ * Returns the kind and text of a violation's step. An unpromised property ranks only as a fault.
+ */
 export function violationWords(
   property: string,
   sentence: string,

@@ -1,8 +1,6 @@
 /**
- * A run of ordered multicast, step by step: its events, what the network did to copies of messages,
- * and faults. No DOM here.
- *
- * @module
+ * Lists the steps of an ordered multicast run: its events, the fates of message copies, and faults.
+ * Doesn't use the DOM.
  */
 
 import { MULTICAST, RECEIVE } from "../../event_columns.ts";
@@ -21,15 +19,15 @@ import { eventOfVerdict } from "../violation_events.ts";
 import { faultSteps, violationWords } from "./fault_steps.ts";
 import { inOrder, type Step } from "./step.ts";
 
-/** A step, with what the diagram has of it. */
+/** A step, with the parts of the diagram that it refers to. */
 export interface OrderStep extends Step {
-  /** An arrival with the delivery that follows at once is one step. */
+  /** An arrival and its immediate delivery form one step. */
   readonly events: readonly number[];
   /** A copy of a message that caused no event; null for other steps. */
   readonly flight: FlightLine | null;
 }
 
-/** The position of a step on an axis. */
+/** Returns the position of a step on an axis. */
 export function placeOfStep({ at, events, flight }: OrderStep, axis: Axis): number {
   const event = events.at(-1);
   if (event !== undefined) return axis.places[event]!;
@@ -43,14 +41,14 @@ export interface ShownPart {
   readonly layout: Pick<LaneLayout, "shown">;
 }
 
-/** All steps, in order. */
+/** Returns the steps in time order. */
 export function orderSteps({ scene, isShown, layout }: ShownPart): OrderStep[] {
   const { report, flights, healedAt, names } = scene;
   const startAt = report.log?.startAt ?? 0;
-  const isIn = ({ message, flight }: FlightLine) =>
+  const isVisible = ({ message, flight }: FlightLine) =>
     isShown[message] === 1 && layout.shown.includes(flight.from) &&
     layout.shown.includes(flight.to);
-  const ofDiagram = (steps: readonly Step[]) =>
+  const toOrderSteps = (steps: readonly Step[]) =>
     steps.map((step) => ({ ...step, at: step.at - startAt, events: [], flight: null }));
   const { began, ended } = faultSteps(
     report.trace?.faults ?? [],
@@ -60,33 +58,38 @@ export function orderSteps({ scene, isShown, layout }: ShownPart): OrderStep[] {
     ? []
     : [{ at: healedAt + startAt, processes: [], kind: "fault", words: "the network healed" }];
   return inOrder([
-    ...ofDiagram([...ended, ...healed]),
-    ...withViews(eventSteps(scene), scene),
-    ...flights.filter(isIn).flatMap((line) => flightSteps(line, scene)),
-    ...ofDiagram(began),
-    ...placelessViolations(scene).map((step) => ({ ...step, events: [], flight: null })),
+    ...toOrderSteps([...ended, ...healed]),
+    ...insertViewSteps(eventSteps(scene), scene),
+    ...flights.filter(isVisible).flatMap((line) => flightSteps(line, scene)),
+    ...toOrderSteps(began),
+    ...unlocatedViolations(scene).map((step) => ({ ...step, events: [], flight: null })),
   ]);
 }
 
-/** Violations that no event shows, such as a process that never finished. They come at the end. */
-function placelessViolations({ index, report }: Scene): Step[] {
+/**
+ * Returns the violations that have no event, such as a process that never finished. They come last.
+ */
+function unlocatedViolations({ index, report }: Scene): Step[] {
   const at = index.columns.at.reduce((latest, each) => each > latest ? each : latest, 0);
   return report.verdicts
     .filter((verdict) => verdict.outcome === "violated" && eventOfVerdict(index, verdict) === NONE)
-    .map((verdict) => ({ at, processes: [], ...wordsOf(verdict) }));
+    .map((verdict) => ({ at, processes: [], ...describeVerdict(verdict) }));
 }
 
-function wordsOf(verdict: ReportedVerdict): Pick<Step, "kind" | "words"> {
+function describeVerdict(verdict: ReportedVerdict): Pick<Step, "kind" | "words"> {
   return violationWords(verdict.property, verdict.sentence ?? "", isDemanded(verdict));
 }
 
-/** Puts the beginnings of views between the last event before them and the first one after them. */
-function withViews(steps: readonly OrderStep[], { group, names, report }: Scene): OrderStep[] {
+/** Inserts each view installation between the events that precede and follow it. */
+function insertViewSteps(
+  steps: readonly OrderStep[],
+  { group, names, report }: Scene,
+): OrderStep[] {
   if (group === null) return [...steps];
-  let waiting = viewSteps(group.views, names, report.views ?? []);
+  let pending = viewSteps(group.views, names, report.views ?? []);
   const all: OrderStep[] = [];
   let latest = 0;
-  const begin = (step: ViewStep) => {
+  const addViewStep = (step: ViewStep) => {
     latest = Math.max(latest, step.at);
     all.push({ ...step, at: latest, events: [], flight: null });
   };
@@ -94,73 +97,75 @@ function withViews(steps: readonly OrderStep[], { group, names, report }: Scene)
     const event = step.events[0]!;
     const isDue = ({ at, after, before }: ViewStep) =>
       after < event && (before <= event || at < step.at);
-    if (waiting.some(isDue)) {
-      waiting.filter(isDue).forEach(begin);
-      waiting = waiting.filter((each) => !isDue(each));
+    if (pending.some(isDue)) {
+      pending.filter(isDue).forEach(addViewStep);
+      pending = pending.filter((each) => !isDue(each));
     }
     latest = Math.max(latest, step.at);
     all.push({ ...step, at: latest });
   }
-  waiting.forEach(begin);
+  pending.forEach(addViewStep);
   return all;
 }
 
-/** The events, each followed by the violations that it shows. */
+/** Returns a step for each event, followed by steps for the violations at that event. */
 function eventSteps(scene: Scene): OrderStep[] {
   const { index, shown, report } = scene;
   const { at, process } = index.columns;
-  const broken = Map.groupBy(
+  const violationsByEvent = Map.groupBy(
     report.verdicts.filter(({ outcome }) => outcome === "violated"),
     (verdict) => eventOfVerdict(index, verdict),
   );
-  // Clocks may differ, or say nothing; the order of the events is known all the same.
+  // Clocks may disagree or be missing, but the event order is known, so times are made monotonic.
   let latest = 0;
   return [...shown].flatMap((event) => {
     if (at[event]! > latest) latest = at[event]!;
     const moment = { at: latest, processes: [process[event]!], flight: null };
-    const violations = (broken.get(event) ?? []).map((verdict): OrderStep => ({
+    const violations = (violationsByEvent.get(event) ?? []).map((verdict): OrderStep => ({
       ...moment,
       events: [event],
-      ...wordsOf(verdict),
+      ...describeVerdict(verdict),
     }));
     const arrival = index.arrivalOf[event]!;
-    // Told with its arrival.
-    if (isAtOnce(scene, event)) {
+    // An immediate delivery is part of its arrival's step.
+    if (isImmediateDelivery(scene, event)) {
       return violations.map((step) => ({ ...step, events: [arrival, event] }));
     }
     const delivery = index.deliveryOf[event]!;
-    const isDelivered = delivery !== NONE && isAtOnce(scene, delivery);
+    const isDelivered = delivery !== NONE && isImmediateDelivery(scene, delivery);
     const step: OrderStep = {
       ...moment,
       events: isDelivered ? [event, delivery] : [event],
       kind: index.columns.kind[event] === RECEIVE && !isDelivered ? "routine" : "usual",
-      words: eventWords(scene, event, isDelivered),
+      words: eventText(scene, event, isDelivered),
     };
     return [step, ...violations];
   });
 }
 
 /** Whether an event is a delivery right after the arrival of its message. */
-function isAtOnce({ index }: Scene, event: number): boolean {
+function isImmediateDelivery({ index }: Scene, event: number): boolean {
   const arrival = index.arrivalOf[event]!;
   return arrival !== NONE && !index.isHeldBack(event);
 }
 
-function eventWords(scene: Scene, event: number, isDelivered: boolean): string {
+function eventText(scene: Scene, event: number, isDelivered: boolean): string {
   const { index } = scene;
   const { kind, at } = index.columns;
-  const head = headOf(scene, event);
-  if (kind[event] === MULTICAST) return isDelivered ? `${head}, and delivered it to itself` : head;
+  const headline = headOf(scene, event);
+  if (kind[event] === MULTICAST) {
+    return isDelivered ? `${headline}, and delivered it to itself` : headline;
+  }
   if (kind[event] === RECEIVE) {
-    return `${head}, and ${isDelivered ? "delivered it" : "held it back"}`;
+    return `${headline}, and ${isDelivered ? "delivered it" : "held it back"}`;
   }
   const arrival = index.arrivalOf[event]!;
-  if (arrival === NONE) return head;
+  if (arrival === NONE) return headline;
   const heldMs = at[event]! - at[arrival]!;
-  return `${head}, held back ${heldMs > 0 ? `for ${milliseconds(heldMs)}` : "until then"}`;
+  return `${headline}, held back ${heldMs > 0 ? `for ${milliseconds(heldMs)}` : "until then"}`;
 }
 
-/** What became of a copy that didn't arrive. */
+/** The text for each way in which a copy can fail to arrive. */
 const FATES: Readonly<Partial<Record<FlightSign, string>>> = {
   lost: "it was lost",
   cut: "it was cut by a partition",
@@ -169,58 +174,60 @@ const FATES: Readonly<Partial<Record<FlightSign, string>>> = {
   underway: "it was still in transit at the end",
 };
 
-/** A copy that was sent again, never arrived, or changed nothing when it did. */
+/** Returns the steps of a copy that was retransmitted, never arrived, or was ignored. */
 function flightSteps(line: FlightLine, { index, names }: Scene): OrderStep[] {
   const { flight, message, sign, sentAt, dueAt, isIgnored } = line;
   const { from, to, isRetransmission } = flight;
   const name = index.nameOf(message);
   const fate = FATES[sign];
-  const step = (at: number, kind: Step["kind"], words: string): OrderStep[] => [
-    { at, processes: [from, to], kind, words, events: [], flight: line },
+  const step = (at: number, kind: Step["kind"], text: string): OrderStep[] => [
+    { at, processes: [from, to], kind, words: text, events: [], flight: line },
   ];
   const sent = `${names[from]} sent ${name} to ${names[to]}${isRetransmission ? " again" : ""}`;
   return [
     ...(fate === undefined ? [] : step(sentAt, "fault", `${sent}: ${fate}`)),
     ...(fate === undefined && isRetransmission ? step(sentAt, "routine", sent) : []),
     ...(isIgnored
-      ? step(dueAt, "routine", `${names[to]} received ${name} once more, and ignored it`)
+      ? step(dueAt, "routine", `${names[to]} received ${name} again, and ignored it`)
       : []),
   ];
 }
 
 /** A step that comes between two events of a process. */
 interface ViewStep extends Step {
-  /** -1 if no event comes before it. */
+  /** -1 if no event precedes the step. */
   readonly after: number;
   /** Infinity if no event follows. */
   readonly before: number;
 }
 
-/** Each view but the first: who is in it as soon as one member begins it, and what it meant to each
- * of them. */
+/**
+ * Returns the steps for each view except the first: one for the membership when the first member
+ * installs the view, and one for each installation.
+ */
 function viewSteps(
   linked: readonly LinkedView[],
   names: readonly string[],
   views: readonly ReportedView[],
 ): ViewStep[] {
   return linked.slice(1).flatMap(({ view, starts }) => {
-    const began = starts.map((start): ViewStep => ({
+    const installs = starts.map((start): ViewStep => ({
       at: start.at,
       after: start.before,
       before: start.after === NONE ? Infinity : start.after,
       processes: [start.process],
       kind: "routine",
       words: describeStart(start, view, views, names),
-    })).sort((one, other) => one.at - other.at);
-    const [first] = began;
+    })).sort((a, b) => a.at - b.at);
+    const [first] = installs;
     if (first === undefined) return [];
     const isFault = view.left.some(({ why }) => why !== "left");
-    const whole: ViewStep = {
+    const viewStep: ViewStep = {
       ...first,
       processes: [],
       kind: isFault ? "fault" : "usual",
       words: describeView(view, views, names),
     };
-    return [whole, ...began];
+    return [viewStep, ...installs];
   });
 }

@@ -1,130 +1,128 @@
-/**
- * What happened in a run, step by step, and a walk through it. No DOM here.
- *
- * @module
- */
+/** The steps of a run, and a cursor over them. Doesn't use the DOM. */
 
-/** How much a step matters: what happens all the time, what users see, what went wrong on the way,
- * and a broken promise. */
+/**
+ * The kinds of step, by increasing importance: protocol chatter, events that users see, faults, and
+ * violations of promised properties.
+ */
 export const STEP_KINDS = ["routine", "usual", "fault", "violation"] as const;
 
-/** One of them. */
 export type StepKind = typeof STEP_KINDS[number];
 
-/** Something that happened. */
+/** One entry in the stepper's list. */
 export interface Step {
-  /** In milliseconds since the beginning of the run. */
+  /** In milliseconds since the start of the run. */
   readonly at: number;
-  /** Whom it concerns, first the one to which it happened; empty if it is about all. */
+  /** The processes involved, with the subject first; empty if the step concerns all processes. */
   readonly processes: readonly number[];
   readonly kind: StepKind;
   /** One sentence without a full stop. */
   readonly words: string;
 }
 
-/** Sorts steps by time. Those of the same time keep their order. */
+/** Sorts steps by time. The sort is stable. */
 export function inOrder<S extends Step>(steps: readonly S[]): S[] {
-  return steps.toSorted((one, other) => one.at - other.at);
+  return steps.toSorted((a, b) => a.at - b.at);
 }
 
-/** How many steps before a violation a walk begins. */
-const LEAD = 6;
+/** How many steps before a violation the cursor starts. */
+const LEAD_IN_STEPS = 6;
 
-/** What a walk passes over. */
 export interface StepFilter {
-  /** Only steps that concern this process, or all; null for everybody's. */
+  /** Keeps only steps that involve this process or all processes; null keeps every step. */
   readonly process: number | null;
-  /** The least that a step has to matter. */
+  /** The least important kind to keep. */
   readonly from: StepKind;
 }
 
-/** Passes over nothing. */
 export const NO_FILTER: StepFilter = { process: null, from: "routine" };
 
-/** A walk through a run. Its place is a position among the steps that the filter lets through. */
+/** A cursor over the steps that pass a filter. */
 export class StepWalk<S extends Step> {
   readonly #all: readonly S[];
-  #some: readonly S[];
-  #place = 0;
+  #filtered: readonly S[];
+  #index = 0;
 
   /**
-   * @param steps In order.
-   * @param leadsTo The walk begins shortly before the first such step.
+   * @param steps In time order.
+   * @param isTarget The cursor starts shortly before the first step that matches.
    */
   constructor(
     steps: readonly S[],
     filter: StepFilter = NO_FILTER,
-    leadsTo: (step: S) => boolean = isViolation,
+    isTarget: (step: S) => boolean = isViolation,
   ) {
     this.#all = steps;
-    this.#some = some(steps, filter);
-    this.go(this.#some.findIndex(leadsTo) - LEAD);
+    this.#filtered = filtered(steps, filter);
+    this.go(this.#filtered.findIndex(isTarget) - LEAD_IN_STEPS);
   }
 
-  /** The number of steps. */
   get length(): number {
-    return this.#some.length;
+    return this.#filtered.length;
   }
 
-  /** The place, from 0. */
+  /** The index of the current step. */
   get place(): number {
-    return this.#place;
+    return this.#index;
   }
 
-  /** The present step; null if there are none. */
+  /** The current step; null if there are no steps. */
   get present(): S | null {
-    return this.#some[this.#place] ?? null;
+    return this.#filtered[this.#index] ?? null;
   }
 
-  /** Whether a promise was broken. */
   get hasViolation(): boolean {
-    return this.#some.some(isViolation);
+    return this.#filtered.some(isViolation);
   }
 
-  /** Goes to a place, or to the nearest end. */
-  go(place: number): void {
-    this.#place = Math.max(0, Math.min(place, this.length - 1));
+  /** Moves to an index, clamped to the valid range. */
+  go(index: number): void {
+    this.#index = Math.max(0, Math.min(index, this.length - 1));
   }
 
-  /** Goes to the next violation, and from the last one to the first. */
+  /** Moves to the next violation, wrapping around. */
   goToViolation(): void {
-    const next = this.#some.findIndex((step, place) => place > this.#place && isViolation(step));
-    const place = next >= 0 ? next : this.#some.findIndex(isViolation);
-    if (place >= 0) this.#place = place;
+    const next = this.#filtered.findIndex((step, index) =>
+      index > this.#index && isViolation(step)
+    );
+    const index = next >= 0 ? next : this.#filtered.findIndex(isViolation);
+    if (index >= 0) this.#index = index;
   }
 
-  /** Goes to the last step that has happened at this time, or to the first of all. */
+  /** Moves to the last step at or before a time, or else to the first step. */
   goToTime(at: number): void {
-    this.go(this.#some.findLastIndex((step) => step.at <= at));
+    this.go(this.#filtered.findLastIndex((step) => step.at <= at));
   }
 
-  /** Goes to the first step that fits, if any does. */
-  goTo(fits: (step: S) => boolean): void {
-    const place = this.#some.findIndex(fits);
-    if (place >= 0) this.#place = place;
+  /** Moves to the first matching step, if there is one. */
+  goTo(matches: (step: S) => boolean): void {
+    const index = this.#filtered.findIndex(matches);
+    if (index >= 0) this.#index = index;
   }
 
-  /** Passes over other steps from now on, and stays where it is in time. */
+  /** Changes the filter, keeping the cursor at the same time. */
   filter(filter: StepFilter): void {
-    const { present } = this;
-    this.#some = some(this.#all, filter);
-    if (present === null) return this.go(0);
-    const same = this.#some.indexOf(present);
-    if (same >= 0) this.#place = same;
-    else this.goToTime(present.at);
+    const { present: current } = this;
+    this.#filtered = filtered(this.#all, filter);
+    if (current === null) return this.go(0);
+    const same = this.#filtered.indexOf(current);
+    if (same >= 0) this.#index = same;
+    else this.goToTime(current.at);
   }
 
-  /** The steps from one place up to another, as far as there are any. */
+  /** Returns the steps in a range of indexes, clamped to the valid range. */
   slice(from: number, to: number): readonly S[] {
-    return this.#some.slice(Math.max(0, from), Math.max(0, to));
+    return this.#filtered.slice(Math.max(0, from), Math.max(0, to));
   }
 }
 
-function some<S extends Step>(steps: readonly S[], { process, from }: StepFilter): readonly S[] {
-  const least = STEP_KINDS.indexOf(from);
-  if (process === null && least === 0) return steps;
+function filtered<S extends Step>(
+  steps: readonly S[],
+  { process, from }: StepFilter,
+): readonly S[] {
+  const minRank = STEP_KINDS.indexOf(from);
+  if (process === null && minRank === 0) return steps;
   return steps.filter(({ processes, kind }) =>
-    STEP_KINDS.indexOf(kind) >= least &&
+    STEP_KINDS.indexOf(kind) >= minRank &&
     (process === null || processes.length === 0 || processes.includes(process))
   );
 }

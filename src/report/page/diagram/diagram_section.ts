@@ -14,29 +14,35 @@ export const diagramSection: Section = ({ orders, selection }: PageContext) => {
   if (!orders.some(hasEvents)) return null;
   const names = orderNames(orders.map(({ report }) => report));
   const title = h("h3", { class: "diagram-title" });
-  const without = h("p");
+  const emptyNote = h("p");
   const diagram = new SpaceTimeDiagram((event) => selection.select({ event }));
-  const section = sectionElement("diagram", "Space-time diagram", title, without, diagram.element);
+  const section = sectionElement(
+    "diagram",
+    "Space-time diagram",
+    title,
+    emptyNote,
+    diagram.element,
+  );
   let shown = -1;
-  const look = () => {
+  const update = () => {
     const { order, event, reveal } = selection.current;
     const loaded = orders[order];
     if (loaded === undefined) return;
     if (order !== shown) {
       shown = order;
       title.textContent = names[order] ?? "";
-      without.textContent = loaded.events === null
+      emptyNote.textContent = loaded.events === null
         ? "There are no logs of this run, so there is no diagram."
         : "This run has no events.";
-      without.hidden = hasEvents(loaded);
+      emptyNote.hidden = hasEvents(loaded);
       diagram.element.hidden = !hasEvents(loaded);
       diagram.show(loaded);
     }
     if (reveal) section.scrollIntoView({ block: "start" });
     diagram.select(event, reveal);
   };
-  selection.onChange(look);
-  look();
+  selection.onChange(update);
+  update();
   return section;
 };
 

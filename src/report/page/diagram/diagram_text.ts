@@ -1,7 +1,6 @@
 /**
- * Describes the diagram and its selection.
- *
- * @module
+ * Text that accompanies the diagram: the selection's details, the screen reader label and the list
+ * of faults.
  */
 
 import { isDemanded } from "../../judged_properties.ts";
@@ -19,22 +18,22 @@ import type { Scene } from "../../model/scene.ts";
 import { h } from "../elements.ts";
 import { KEY_HELP } from "./keyboard.ts";
 
-const INVITATION =
+const CLICK_HINT =
   "Click an event to see what could have caused it, and what it could have caused.";
 
 /** Describes the selected event or, if there is none, the violation at which the diagram opened. */
 export function detailsOf(scene: Scene, cones: CausalCones | null): string {
-  if (cones === null) return [...describeOpening(scene), INVITATION].join(" ");
-  const broken = new Set(
+  if (cones === null) return [...describeOpening(scene), CLICK_HINT].join(" ");
+  const violations = new Set(
     scene.violations.filter(({ event }) => event === cones.event)
       .map(({ verdict: { property, sentence } }) => ` Violates ${property}: ${sentence}.`),
   );
   return `${describeEvent(scene, cones.event)}. ${describeCones(scene, cones)}.${
-    [...broken].join("")
+    [...violations].join("")
   }`;
 }
 
-/** The label of the diagram for screen readers. */
+/** Returns the diagram's label for screen readers. */
 export function labelOf({ index, report, names, extent }: Scene, shown: readonly number[]): string {
   const { kind } = index.columns;
   const count = (wanted: number) =>
@@ -49,12 +48,14 @@ function describeOpening({ opening }: Scene): string[] {
   if (opening === null) return [];
   const { verdict } = opening;
   const { property, isPromised, sentence } = verdict;
-  const promise = !isDemanded(verdict) ? "not promised" : isPromised ? "promised" : "checked";
-  return [`The diagram opens where ${property} was violated (${promise}): ${sentence ?? ""}.`];
+  const status = !isDemanded(verdict) ? "not promised" : isPromised ? "promised" : "checked";
+  return [`The diagram opens where ${property} was violated (${status}): ${sentence ?? ""}.`];
 }
 
-/** Creates the list if there were faults. `goTo` moves the diagram to a time, in milliseconds since
- * the run's first event. */
+/**
+ * Creates the list of faults, if there were any. `goTo` moves the diagram to a time, in
+ * milliseconds since the run's first event.
+ */
 export function faultList({ faults, healedAt }: Scene, goTo: (ms: number) => void): HTMLElement[] {
   if (faults.length === 0) return [];
   const items = [
@@ -63,15 +64,15 @@ export function faultList({ faults, healedAt }: Scene, goTo: (ms: number) => voi
       ? []
       : [{ words: `The network healed at ${milliseconds(healedAt)}`, at: healedAt }]),
   ].sort((a, b) => a.at - b.at);
-  const item = ({ words, at }: { words: string; at: number }) =>
-    h("li", {}, h("button", { type: "button", class: "link", onclick: () => goTo(at) }, words));
+  const item = ({ words: text, at }: { words: string; at: number }) =>
+    h("li", {}, h("button", { type: "button", class: "link", onclick: () => goTo(at) }, text));
   return [h(
     "details",
     { class: "diagram-faults" },
     h(
       "summary",
       {},
-      `What went wrong: ${faults.length === 1 ? "1 fault" : `${faults.length} faults`}`,
+      `Faults (${faults.length})`,
     ),
     h("ol", {}, ...items.map(item)),
   )];

@@ -7,7 +7,6 @@
 import { MessageFilter } from "../../model/message_filter.ts";
 import { h } from "../elements.ts";
 
-/** The current filter. */
 export interface Filter {
   readonly hidden: ReadonlySet<number>;
   readonly messages: MessageFilter;
@@ -18,21 +17,20 @@ export const NO_FILTER: Filter = { hidden: new Set(), messages: MessageFilter.AL
 
 /** The processes and messages to choose from. */
 export interface OfferedRun {
-  /** The names of the processes on the page, and in the data. */
+  /** The display names of the processes, and their names in the data. */
   readonly labels: readonly string[];
   readonly names: readonly string[];
   /** Whether any message in a range exists. */
   hasMessages(sender: number, first: number, last: number): boolean;
 }
 
-/** The form. */
 export class FilterForm {
   readonly element: HTMLElement;
   readonly #processes = h("div", { class: "diagram-processes" });
   readonly #messages: HTMLInputElement;
-  readonly #complaint = h("span", { class: "alarm", role: "alert", id: "diagram-complaint" });
+  readonly #error = h("span", { class: "alarm", role: "alert", id: "diagram-complaint" });
   readonly #onChange: (filter: Filter) => void;
-  #offered: OfferedRun = { labels: [], names: [], hasMessages: () => true };
+  #choices: OfferedRun = { labels: [], names: [], hasMessages: () => true };
   #filter = NO_FILTER;
 
   constructor(onChange: (filter: Filter) => void) {
@@ -65,29 +63,28 @@ export class FilterForm {
             "2:17 is message 17 of process 2, 2:10-20 a range, 2 all of them; separate several with commas",
           ),
           " ",
-          this.#complaint,
+          this.#error,
         ),
       ),
     );
   }
 
-  /** Resets the form for a run, or keeps a filter. */
+  /** Sets up the form for a run, optionally keeping a filter. */
   offer(run: OfferedRun, filter = NO_FILTER): void {
-    this.#offered = run;
+    this.#choices = run;
     this.set(filter);
   }
 
-  /** Changes the filter without telling the listener. */
+  /** Changes the filter without notifying the listener. */
   set(filter: Filter): void {
     this.#filter = filter;
     this.#messages.value = filter.messages.text;
-    this.#complain(null);
+    this.#showError(null);
     this.#processes.replaceChildren(
-      ...this.#offered.labels.map((label, p) => this.#checkbox(label, p)),
+      ...this.#choices.labels.map((label, p) => this.#checkbox(label, p)),
     );
   }
 
-  /** The current filter. */
   get filter(): Filter {
     return this.#filter;
   }
@@ -107,7 +104,7 @@ export class FilterForm {
   }
 
   #buttons(): HTMLElement {
-    const all = () => this.#offered.labels.map((_, process) => process);
+    const all = () => this.#choices.labels.map((_, process) => process);
     return h(
       "span",
       {},
@@ -127,19 +124,19 @@ export class FilterForm {
 
   #readMessages(): void {
     try {
-      const { names, hasMessages } = this.#offered;
+      const { names, hasMessages } = this.#choices;
       const messages = MessageFilter.parse(this.#messages.value, names, hasMessages);
       this.#filter = { ...this.#filter, messages };
-      this.#complain(null);
+      this.#showError(null);
       this.#onChange(this.#filter);
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
-      this.#complain(error.message);
+      this.#showError(error.message);
     }
   }
 
-  #complain(reason: string | null): void {
-    this.#complaint.textContent = reason === null ? "" : `${reason}.`;
+  #showError(reason: string | null): void {
+    this.#error.textContent = reason === null ? "" : `${reason}.`;
     this.#messages.setAttribute("aria-invalid", String(reason !== null));
   }
 }

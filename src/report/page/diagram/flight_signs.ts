@@ -1,8 +1,4 @@
-/**
- * Signs for what the network did to copies of messages.
- *
- * @module
- */
+/** Markers that show what the network did to copies of messages. */
 
 import type { FlightSign } from "../../model/flight_lines.ts";
 
@@ -18,11 +14,11 @@ export const DASHES: Readonly<Record<FlightSign, number[]>> = {
   underway: [2, 3],
 };
 
-/** Adds a sign to the current path; `angle` is that of the line it belongs to. */
-type DrawSign = (context: CanvasRenderingContext2D, x: number, y: number, angle: number) => void;
+/** Adds a marker to the current path. `angle` is the angle of the marker's line. */
+type DrawMarker = (context: CanvasRenderingContext2D, x: number, y: number, angle: number) => void;
 
-/** Signs at the end of a line or, for a retransmission, near its beginning. */
-export const SIGNS: Readonly<Record<Exclude<FlightSign, "message" | "duplicate">, DrawSign>> = {
+/** The markers at the end of a line or, for a retransmission, near its start. */
+export const SIGNS: Readonly<Record<Exclude<FlightSign, "message" | "duplicate">, DrawMarker>> = {
   retransmission: drawAgain,
   lost: drawCross,
   cut: drawWall,

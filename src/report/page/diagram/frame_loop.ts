@@ -1,31 +1,26 @@
-/**
- * Schedules repaints: any number of changes causes only one, in the browser's next frame.
- *
- * @module
- */
+/** Coalesces repaints: any number of changes causes a single one, in the browser's next frame. */
 
 /** A movement is over after this time without change, in milliseconds. */
-const REST_MS = 150;
+const IDLE_MS = 150;
 
-/** Schedules frames. */
 export class FrameLoop {
   readonly #paint: () => void;
   #frame = 0;
   #movedAt = -Infinity;
-  /** The timer that ends a movement; 0 if there is none. */
-  #rest = 0;
+  /** The timer that ends a movement, or 0. */
+  #idleTimer = 0;
 
   constructor(paint: () => void) {
     this.#paint = paint;
   }
 
-  /** Whether a movement is in progress, so that frames must be quick. A final frame follows at its
-   * end. */
+  /**
+   * Whether a movement is in progress, so that frames must be cheap. A final frame follows its end.
+   */
   get isMoving(): boolean {
-    return this.#rest !== 0;
+    return this.#idleTimer !== 0;
   }
 
-  /** Requests a frame. */
   request(): void {
     if (this.#frame !== 0) return;
     this.#frame = requestAnimationFrame(() => {
@@ -37,12 +32,12 @@ export class FrameLoop {
   /** Requests a frame because the window moved. */
   move(): void {
     const now = performance.now();
-    if (now - this.#movedAt < REST_MS) {
-      clearTimeout(this.#rest);
-      this.#rest = setTimeout(() => {
-        this.#rest = 0;
+    if (now - this.#movedAt < IDLE_MS) {
+      clearTimeout(this.#idleTimer);
+      this.#idleTimer = setTimeout(() => {
+        this.#idleTimer = 0;
         this.request();
-      }, REST_MS);
+      }, IDLE_MS);
     }
     this.#movedAt = now;
     this.request();

@@ -7,11 +7,11 @@
  * @module
  */
 
-/** The actions of gestures; positions are in pixels from the plot's top left corner. */
+/** Receives gestures. Positions are in pixels from the plot's top left corner. */
 export interface GestureListener {
   /** Moves the plot with the pointer. */
   pan(dx: number): void;
-  /** Shows `factor` times as much, with x staying in place. Returns whether anything changed. */
+  /** Shows `factor` times as much, keeping `x` fixed. Returns whether anything changed. */
   zoom(factor: number, x: number): boolean;
   tap(x: number, y: number): void;
   /** The pointer's position; null when it has left. */
@@ -22,14 +22,15 @@ export interface GestureListener {
 const TAP_PX = 5;
 /** If the page was scrolled within this time, in milliseconds, the wheel continues to scroll it. */
 const SCROLLING_MS = 300;
-/** The power of two by which one pixel of the wheel zooms; it is higher with Ctrl, which touchpads
- * also send for pinches. */
+/**
+ * The base-2 logarithm of the zoom factor per wheel pixel. It is higher with Ctrl, which touchpads
+ * also send for pinches.
+ */
 const WHEEL_POWER = 0.002;
 const PINCH_POWER = 0.012;
 /** The height of a wheel line in pixels. */
 const LINE_PX = 18;
 
-/** Adds the listeners to an element. */
 export function listenToGestures(element: HTMLElement, listener: GestureListener): void {
   const pointers = new Pointers(element, listener);
   element.addEventListener("pointerdown", (event) => pointers.down(event));
@@ -60,12 +61,12 @@ class Pointers {
   down(event: PointerEvent): void {
     if (event.button !== 0) return;
     if (this.#down.size === 0) this.#travelled = 0;
-    this.#down.set(event.pointerId, pointOf(this.#element, event));
+    this.#down.set(event.pointerId, localPoint(this.#element, event));
   }
 
   move(event: PointerEvent): void {
-    const to = pointOf(this.#element, event);
-    if (event.buttons === 0) this.#down.delete(event.pointerId); // It was let go elsewhere.
+    const to = localPoint(this.#element, event);
+    if (event.buttons === 0) this.#down.delete(event.pointerId); // Released outside the element.
     const from = this.#down.get(event.pointerId);
     if (from === undefined) {
       if (event.pointerType === "mouse") this.#listener.hover(to);
@@ -77,13 +78,13 @@ class Pointers {
       this.#element.setPointerCapture(event.pointerId);
       this.#listener.hover(null);
       this.#listener.pan(to.x - from.x);
-    } else return; // What was not panned yet will be, once it is more than a tap.
+    } else return; // Keep the old position, so that this movement is applied if it becomes a drag.
     this.#down.set(event.pointerId, to);
   }
 
   up(event: PointerEvent, isDone: boolean): void {
     if (!this.#down.delete(event.pointerId) || !isDone || this.#travelled > TAP_PX) return;
-    const { x, y } = pointOf(this.#element, event);
+    const { x, y } = localPoint(this.#element, event);
     this.#listener.tap(x, y);
   }
 
@@ -108,14 +109,14 @@ function listenToWheel(element: HTMLElement, listener: GestureListener): void {
     else if (!ctrlKey && timeStamp - scrolledAt < SCROLLING_MS) return;
     else {
       const power = dy * (ctrlKey ? PINCH_POWER : WHEEL_POWER);
-      const isZoomed = listener.zoom(2 ** power, pointOf(element, event).x);
-      if (!isZoomed && !ctrlKey) return; // There is nothing to zoom: the page may scroll.
+      const isZoomed = listener.zoom(2 ** power, localPoint(element, event).x);
+      if (!isZoomed && !ctrlKey) return; // At the zoom limit, let the page scroll.
     }
     event.preventDefault();
   }, { passive: false });
 }
 
-function pointOf(element: HTMLElement, { clientX, clientY }: MouseEvent): Point {
+function localPoint(element: HTMLElement, { clientX, clientY }: MouseEvent): Point {
   const { left, top } = element.getBoundingClientRect();
   return { x: clientX - left, y: clientY - top };
 }

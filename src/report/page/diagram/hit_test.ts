@@ -1,8 +1,4 @@
-/**
- * Finds what is at a point of the diagram.
- *
- * @module
- */
+/** Hit testing for the diagram. */
 
 import { NONE } from "../../model/event_index.ts";
 import { stackOf } from "../../model/event_walk.ts";
@@ -14,54 +10,55 @@ import { isEventShown, type Picture, scaleOf } from "./picture.ts";
 /** The distances, in pixels, within which a mark and a line are hit. */
 const MARK_PX = 12;
 const LINE_PX = 5;
-/** Marks that are at most this much farther away than the nearest one count as being in the same
- * place. */
-const SAME_PX = 2;
+/** Marks at most this much farther away than the nearest one count as overlapping it. */
+const OVERLAP_PX = 2;
 
-/** The events at a point: those whose marks are there, topmost first, or the one that a bar or line
- * leads to. */
+/**
+ * Returns the events at a point: those whose marks are there, topmost first, or else the one that a
+ * bar or line leads to.
+ */
 export function eventsAt(
-  picture: Picture,
+  frame: Picture,
   lines: readonly MessageLine[],
   x: number,
   y: number,
 ): number[] {
-  const marks = marksAt(picture, x, y);
+  const marks = marksAt(frame, x, y);
   if (marks.length > 0) return marks;
-  if (describeGroupAt(picture, x, y) !== null) return []; // It covers bars and lines.
-  const bar = barAt(picture, x, y);
+  if (describeGroupAt(frame, x, y) !== null) return []; // View markers cover bars and lines.
+  const bar = barAt(frame, x, y);
   const event = bar !== NONE ? bar : lineAt(lines, x, y);
   return event === NONE ? [] : [event];
 }
 
-function marksAt(picture: Picture, px: number, py: number): number[] {
-  const { scene: { index }, axis: { places }, layout: { yOf }, viewport } = picture;
-  const x = scaleOf(picture);
+function marksAt(frame: Picture, px: number, py: number): number[] {
+  const { scene: { index }, axis: { places }, layout: { yOf }, viewport } = frame;
+  const x = scaleOf(frame);
   const near: { readonly event: number; readonly distance: number }[] = [];
-  let least = MARK_PX;
+  let minDistance = MARK_PX;
   for (let event = 0; event < index.length; event++) {
     if (places[event]! < viewport.start || places[event]! > viewport.end) continue;
     const distance = Math.hypot(x(places[event]!) - px, yOf[index.columns.process[event]!]! - py);
-    if (distance >= least + SAME_PX || !isEventShown(picture, event)) continue;
-    least = Math.min(least, distance);
+    if (distance >= minDistance + OVERLAP_PX || !isEventShown(frame, event)) continue;
+    minDistance = Math.min(minDistance, distance);
     near.push({ event, distance });
   }
   return stackOf(
-    picture.scene,
-    near.filter(({ distance }) => distance < MARK_PX && distance <= least + SAME_PX)
+    frame.scene,
+    near.filter(({ distance }) => distance < MARK_PX && distance <= minDistance + OVERLAP_PX)
       .sort((a, b) => a.distance - b.distance).map(({ event }) => event),
   );
 }
 
-function barAt(picture: Picture, px: number, py: number): number {
-  const { layout, held } = picture;
-  const { oneOf } = picture.bars;
+function barAt(frame: Picture, px: number, py: number): number {
+  const { layout, held } = frame;
+  const { oneOf } = frame.bars;
   for (const process of layout.shown) {
     const below = py - layout.yOf[process]!;
     if (below < 0 || below > layout.room) continue;
     for (const holdBack of held[process]!.holdBacks) {
       if (holdBack.row % oneOf !== 0) continue;
-      const { left, right, top, thickness } = barOf(picture, process, holdBack);
+      const { left, right, top, thickness } = barOf(frame, process, holdBack);
       if (px < left || px > right || py < top - 1 || py > top + thickness + 1) continue;
       return holdBack.to === NONE ? holdBack.from : holdBack.to;
     }
@@ -71,15 +68,15 @@ function barAt(picture: Picture, px: number, py: number): number {
 
 function lineAt(lines: readonly MessageLine[], px: number, py: number): number {
   let best = NONE;
-  let least = LINE_PX;
+  let minDistance = LINE_PX;
   for (const { x1, y1, x2, y2, to } of lines) {
     if (to === NONE || py < Math.min(y1, y2) - LINE_PX || py > Math.max(y1, y2) + LINE_PX) continue;
     const length = Math.hypot(x2 - x1, y2 - y1);
     const along = ((px - x1) * (x2 - x1) + (py - y1) * (y2 - y1)) / length;
     if (along < 0 || along > length) continue;
     const distance = Math.abs((px - x1) * (y2 - y1) - (py - y1) * (x2 - x1)) / length;
-    if (distance >= least) continue;
-    least = distance;
+    if (distance >= minDistance) continue;
+    minDistance = distance;
     best = to;
   }
   return best;

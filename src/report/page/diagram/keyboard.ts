@@ -4,7 +4,6 @@
  * @module
  */
 
-/** The command of a key. */
 export type KeyCommand =
   | { readonly do: "pan"; readonly share: number }
   | { readonly do: "zoom"; readonly factor: number }
@@ -13,7 +12,7 @@ export type KeyCommand =
   | { readonly do: "cross"; readonly by: 1 | -1 }
   | { readonly do: "pick" | "clear" };
 
-/** Help on the keys. */
+/** The keyboard help for screen readers. */
 export const KEY_HELP =
   "Enter selects the event in the middle. Then the left and right arrows follow its lane, up and down " +
   "follow its message to other lanes, and Escape clears the selection. Without a selection, or with " +
@@ -25,22 +24,22 @@ export const HINT =
   "Drag or arrow keys: move. Wheel, pinch, + or -: zoom. Click or Enter: select an event; click again " +
   "for the one underneath. Then the arrow keys go from event to event, and Escape clears the selection.";
 
-/** The command of a key; null for other keys. */
+/** Returns the command for a key, or null if the key has none. */
 export function readKey(
   { key, shiftKey, ctrlKey, altKey, metaKey }: KeyboardEvent,
-  hasEvent: boolean,
+  hasSelection: boolean,
 ): KeyCommand | null {
   if (ctrlKey || altKey || metaKey) return null;
-  const walks = hasEvent && !shiftKey;
+  const movesSelection = hasSelection && !shiftKey;
   switch (key) {
     case "ArrowLeft":
-      return walks ? { do: "step", by: -1 } : { do: "pan", share: -0.15 };
+      return movesSelection ? { do: "step", by: -1 } : { do: "pan", share: -0.15 };
     case "ArrowRight":
-      return walks ? { do: "step", by: 1 } : { do: "pan", share: 0.15 };
+      return movesSelection ? { do: "step", by: 1 } : { do: "pan", share: 0.15 };
     case "ArrowUp":
-      return walks ? { do: "cross", by: -1 } : null;
+      return movesSelection ? { do: "cross", by: -1 } : null;
     case "ArrowDown":
-      return walks ? { do: "cross", by: 1 } : null;
+      return movesSelection ? { do: "cross", by: 1 } : null;
     case "PageUp":
       return { do: "pan", share: -0.9 };
     case "PageDown":
@@ -58,7 +57,7 @@ export function readKey(
     case " ":
       return { do: "pick" };
     case "Escape":
-      return hasEvent ? { do: "clear" } : null;
+      return hasSelection ? { do: "clear" } : null;
   }
   return null;
 }

@@ -8,20 +8,20 @@ import type { LaneLayout } from "../../model/lane_layout.ts";
 import type { Scene } from "../../model/scene.ts";
 import { h } from "../elements.ts";
 
-/** Lanes lower than this, in pixels, have no second line of text. */
+/** Lanes closer together than this, in pixels, have no second line of text. */
 const TWO_LINES_PX = 34;
 
-/** The number at the end of a name, which stays even if the name is shortened. */
+/** The number at the end of a name, which is kept even if the name is truncated. */
 const NUMBER = / \(\d+\)$/;
 
 /** Fills a list with the names of the visible lanes. */
 export function showLaneNames(list: HTMLElement, scene: Scene, layout: LaneLayout): void {
-  list.replaceChildren(...layout.shown.map((process) => nameOf(scene, layout, process)));
+  list.replaceChildren(...layout.shown.map((process) => laneNameElement(scene, layout, process)));
   list.classList.toggle("two-lines", layout.gap >= TWO_LINES_PX);
   list.style.height = `${layout.height}px`;
 }
 
-function nameOf(scene: Scene, { yOf, gap }: LaneLayout, process: number): HTMLElement {
+function laneNameElement(scene: Scene, { yOf, gap }: LaneLayout, process: number): HTMLElement {
   const { region, hasLog, hasHoles, isComplete } = scene.report.processes[process]!;
   const name = scene.names[process]!;
   const faults = scene.report.trace?.faults ?? [];

@@ -1,8 +1,4 @@
-/**
- * The legend of the diagram: only the signs that occur in the run.
- *
- * @module
- */
+/** The legend of the diagram. It lists only the symbols that occur in the run. */
 
 import { NONE } from "../../model/event_index.ts";
 import type { FlightSign } from "../../model/flight_lines.ts";
@@ -12,7 +8,7 @@ import { WITHIN } from "../../model/event_words.ts";
 import type { Scene } from "../../model/scene.ts";
 import { h, svgElement } from "../elements.ts";
 
-/** A sign, as SVG paths in a box of 34 by 16, and its meaning. */
+/** A symbol, as SVG paths in a 34 by 16 box, and its meaning. */
 interface Entry {
   readonly shapes: readonly (readonly [path: string, style: string])[];
   readonly words: string;
@@ -31,7 +27,7 @@ const MESSAGE: Entry = {
 };
 const RECEIPT: Entry = { shapes: [[circle(17, 8, 4), LINE]], words: "received" };
 const DELIVERY: Entry = { shapes: [["M17 2 L23 8 L17 14 L11 8Z", FILLED]], words: "delivered" };
-const AT_ONCE: Entry = {
+const IMMEDIATE: Entry = {
   shapes: [
     [circle(9, 8, 5), FILLED],
     ["M9 5.2 L11.8 8 L9 10.8 L6.2 8Z", "fill:var(--bg)"],
@@ -44,7 +40,7 @@ const HELD: Entry = {
   shapes: [["M3 6 H31 V10 H3Z", FILLED]],
   words: "held back until delivery",
 };
-const BROKEN = "M3 6 H11 V10 H3Z M14 6 H22 V10 H14Z M25 6 H33 V10 H25Z";
+const DASHED_BAR = "M3 6 H11 V10 H3Z M14 6 H22 V10 H14Z M25 6 H33 V10 H25Z";
 const IGNORED: Entry = {
   shapes: [["M3 2 L24 9", LINE], ["M22 6.5 h5 v5 h-5Z", `${LINE};fill:var(--bg)`]],
   words: "arrived, but not accepted: out of turn, or already received",
@@ -94,22 +90,22 @@ const FLIGHTS: Readonly<Record<FlightSign, Entry | null>> = {
   },
 };
 
-/** What happens when the members of a group change. */
+/** Entries for membership changes. */
 const CRASHED: Entry = { shapes: [["M13 4 L21 12 M21 4 L13 12", BAD]], words: "crashed" };
-const STANDSTILL: Entry = {
+const STALL: Entry = {
   shapes: [["M11 1 H23 V15 H11Z M11 8 L18 1 M11 15 L23 3 M16 15 L23 8", `${INK};stroke-width:1`]],
-  words: "stood still for the next view of the group",
+  words: "stalled for a view change",
 };
-const STATE: Entry = {
+const STATE_TRANSFER: Entry = {
   shapes: [["M12 1 H22 V15 H12Z M14.5 5 H19.5 M14.5 8 H19.5 M14.5 11 H19.5", INK]],
-  words: "got the group's state, with the deliveries that it had missed",
+  words: "received the missed deliveries by state transfer",
 };
-const OUTSIDE: Entry = {
+const EXCLUDED: Entry = {
   shapes: [["M2 8 H32", `${INK};stroke-dasharray:2 5;opacity:.6`]],
-  words: "outside of the group",
+  words: "excluded from the group",
 };
 
-const UNDERWAY: Entry = {
+const IN_TRANSIT: Entry = {
   shapes: [["M5 2 L27 13", `${LINE};stroke-dasharray:2 3`]],
   words: "in transit, not received yet",
 };
@@ -129,13 +125,12 @@ const HEALED: Entry = {
   words: "network healed",
 };
 
-/** Creates the legend of a run. */
 export function diagramLegend(scene: Scene, held: readonly HoldBackLane[]): HTMLElement {
   return h(
     "ul",
     { class: "diagram-legend", "aria-label": "Legend" },
     ...entries(scene, held).map(
-      ({ shapes, words }) => h("li", {}, icon(shapes), words),
+      ({ shapes, words: text }) => h("li", {}, icon(shapes), text),
     ),
   );
 }
@@ -144,33 +139,33 @@ function entries(scene: Scene, held: readonly HoldBackLane[]): Entry[] {
   const { flights, faults, healedAt, violations, unlogged, extent, index, group } = scene;
   const { columns, causeOf } = index;
   const bars = held.flatMap(({ holdBacks }) => holdBacks);
-  const signs = new Set(flights.map(({ sign }) => sign));
+  const styles = new Set(flights.map(({ sign }) => sign));
   const kinds = new Set(faults.map(({ fault }) => fault.kind));
   return [
     ...(columns.kind.includes(0) ? [MULTICAST] : []),
     ...(columns.kind.includes(1) ? [RECEIPT] : []),
     ...(columns.kind.includes(2) ? [DELIVERY] : []),
-    ...(isAnyAtOnce(scene) ? [AT_ONCE] : []),
+    ...(hasImmediateDelivery(scene) ? [IMMEDIATE] : []),
     ...(causeOf.some((cause) => cause !== NONE) || flights.length > 0 ? [MESSAGE] : []),
-    ...(extent === "growing" ? [UNDERWAY] : []),
+    ...(extent === "growing" ? [IN_TRANSIT] : []),
     ...(bars.some(({ to }) => to !== NONE) ? [HELD] : []),
     ...(bars.some(({ to }) => to === NONE) ? [undelivered(scene)] : []),
     ...(violations.length > 0 ? [VIOLATION] : []),
     ...Object.entries(FLIGHTS).flatMap(([sign, entry]) =>
-      entry !== null && signs.has(sign as FlightSign) ? [entry] : []
+      entry !== null && styles.has(sign as FlightSign) ? [entry] : []
     ),
     ...(flights.some(({ isIgnored }) => isIgnored) ? [IGNORED] : []),
     ...Object.entries(FAULTS).flatMap(([kind, entry]) =>
       [...kinds].includes(kind as never) && (kind !== "crash" || group === null) ? [entry] : []
     ),
     ...(healedAt === null ? [] : [HEALED]),
-    ...(group === null ? [] : changeEntries(scene, group, kinds.has("crash"))),
+    ...(group === null ? [] : viewChangeEntries(scene, group, kinds.has("crash"))),
     unlogged === null ? PAST : PAST_BY_MESSAGES,
     FUTURE,
   ];
 }
 
-function changeEntries(
+function viewChangeEntries(
   { report }: Scene,
   group: GroupHistory,
   hasCrash: boolean,
@@ -180,21 +175,21 @@ function changeEntries(
     ...(hasCrash || report.processes.some((_, process) => group.endOf(process) === "crashed")
       ? [CRASHED]
       : []),
-    STANDSTILL,
-    ...(starts.some(({ restored }) => restored > 0) ? [STATE] : []),
-    ...(report.processes.some((_, process) => group.wasOutside(process)) ? [OUTSIDE] : []),
+    STALL,
+    ...(starts.some(({ restored }) => restored > 0) ? [STATE_TRANSFER] : []),
+    ...(report.processes.some((_, process) => group.wasOutside(process)) ? [EXCLUDED] : []),
   ];
 }
 
 function undelivered({ extent, group }: Scene): Entry {
-  // A wait may have ended before, with a view.
+  // With views, a view change may have ended the wait earlier.
   const until = group === null ? " by the end" : "";
-  const words = `not delivered${WITHIN[extent] || until}`;
-  return { shapes: [[BROKEN, FILLED]], words: `held back, ${words}` };
+  const text = `not delivered${WITHIN[extent] || until}`;
+  return { shapes: [[DASHED_BAR, FILLED]], words: `held back, ${text}` };
 }
 
 /** Whether any message was delivered immediately after its arrival. */
-function isAnyAtOnce({ index }: Scene): boolean {
+function hasImmediateDelivery({ index }: Scene): boolean {
   return index.arrivalOf.some((arrival, e) => arrival !== NONE && !index.isHeldBack(e));
 }
 

@@ -15,14 +15,16 @@ import {
 import { DASHES } from "./flight_signs.ts";
 import { MARGIN, type Picture, scaleOf } from "./picture.ts";
 
-/** The maximum total length of all lines in pixels, while the window moves and at rest. Beyond it,
- * some messages have no lines. */
+/**
+ * The maximum total length of all lines in pixels, while the window moves and at rest. Beyond that,
+ * only a sample of the messages gets lines.
+ */
 const MOVING_PX_MAX = 180_000;
 const RESTING_PX_MAX = 450_000;
 /** A dashed line takes this many times as long to paint as a solid one. */
 const DASHED_COST = 4;
-/** The length of a stub, as a share of the full line. */
-const STUB = 0.42;
+/** The length of a stub, as a fraction of the full line. */
+const STUB_FRACTION = 0.42;
 /** If the arrival time is unknown, the line has the slope of one this wide, in pixels. */
 const UNKNOWN_PX = 90;
 
@@ -35,38 +37,36 @@ export interface MessageLine {
   /** The message (-1 if it has no events), and its sender. */
   readonly message: number;
   readonly sender: number;
-  /** The event that it leads to; -1 for none. */
+  /** The event that the line leads to, or -1. */
   readonly to: number;
   readonly sign: FlightSign;
   /** Whether the copy arrived without causing an event. */
   readonly isIgnored: boolean;
 }
 
-/** The lines to paint. */
 export interface PaintedLines {
   readonly lines: readonly MessageLine[];
-  /** Only one in `oneOf` messages has lines. */
+  /** Only every Nth message has lines. */
   readonly oneOf: number;
 }
 
-/** The lines in the window: all of them or, if there are too many, those of a sample of the
- * messages. */
-export function visibleLines(picture: Picture): PaintedLines {
+/** Returns the lines in the window or, if there are too many, those of a sample of the messages. */
+export function visibleLines(frame: Picture): PaintedLines {
   const lines = [
-    ...plainLines(picture),
-    ...flightsInWindow(picture),
-    ...linesUnderway(picture),
+    ...untracedLines(frame),
+    ...flightsInWindow(frame),
+    ...inTransitLines(frame),
   ];
-  const costPx = lines.reduce((sum, line) => sum + costOf(line), 0);
-  const oneOf = Math.ceil(costPx / (picture.isMoving ? MOVING_PX_MAX : RESTING_PX_MAX));
-  if (oneOf <= 1) return { lines, oneOf: 1 };
+  const costPx = lines.reduce((sum, line) => sum + paintCost(line), 0);
+  const stride = Math.ceil(costPx / (frame.isMoving ? MOVING_PX_MAX : RESTING_PX_MAX));
+  if (stride <= 1) return { lines, oneOf: 1 };
   const isKept = (line: MessageLine) =>
-    line.message % oneOf === 0 || picture.named.has(line.to) || isMarked(picture, line);
-  return { lines: lines.filter(isKept), oneOf };
+    line.message % stride === 0 || frame.named.has(line.to) || isMarked(frame, line);
+  return { lines: lines.filter(isKept), oneOf: stride };
 }
 
-/** The cost of painting a line, as the length of a solid one, in pixels. */
-function costOf({ x1, y1, x2, y2, sign }: MessageLine): number {
+/** Returns the cost of painting a line, as the equivalent length of a solid one in pixels. */
+function paintCost({ x1, y1, x2, y2, sign }: MessageLine): number {
   return Math.hypot(x2 - x1, y2 - y1) * (DASHES[sign].length === 0 ? 1 : DASHED_COST);
 }
 
@@ -80,10 +80,10 @@ export function isMarked(
     (hovered !== NONE && index.messageOf[hovered] === message);
 }
 
-/** The lines of messages that are in no trace. */
-function plainLines(picture: Picture): MessageLine[] {
-  const { scene: { index, isTraced, group }, axis: { places }, layout: { yOf }, isShown } = picture;
-  const x = scaleOf(picture);
+/** Returns the lines of messages that the network trace doesn't cover. */
+function untracedLines(frame: Picture): MessageLine[] {
+  const { scene: { index, isTraced, group }, axis: { places }, layout: { yOf }, isShown } = frame;
+  const x = scaleOf(frame);
   const lines: MessageLine[] = [];
   for (let to = 0; to < index.length; to++) {
     const from = index.causeOf[to]!;
@@ -91,7 +91,7 @@ function plainLines(picture: Picture): MessageLine[] {
     const x1 = x(places[from]!);
     const x2 = x(places[to]!);
     const message = index.messageOf[to]!;
-    if (!isInside(picture, x1, x2) || isShown[message] === 0) continue;
+    if (!isInside(frame, x1, x2) || isShown[message] === 0) continue;
     const process = index.columns.process[to]!;
     const y1 = yOf[index.columns.process[from]!]!;
     const y2 = yOf[process]!;
@@ -102,15 +102,15 @@ function plainLines(picture: Picture): MessageLine[] {
   return lines;
 }
 
-function flightsInWindow(picture: Picture): MessageLine[] {
-  const { scene: { flights }, axis, layout: { yOf }, isShown } = picture;
-  const x = scaleOf(picture);
+function flightsInWindow(frame: Picture): MessageLine[] {
+  const { scene: { flights }, axis, layout: { yOf }, isShown } = frame;
+  const x = scaleOf(frame);
   const isAllShown = !isShown.includes(0);
   const lines: MessageLine[] = [];
   for (const flight of flights) {
     const x1 = x(startOf(flight, axis));
     const due = x(endOf(flight, axis));
-    if (!isInside(picture, x1, due)) continue;
+    if (!isInside(frame, x1, due)) continue;
     if (flight.message >= 0 ? isShown[flight.message] === 0 : !isAllShown) continue;
     const y1 = yOf[flight.flight.from]!;
     const y2 = yOf[flight.flight.to]!;
@@ -120,26 +120,26 @@ function flightsInWindow(picture: Picture): MessageLine[] {
   return lines;
 }
 
-/** Stubs of equal height, towards the processes that haven't received a message yet. */
-function linesUnderway(picture: Picture): MessageLine[] {
-  const { scene: { index, underway }, axis: { places }, layout: { yOf, gap }, isShown } = picture;
-  const x = scaleOf(picture);
+/** Returns stubs of equal height towards the processes that haven't received a message yet. */
+function inTransitLines(frame: Picture): MessageLine[] {
+  const { scene: { index, underway }, axis: { places }, layout: { yOf, gap }, isShown } = frame;
+  const x = scaleOf(frame);
   const lines: MessageLine[] = [];
   for (const { from, to } of underway) {
     const message = index.messageOf[from]!;
     const x1 = x(places[from]!);
     const y1 = yOf[index.columns.process[from]!]!;
-    const way = yOf[to]! - y1;
-    if (!isInside(picture, x1, x1) || isShown[message] === 0 || Number.isNaN(way)) continue;
-    const share = STUB * gap / Math.abs(way);
-    const end = { x2: x1 + UNKNOWN_PX * share, y2: y1 + way * share };
+    const dy = yOf[to]! - y1;
+    if (!isInside(frame, x1, x1) || isShown[message] === 0 || Number.isNaN(dy)) continue;
+    const fraction = STUB_FRACTION * gap / Math.abs(dy);
+    const end = { x2: x1 + UNKNOWN_PX * fraction, y2: y1 + dy * fraction };
     const sender = index.senderOf(message);
     lines.push({ x1, y1, ...end, message, sender, to: NONE, sign: "underway", isIgnored: false });
   }
   return lines;
 }
 
-/** The line of a copy; a stub if it never arrived. */
+/** Returns the line of a copy, or a stub if it never arrived. */
 export function lineOf(
   flight: FlightLine,
   x1: number,
@@ -147,12 +147,12 @@ export function lineOf(
   x2: number,
   y2: number,
 ): MessageLine {
-  const share = isStub(flight) ? STUB : 1;
+  const fraction = isStub(flight) ? STUB_FRACTION : 1;
   return {
     x1,
     y1,
-    x2: x1 + Math.max(4, x2 - x1) * share,
-    y2: y1 + (y2 - y1) * share,
+    x2: x1 + Math.max(4, x2 - x1) * fraction,
+    y2: y1 + (y2 - y1) * fraction,
     message: flight.message,
     sender: flight.flight.sender,
     to: flight.to,

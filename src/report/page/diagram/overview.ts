@@ -18,7 +18,6 @@ const THUMB_MIN_PX = 10;
 /** The part of the window that is dragged. */
 type Grip = "start" | "end" | "both";
 
-/** The overview. */
 export class Overview {
   readonly element: HTMLElement;
   readonly #canvas = h("canvas", { "aria-hidden": "true" });
@@ -50,22 +49,22 @@ export class Overview {
   }
 
   /** Paints the run: the density of events, faults and violations. */
-  paint(picture: Picture, whole: Viewport): void {
+  paint(frame: Picture, whole: Viewport): void {
     this.#whole = whole;
     const width = Math.max(1, this.element.clientWidth);
     const context = context2d(this.#canvas, width, HEIGHT_PX);
     if (context === null) return;
-    const x = (place: number) => this.#pixel(place, width);
-    paintFaultsOf(context, picture, x, width);
-    paintDensity(context, picture, x, width);
-    context.fillStyle = picture.palette.bad;
-    for (const { event } of picture.scene.violations) {
-      if (!isEventShown(picture, event)) continue;
-      context.fillRect(x(picture.axis.places[event]!) - 1, 0, 2.5, HEIGHT_PX);
+    const x = (setWindow: number) => this.#pixel(setWindow, width);
+    paintFaultBands(context, frame, x, width);
+    paintDensity(context, frame, x, width);
+    context.fillStyle = frame.palette.bad;
+    for (const { event } of frame.scene.violations) {
+      if (!isEventShown(frame, event)) continue;
+      context.fillRect(x(frame.axis.places[event]!) - 1, 0, 2.5, HEIGHT_PX);
     }
   }
 
-  /** Moves the window. */
+  /** Moves the thumb to show a window. */
   place(window: Viewport): void {
     this.#window = window;
     const { start, end } = this.#whole;
@@ -76,8 +75,8 @@ export class Overview {
     this.#thumb.setAttribute("aria-valuenow", String(Math.round(left + width / 2)));
   }
 
-  #pixel(place: number, width: number): number {
-    return (place - this.#whole.start) / (this.#whole.end - this.#whole.start) * width;
+  #pixel(setWindow: number, width: number): number {
+    return (setWindow - this.#whole.start) / (this.#whole.end - this.#whole.start) * width;
   }
 
   #grab(event: PointerEvent): void {
@@ -85,20 +84,20 @@ export class Overview {
     event.preventDefault();
     this.#thumb.focus({ preventScroll: true });
     const box = this.element.getBoundingClientRect();
-    const placeAt = (clientX: number) =>
+    const positionAt = (clientX: number) =>
       this.#whole.start + (clientX - box.left) / box.width * (this.#whole.end - this.#whole.start);
     const at = event.clientX - box.left;
     const [left, right] = [this.#window.start, this.#window.end]
-      .map((place) => this.#pixel(place, box.width)) as [number, number];
+      .map((setWindow) => this.#pixel(setWindow, box.width)) as [number, number];
     const isInside = at >= left - EDGE_PX && at <= right + EDGE_PX;
     const grip = gripAt(at, left, right);
-    const place = placeAt(event.clientX);
-    const from = isInside ? this.#window : this.#centred(place);
+    const setWindow = positionAt(event.clientX);
+    const from = isInside ? this.#window : this.#centred(setWindow);
     if (!isInside) this.#onMove(from);
     const move = (moved: PointerEvent) => {
-      const by = placeAt(moved.clientX) - place;
-      const start = grip === "end" ? from.start : from.start + by;
-      const end = grip === "start" ? from.end : from.end + by;
+      const offset = positionAt(moved.clientX) - setWindow;
+      const start = grip === "end" ? from.start : from.start + offset;
+      const end = grip === "start" ? from.end : from.end + offset;
       if (start < end) this.#onMove({ start, end });
     };
     this.element.setPointerCapture(event.pointerId);
@@ -108,9 +107,9 @@ export class Overview {
     this.element.addEventListener("pointercancel", release, { once: true });
   }
 
-  #centred(place: number): Viewport {
+  #centred(setWindow: number): Viewport {
     const half = (this.#window.end - this.#window.start) / 2;
-    return { start: place - half, end: place + half };
+    return { start: setWindow - half, end: setWindow + half };
   }
 
   #press(event: KeyboardEvent): void {
@@ -132,30 +131,30 @@ function gripAt(at: number, left: number, right: number): Grip {
 
 function paintDensity(
   context: CanvasRenderingContext2D,
-  picture: Picture,
-  x: (place: number) => number,
+  frame: Picture,
+  x: (position: number) => number,
   width: number,
 ): void {
-  const { axis: { places }, palette } = picture;
+  const { axis: { places }, palette } = frame;
   const counts = new Uint32Array(Math.ceil(width / 2) + 1);
-  places.forEach((place, event) => {
-    if (!isEventShown(picture, event)) return;
-    counts[Math.min(counts.length - 1, Math.max(0, x(place) >> 1))]!++;
+  places.forEach((position, event) => {
+    if (!isEventShown(frame, event)) return;
+    counts[Math.min(counts.length - 1, Math.max(0, x(position) >> 1))]!++;
   });
-  const most = counts.reduce((a, b) => Math.max(a, b), 1);
+  const maxCount = counts.reduce((a, b) => Math.max(a, b), 1);
   context.fillStyle = palette.muted;
   context.globalAlpha = 0.75;
   counts.forEach((count, column) => {
-    const height = Math.sqrt(count / most) * (HEIGHT_PX - 8);
+    const height = Math.sqrt(count / maxCount) * (HEIGHT_PX - 8);
     context.fillRect(column * 2, HEIGHT_PX - height, 2, height);
   });
   context.globalAlpha = 1;
 }
 
-function paintFaultsOf(
+function paintFaultBands(
   context: CanvasRenderingContext2D,
   { scene: { faults, healedAt }, axis, palette }: Picture,
-  x: (place: number) => number,
+  x: (position: number) => number,
   width: number,
 ): void {
   context.globalAlpha = 0.22;

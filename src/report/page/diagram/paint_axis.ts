@@ -11,9 +11,9 @@ import { FONT_SIZE, type Picture, scaleOf } from "./picture.ts";
 const TICK_PX = 90;
 
 /** Paints ticks over the full height, with labels at the top. */
-export function paintAxis(context: CanvasRenderingContext2D, picture: Picture): void {
-  const { viewport: { start, end }, width, layout, palette, axis } = picture;
-  const x = scaleOf(picture);
+export function paintAxis(context: CanvasRenderingContext2D, frame: Picture): void {
+  const { viewport: { start, end }, width, layout, palette, axis } = frame;
+  const x = scaleOf(frame);
   const step = niceStep((end - start) * TICK_PX / width, axis.kind === "order" ? 1 : 0);
   context.font = `${FONT_SIZE}px ${palette.family}`;
   context.textAlign = "left";
@@ -31,18 +31,18 @@ export function paintAxis(context: CanvasRenderingContext2D, picture: Picture): 
   context.globalAlpha = 1;
   for (let tick = Math.ceil(start / step) * step; tick <= end; tick += step) {
     if (tick < 0 || tick > axis.end) continue;
-    const words = axis.kind === "order"
+    const label = axis.kind === "order"
       ? `step ${grouped(Math.round(tick))}`
-      : tickWords(tick, step);
-    if (x(tick) + 4 + context.measureText(words).width <= width) {
-      context.fillText(words, x(tick) + 4, 9);
+      : formatTick(tick, step);
+    if (x(tick) + 4 + context.measureText(label).width <= width) {
+      context.fillText(label, x(tick) + 4, 9);
     }
   }
 }
 
 /** Paints the lanes' lines. */
-export function paintLanes(context: CanvasRenderingContext2D, picture: Picture): void {
-  const { width, layout, palette } = picture;
+export function paintLanes(context: CanvasRenderingContext2D, frame: Picture): void {
+  const { width, layout, palette } = frame;
   context.strokeStyle = palette.muted;
   context.globalAlpha = 0.7;
   context.lineWidth = 1;
@@ -56,14 +56,14 @@ export function paintLanes(context: CanvasRenderingContext2D, picture: Picture):
   context.globalAlpha = 1;
 }
 
-/** The smallest of 1, 2 and 5 times a power of ten that is at least `least` and `floor`. */
-function niceStep(least: number, floor: number): number {
-  const power = 10 ** Math.floor(Math.log10(Math.max(least, floor, 1e-6)));
-  const step = [1, 2, 5, 10].find((factor) => factor * power >= least * 0.999) ?? 10;
+/** Returns the smallest of 1, 2 and 5 times a power of ten that is at least `min` and `floor`. */
+function niceStep(min: number, floor: number): number {
+  const power = 10 ** Math.floor(Math.log10(Math.max(min, floor, 1e-6)));
+  const step = [1, 2, 5, 10].find((factor) => factor * power >= min * 0.999) ?? 10;
   return Math.max(floor, step * power);
 }
 
-function tickWords(tick: number, step: number): string {
+function formatTick(tick: number, step: number): string {
   if (step >= 1000) return `${grouped(Math.round(tick / 1000))} s`;
   if (step >= 1) return `${grouped(Math.round(tick))} ms`;
   return `${tick.toFixed(Math.ceil(-Math.log10(step) - 1e-9))} ms`;

@@ -10,44 +10,44 @@ import { FAULT_ROW } from "../../model/lane_layout.ts";
 import { drawCross } from "./flight_signs.ts";
 import { FONT_SIZE, type Picture, scaleOf } from "./picture.ts";
 
-/** Below the labels of the axis. */
+/** The top of the fault area, below the axis labels. */
 const TOP = 20;
 
 /** Paints the faults, below everything else. */
-export function paintFaults(context: CanvasRenderingContext2D, picture: Picture): void {
-  const { scene: { faults, healedAt }, width, group } = picture;
-  context.font = `${FONT_SIZE}px ${picture.palette.family}`;
+export function paintFaults(context: CanvasRenderingContext2D, frame: Picture): void {
+  const { scene: { faults, healedAt }, width, group } = frame;
+  context.font = `${FONT_SIZE}px ${frame.palette.family}`;
   context.textBaseline = "middle";
   context.textAlign = "left";
-  const labelled = new Map<number, number>();
-  const labelledLanes = new Map<number, number>();
+  const labelEnds = new Map<number, number>();
+  const laneLabelEnds = new Map<number, number>();
   for (const band of faults) {
-    if (group !== null && band.fault.kind === "crash") continue; // The lane ends there.
-    const [left, right] = spanOf(picture, band);
+    if (group !== null && band.fault.kind === "crash") continue; // The lane's end shows the crash.
+    const [left, right] = bandPixels(frame, band);
     if (right < 0 || left > width) continue;
-    if (band.fault.process === null) paintLinks(context, picture, band, left, right, labelled);
-    else paintOnLane(context, picture, band, left, right, labelledLanes);
+    if (band.fault.process === null) paintLinks(context, frame, band, left, right, labelEnds);
+    else paintOnLane(context, frame, band, left, right, laneLabelEnds);
   }
-  if (healedAt !== null) paintHealing(context, picture, healedAt);
+  if (healedAt !== null) paintHealing(context, frame, healedAt);
   context.globalAlpha = 1;
 }
 
-function spanOf(picture: Picture, { from, to }: FaultBand): [left: number, right: number] {
-  const { axis, width } = picture;
-  const x = scaleOf(picture);
+function bandPixels(frame: Picture, { from, to }: FaultBand): [left: number, right: number] {
+  const { axis, width } = frame;
+  const x = scaleOf(frame);
   return [x(axis.placeOf(from)), to === Infinity ? width + 1 : x(axis.placeOf(to))];
 }
 
 /** Paints a labelled bar above the lanes; a partition also shades the lanes. */
 function paintLinks(
   context: CanvasRenderingContext2D,
-  picture: Picture,
+  frame: Picture,
   { fault: { kind }, label, row }: FaultBand,
   left: number,
   right: number,
-  labelled: Map<number, number>,
+  labelEnds: Map<number, number>,
 ): void {
-  const { palette, layout, width } = picture;
+  const { palette, layout, width } = frame;
   const colour = kind === "partition" ? palette.bad : palette.warn;
   const top = TOP + row * FAULT_ROW;
   if (kind === "partition") {
@@ -68,8 +68,8 @@ function paintLinks(
   context.setLineDash([]);
   const from = Math.max(left, 0) + 4;
   const needed = context.measureText(label).width;
-  if (from < (labelled.get(row) ?? -1) || from + needed > Math.min(right, width)) return;
-  labelled.set(row, from + needed + 6);
+  if (from < (labelEnds.get(row) ?? -1) || from + needed > Math.min(right, width)) return;
+  labelEnds.set(row, from + needed + 6);
   context.globalAlpha = 1;
   context.fillStyle = palette.fg;
   context.fillText(label, from, top + 6);
@@ -77,13 +77,13 @@ function paintLinks(
 
 function paintOnLane(
   context: CanvasRenderingContext2D,
-  picture: Picture,
+  frame: Picture,
   { fault: { kind, process } }: FaultBand,
   left: number,
   right: number,
-  labelled: Map<number, number>,
+  labelEnds: Map<number, number>,
 ): void {
-  const { palette, layout } = picture;
+  const { palette, layout } = frame;
   const y = layout.yOf[process!]!;
   if (Number.isNaN(y)) return;
   const isCrash = kind === "crash";
@@ -104,25 +104,25 @@ function paintOnLane(
     context.lineTo(right, y + half);
   }
   context.stroke();
-  const word = kind === "pause" ? "paused" : isCrash ? "crashed" : kind;
+  const label = kind === "pause" ? "paused" : isCrash ? "crashed" : kind;
   // Labels on the same lane don't overlap.
-  const from = Math.max(left + 7, 7, labelled.get(process!) ?? 0);
-  const until = from + context.measureText(word).width;
+  const from = Math.max(left + 7, 7, labelEnds.get(process!) ?? 0);
+  const until = from + context.measureText(label).width;
   if (until > right) return;
-  labelled.set(process!, until + 8);
+  labelEnds.set(process!, until + 8);
   context.fillStyle = palette.fg;
-  // Messages to a crashed process end on its lane, and nothing is below: its label is.
+  // Messages to a crashed process end on its lane, so the label goes in the empty space below.
   const isBelow = isCrash && layout.gap >= 50;
-  context.fillText(word, from, y + (isBelow ? half + 8 : half > 12 ? half - 7 : 9));
+  context.fillText(label, from, y + (isBelow ? half + 8 : half > 12 ? half - 7 : 9));
 }
 
 function paintHealing(
   context: CanvasRenderingContext2D,
-  picture: Picture,
+  frame: Picture,
   healedAt: number,
 ): void {
-  const { palette, layout, width, axis } = picture;
-  const x = Math.round(scaleOf(picture)(axis.placeOf(healedAt))) + 0.5;
+  const { palette, layout, width, axis } = frame;
+  const x = Math.round(scaleOf(frame)(axis.placeOf(healedAt))) + 0.5;
   if (x < 0 || x > width) return;
   context.globalAlpha = 1;
   context.strokeStyle = palette.good;
@@ -133,10 +133,10 @@ function paintHealing(
   context.lineTo(x, layout.height);
   context.stroke();
   context.setLineDash([]);
-  const word = "network healed";
-  const isRoom = x + 6 + context.measureText(word).width < width;
-  context.textAlign = isRoom ? "left" : "right";
+  const label = "network healed";
+  const fits = x + 6 + context.measureText(label).width < width;
+  context.textAlign = fits ? "left" : "right";
   context.fillStyle = palette.good;
-  context.fillText(word, isRoom ? x + 6 : x - 6, layout.height - 8);
+  context.fillText(label, fits ? x + 6 : x - 6, layout.height - 8);
   context.textAlign = "left";
 }

@@ -1,8 +1,6 @@
 /**
- * Paints the views of the group: bands behind the lanes, and on the lanes who was in, who stood
- * still, who got the group's state, and who ended.
- *
- * @module
+ * Paints the views of the group: bands behind the lanes, and on each lane the process's membership,
+ * stalls, state transfers and exit.
  */
 
 import { rowsOf } from "../../model/fault_bands.ts";
@@ -12,24 +10,24 @@ import { describeStart, describeView, memberNames } from "../../model/change_wor
 import { drawCross } from "./flight_signs.ts";
 import { FONT_SIZE, MARGIN, type Picture, scaleOf } from "./picture.ts";
 
-/** Below the labels of the axis. */
+/** The top of the view bands, below the axis labels. */
 const TOP = 20;
-/** The least width of a standstill, in pixels. */
-const STANDSTILL_MIN = 5;
-/** The distance between the strokes that fill it. */
-const HATCH = 4;
+/** The minimum width of a stall, in pixels. */
+const STALL_MIN_PX = 5;
+/** The distance between its hatching lines. */
+const HATCH_PX = 4;
 const STATE_PX = 5;
 
 /** Paints a band for each view, with its number and its members above the lanes. */
-export function paintViews(context: CanvasRenderingContext2D, picture: Picture): void {
-  const { group, layout, palette, width } = picture;
+export function paintViews(context: CanvasRenderingContext2D, frame: Picture): void {
+  const { group, layout, palette, width } = frame;
   if (group === null) return;
-  const top = topOf(picture);
+  const top = bandsTop(frame);
   context.font = `${FONT_SIZE}px ${palette.family}`;
   context.textAlign = "left";
   context.textBaseline = "middle";
   group.bands.forEach((band, i) => {
-    const [left, right] = pixelsOf(picture, band);
+    const [left, right] = toPixels(frame, band);
     if (right < 0 || left > width) return;
     context.fillStyle = palette.muted;
     context.globalAlpha = i % 2 === 0 ? 0.05 : 0.14;
@@ -39,14 +37,16 @@ export function paintViews(context: CanvasRenderingContext2D, picture: Picture):
     context.globalAlpha = 1;
     context.fillStyle = palette.fg;
     const from = Math.max(left, 0) + 5;
-    const room = Math.min(right, width) - from - 3;
-    const label = labelsOf(band, picture).find((text) => context.measureText(text).width <= room);
+    const available = Math.min(right, width) - from - 3;
+    const label = viewLabels(band, frame).find((text) =>
+      context.measureText(text).width <= available
+    );
     if (label !== undefined) context.fillText(label, from, top + FAULT_ROW / 2);
   });
 }
 
-/** From long to short. */
-function labelsOf({ view }: ViewBand, { scene: { names } }: Picture): string[] {
+/** Returns the candidate labels, longest first. */
+function viewLabels({ view }: ViewBand, { scene: { names } }: Picture): string[] {
   const { number, members } = view;
   return [
     `view ${number}: ${memberNames(view, names)}`,
@@ -56,20 +56,22 @@ function labelsOf({ view }: ViewBand, { scene: { names } }: Picture): string[] {
   ];
 }
 
-/** Paints the lines of the lanes: broken while a process was outside, and none before it was started
- * and after it ended. */
-export function paintLaneParts(context: CanvasRenderingContext2D, picture: Picture): void {
-  const { group, layout: { shown, yOf }, palette } = picture;
+/**
+ * Paints the lane lines: dashed while a process was excluded, and absent before its start and after
+ * its exit.
+ */
+export function paintLaneParts(context: CanvasRenderingContext2D, frame: Picture): void {
+  const { group, layout: { shown, yOf }, palette } = frame;
   if (group === null) return;
   context.strokeStyle = palette.muted;
   context.lineWidth = 1;
   for (const process of shown) {
     const y = Math.round(yOf[process]!) + 0.5;
-    for (const part of group.lanes[process]!.parts) {
-      const [left, right] = pixelsOf(picture, part);
+    for (const segment of group.lanes[process]!.parts) {
+      const [left, right] = toPixels(frame, segment);
       if (right <= left) continue;
-      context.globalAlpha = part.isInside ? 0.9 : 0.45;
-      context.setLineDash(part.isInside ? [] : [2, 5]);
+      context.globalAlpha = segment.isInside ? 0.9 : 0.45;
+      context.setLineDash(segment.isInside ? [] : [2, 5]);
       context.beginPath();
       context.moveTo(left, y);
       context.lineTo(right, y);
@@ -82,13 +84,13 @@ export function paintLaneParts(context: CanvasRenderingContext2D, picture: Pictu
 
 function paintEnd(
   context: CanvasRenderingContext2D,
-  picture: Picture,
+  frame: Picture,
   { at, why }: LaneEnd,
   y: number,
 ): void {
-  const { palette, width } = picture;
-  // Beside the last event.
-  const x = scaleOf(picture)(at) + 10;
+  const { palette, width } = frame;
+  // Offset from the last event.
+  const x = scaleOf(frame)(at) + 10;
   if (x < -MARGIN || x > width + MARGIN) return;
   context.globalAlpha = 1;
   context.strokeStyle = why === "crashed" ? palette.bad : palette.muted;
@@ -110,22 +112,24 @@ function paintEnd(
   context.fillText(why, x + 8, y);
 }
 
-/** Paints how each process came to its views and where it ended: a hatched box where it stood still,
- * and a sheet of paper where it got the group's state. */
-export function paintStarts(context: CanvasRenderingContext2D, picture: Picture): void {
-  const { group, layout, palette, width } = picture;
+/**
+ * Paints view installations and exits: a hatched box for a stall, and a document icon for a state
+ * transfer.
+ */
+export function paintStarts(context: CanvasRenderingContext2D, frame: Picture): void {
+  const { group, layout, palette, width } = frame;
   if (group === null) return;
   for (const process of layout.shown) {
     const { end } = group.lanes[process]!;
-    if (end !== null) paintEnd(context, picture, end, layout.yOf[process]!);
+    if (end !== null) paintEnd(context, frame, end, layout.yOf[process]!);
   }
-  const half = halfOf(picture);
+  const half = halfHeight(frame);
   for (const shown of group.starts) {
     const y = layout.yOf[shown.start.process]!;
-    const [left, right] = boxOf(picture, shown);
+    const [left, right] = stallBox(frame, shown);
     if (Number.isNaN(y) || right < -MARGIN || left > width + MARGIN) continue;
     if (shown.start.isNew) {
-      if (shown.start.restored > 0) paintState(context, picture, right, y);
+      if (shown.start.restored > 0) paintStateTransfer(context, frame, right, y);
       continue;
     }
     context.globalAlpha = 0.85;
@@ -140,7 +144,7 @@ export function paintStarts(context: CanvasRenderingContext2D, picture: Picture)
     context.clip();
     context.stroke();
     context.beginPath();
-    for (let x = left - 2 * half; x < right; x += HATCH) {
+    for (let x = left - 2 * half; x < right; x += HATCH_PX) {
       context.moveTo(x, y + half);
       context.lineTo(x + 2 * half, y - half);
     }
@@ -151,7 +155,7 @@ export function paintStarts(context: CanvasRenderingContext2D, picture: Picture)
   context.globalAlpha = 1;
 }
 
-function paintState(
+function paintStateTransfer(
   context: CanvasRenderingContext2D,
   { palette }: Picture,
   x: number,
@@ -171,49 +175,48 @@ function paintState(
   context.stroke();
 }
 
-/** Describes what of the views is at a point: how one began at a process, or the view itself. Null if
- * there is nothing. */
-export function describeGroupAt(picture: Picture, x: number, y: number): string | null {
-  const { group, layout, scene: { names, report: { views = [] } } } = picture;
+/** Describes the view or view installation at a point. Returns null if there is none. */
+export function describeGroupAt(frame: Picture, x: number, y: number): string | null {
+  const { group, layout, scene: { names, report: { views = [] } } } = frame;
   if (group === null) return null;
-  const half = halfOf(picture);
+  const half = halfHeight(frame);
   for (const shown of group.starts) {
     const { start } = shown;
-    const [left, right] = boxOf(picture, shown);
+    const [left, right] = stallBox(frame, shown);
     const reach = start.isNew ? STATE_PX + 2 : 2;
     const isHit = x >= left - reach && x <= right + reach &&
       Math.abs(y - layout.yOf[start.process]!) <= half;
     if (isHit) return describeStart(start, start.view, views, names);
   }
-  const top = topOf(picture);
+  const top = bandsTop(frame);
   if (y < top || y > top + FAULT_ROW) return null;
   const band = group.bands.find((each) => {
-    const [left, right] = pixelsOf(picture, each);
+    const [left, right] = toPixels(frame, each);
     return x >= left && x < right;
   });
   return band === undefined ? null : describeView(band.view, views, names);
 }
 
-/** Below the faults of links. */
-function topOf({ scene: { faults } }: Picture): number {
+/** Returns the top of the view bands, below the link faults. */
+function bandsTop({ scene: { faults } }: Picture): number {
   return TOP + rowsOf(faults) * FAULT_ROW;
 }
 
-function halfOf({ layout }: Picture): number {
+function halfHeight({ layout }: Picture): number {
   return Math.min(14, layout.gap * 0.3);
 }
 
-function boxOf(picture: Picture, shown: ShownStart): [left: number, right: number] {
-  const [left, right] = pixelsOf(picture, shown);
-  return [shown.start.isNew ? right : Math.min(left, right - STANDSTILL_MIN), right];
+function stallBox(frame: Picture, shown: ShownStart): [left: number, right: number] {
+  const [left, right] = toPixels(frame, shown);
+  return [shown.start.isNew ? right : Math.min(left, right - STALL_MIN_PX), right];
 }
 
-/** Not far beyond the window's edges. */
-function pixelsOf(
-  picture: Picture,
+/** Converts a span to pixels, clamped to just beyond the window's edges. */
+function toPixels(
+  frame: Picture,
   { from, to }: { readonly from: number; readonly to: number },
 ): [left: number, right: number] {
-  const x = scaleOf(picture);
-  const near = (place: number) => Math.min(Math.max(x(place), -50), picture.width + 50);
-  return [near(from), near(to)];
+  const x = scaleOf(frame);
+  const clamp = (position: number) => Math.min(Math.max(x(position), -50), frame.width + 50);
+  return [clamp(from), clamp(to)];
 }

@@ -1,10 +1,7 @@
 /**
- * Paints the messages that were held back: a bar from receipt to delivery, below the lane, in the
- * sender's colour. For a message that is never delivered, a broken bar continues to the end of the
- * run. If there is no room for a bar for each waiting message, some have none, and shading shows
- * how many wait.
- *
- * @module
+ * Paints held-back messages as bars from receipt to delivery, below the lane, in the sender's
+ * colour. A message that is never delivered has a dashed bar to the end of the run. If there is no
+ * room for all bars, only a sample is drawn, and shading shows the queue length.
  */
 
 import { CONCURRENT } from "../../model/causal_cones.ts";
@@ -15,72 +12,70 @@ import type { LaneLayout } from "../../model/lane_layout.ts";
 import { type BarLayout, DIM, MARGIN, type Picture, scaleOf } from "./picture.ts";
 
 /** The distance of the first bar from the lane, and the maximum height of a row. */
-const BELOW = 7;
+const OFFSET_PX = 7;
 const PITCH_MAX = 6.5;
-/** Rows lower than this can't be told apart; then only every second row has bars, or every third,
- * and so on. */
+/** Rows thinner than this are indistinguishable, so only every Nth row gets bars. */
 const PITCH_MIN = 2;
-/** The dashes and gaps of a bar without an end, in pixels. */
+/** The dash and gap lengths of an undelivered message's bar, in pixels. */
 const STROKE = 7;
 const GAP = 4;
 /** The number of rows is rounded up to one of these, so that the scale doesn't change with every
  * movement. */
-const ROOMS = [4, 8, 12, 16, 24, 32, 48, 64, 96, 128, 192, 256, 384, 512, 768, 1024];
+const ROW_COUNTS = [4, 8, 12, 16, 24, 32, 48, 64, 96, 128, 192, 256, 384, 512, 768, 1024];
 
 /** The maximum number of bars, while the window moves and at rest. */
 const MOVING_MAX = 1500;
 const RESTING_MAX = 6000;
 
 /** Lays out the bars in a window. */
-export function layOutBars(picture: Omit<Picture, "bars">): BarLayout {
-  const { axis: { places }, viewport: { start, end }, layout, held, isMoving } = picture;
-  let most = 0;
+export function layOutBars(frame: Omit<Picture, "bars">): BarLayout {
+  const { axis: { places }, viewport: { start, end }, layout, held, isMoving } = frame;
+  let rowsUsed = 0;
   let count = 0;
   for (const process of layout.shown) {
     for (const { from, to, row } of held[process]!.holdBacks) {
       if (places[from]! > end || (to !== NONE && places[to]! < start)) continue;
       count++;
-      if (row >= most) most = row + 1;
+      if (row >= rowsUsed) rowsUsed = row + 1;
     }
   }
-  const rows = ROOMS.find((rows) => rows >= most) ?? most;
-  const oneOf = Math.max(
+  const rows = ROW_COUNTS.find((rows) => rows >= rowsUsed) ?? rowsUsed;
+  const stride = Math.max(
     Math.ceil(PITCH_MIN / pitchFor(rows, layout)),
     Math.ceil(count / (isMoving ? MOVING_MAX : RESTING_MAX)),
   );
-  return { rows, oneOf };
+  return { rows, oneOf: stride };
 }
 
 function pitchFor(rows: number, { room }: LaneLayout): number {
-  return Math.min(PITCH_MAX, (room - BELOW) / rows);
+  return Math.min(PITCH_MAX, (room - OFFSET_PX) / rows);
 }
 
-function pitchOf({ layout, bars: { rows } }: Picture): number {
+function rowPitch({ layout, bars: { rows } }: Picture): number {
   return pitchFor(rows, layout);
 }
 
-/** Paints all lanes. */
-export function paintHoldBacks(context: CanvasRenderingContext2D, picture: Picture): void {
-  const isSampled = picture.bars.oneOf > 1;
-  for (const process of picture.layout.shown) {
-    if (picture.held[process]!.rows === 0) continue;
-    if (isSampled) paintQueue(context, picture, process);
-    paintBars(context, picture, process);
+export function paintHoldBacks(context: CanvasRenderingContext2D, frame: Picture): void {
+  const isSampled = frame.bars.oneOf > 1;
+  for (const process of frame.layout.shown) {
+    if (frame.held[process]!.rows === 0) continue;
+    if (isSampled) paintQueue(context, frame, process);
+    paintBars(context, frame, process);
   }
   context.globalAlpha = 1;
 }
 
-/** The position of a bar, to paint it and to find out what was clicked. */
-export function barOf(picture: Picture, process: number, holdBack: HoldBack): Bar {
+/** Returns a bar's geometry, for painting and hit testing. */
+export function barOf(frame: Picture, process: number, holdBack: HoldBack): Bar {
   const { from, row } = holdBack;
-  const { axis, layout } = picture;
-  const x = scaleOf(picture);
-  const pitch = pitchOf(picture);
-  const end = endOfBar(picture, process, holdBack);
+  const { axis, layout } = frame;
+  const x = scaleOf(frame);
+  const pitch = rowPitch(frame);
+  const end = endOfBar(frame, process, holdBack);
   return {
     left: x(axis.places[from]!),
     right: x(Math.max(end, axis.places[from]!)),
-    top: layout.yOf[process]! + BELOW + row * pitch,
+    top: layout.yOf[process]! + OFFSET_PX + row * pitch,
     thickness: Math.max(1.4, pitch * 0.78),
   };
 }
@@ -103,25 +98,27 @@ export interface Bar {
   readonly thickness: number;
 }
 
-function paintBars(context: CanvasRenderingContext2D, picture: Picture, process: number): void {
-  const { width, held, scene: { index }, palette } = picture;
-  const { oneOf } = picture.bars;
-  const shift = scaleOf(picture)(picture.axis.start) % (STROKE + GAP);
+function paintBars(context: CanvasRenderingContext2D, frame: Picture, process: number): void {
+  const { width, held, scene: { index }, palette } = frame;
+  const { oneOf: stride } = frame.bars;
+  const shift = scaleOf(frame)(frame.axis.start) % (STROKE + GAP);
   for (const holdBack of held[process]!.holdBacks) {
-    if (holdBack.row % oneOf !== 0) continue;
-    const bar = barOf(picture, process, holdBack);
+    if (holdBack.row % stride !== 0) continue;
+    const bar = barOf(frame, process, holdBack);
     if (bar.right < -MARGIN || bar.left > width + MARGIN) continue;
     const sender = index.senderOf(holdBack.message);
-    context.globalAlpha = isLit(picture, process, holdBack) ? 0.85 : DIM * 1.5;
+    context.globalAlpha = isRelated(frame, process, holdBack) ? 0.85 : DIM * 1.5;
     const colour = palette.processes[sender % 8]!;
-    context.fillStyle = holdBack.to === NONE ? brokenFill(context, colour, shift) : colour;
+    context.fillStyle = holdBack.to === NONE ? dashedFill(context, colour, shift) : colour;
     context.fillRect(bar.left, bar.top, Math.max(1, bar.right - bar.left), bar.thickness);
   }
 }
 
-/** The pattern that fills bars without an end; it moves with them. Dashed lines would take far
- * longer to paint if thousands of messages wait. */
-function brokenFill(
+/**
+ * Returns the fill pattern for undelivered messages, which moves with the bars. Dashed lines would
+ * take far longer to paint when thousands of messages are waiting.
+ */
+function dashedFill(
   context: CanvasRenderingContext2D,
   colour: string,
   shift: number,
@@ -145,7 +142,7 @@ const patterns = new Map<string, CanvasPattern | null>();
 
 /** Whether a bar is entirely in the past or future of the selected event, on its lane, or part of its
  * violation. */
-function isLit(
+function isRelated(
   { cones, named, scene: { index } }: Picture,
   process: number,
   bar: HoldBack,
@@ -156,13 +153,13 @@ function isLit(
   return relation !== CONCURRENT && (bar.to === NONE || cones.relations[bar.to] === relation);
 }
 
-function paintQueue(context: CanvasRenderingContext2D, picture: Picture, process: number): void {
-  const { width, held, layout, scene: { index }, palette, axis } = picture;
-  const x = scaleOf(picture);
+function paintQueue(context: CanvasRenderingContext2D, frame: Picture, process: number): void {
+  const { width, held, layout, scene: { index }, palette, axis } = frame;
+  const x = scaleOf(frame);
   const lane = index.lane(process);
   const lengths = queueLengths(index, process, held[process]!);
-  const top = layout.yOf[process]! + BELOW;
-  const scale = pitchOf(picture);
+  const top = layout.yOf[process]! + OFFSET_PX;
+  const scale = rowPitch(frame);
   context.beginPath();
   context.moveTo(-MARGIN, top);
   let height = 0;
@@ -171,7 +168,7 @@ function paintQueue(context: CanvasRenderingContext2D, picture: Picture, process
   for (let rank = 0; rank < lane.length; rank++) {
     const right = Math.min(x(axis.places[lane[rank]!]!), width + MARGIN);
     peak = Math.max(peak, lengths[rank]! * scale);
-    if (right >= lastX + 1) { // Of the lengths within a pixel, the greatest is painted.
+    if (right >= lastX + 1) { // Paint the longest queue length within each pixel.
       context.lineTo(lastX, top + height);
       context.lineTo(right, top + height);
       context.lineTo(right, top + peak);
@@ -183,7 +180,7 @@ function paintQueue(context: CanvasRenderingContext2D, picture: Picture, process
   }
   context.lineTo(lastX, top);
   context.closePath();
-  context.globalAlpha = picture.cones === null ? 0.2 : 0.1;
+  context.globalAlpha = frame.cones === null ? 0.2 : 0.1;
   context.fillStyle = palette.muted;
   context.fill();
 }

@@ -11,52 +11,52 @@ import { isDense, type VisibleEvents } from "./paint_marks.ts";
 import { FONT_SIZE, isDimmed, type Picture, scaleOf } from "./picture.ts";
 
 /** The distance of a name from its event, and the minimum distance between names. */
-const ABOVE = 13;
-const APART = 5;
-/** The name of an event that violates a property may be moved aside by this much, so that all
- * events of a violation have readable names. This is less than the width of a name, so names never
- * change their order. */
-const BESIDE = 20;
+const ABOVE_PX = 13;
+const APART_PX = 5;
+/**
+ * How far the label of a violating event may be shifted, so that all of a violation's labels are
+ * readable. This is less than a label's width, so labels never swap order.
+ */
+const SHIFT_MAX_PX = 20;
 
 /** A name with its position. */
 export interface Label {
   readonly event: number;
   readonly name: string;
-  /** Its centre. */
+  /** The label's centre. */
   readonly x: number;
-  /** Whether it was moved aside because other names were in the way. */
+  /** Whether the label was shifted to avoid others. */
   readonly isBeside: boolean;
-  /** Whether its event is selected or under the pointer. */
+  /** Whether the event is selected or under the pointer. */
   readonly isFirst: boolean;
 }
 
 /** Places names in order of importance: the selected event, violations, multicasts, deliveries. */
 export function placeLabels(
   context: CanvasRenderingContext2D,
-  picture: Picture,
+  frame: Picture,
   visible: VisibleEvents,
 ): Label[] {
-  const { scene, cones, layout: { gap } } = picture;
+  const { scene, cones, layout: { gap } } = frame;
   if (gap < 28) return [];
   const { kind } = scene.index.columns;
-  const isFirst = (e: number) => e === cones?.event || e === picture.hovered;
-  const isLit = (e: number) => !isDimmed(picture, e);
+  const isFocused = (e: number) => e === cones?.event || e === frame.hovered;
+  const isUndimmed = (e: number) => !isDimmed(frame, e);
   const all = visible.events;
-  const broken = new Set(scene.violations.map(({ event }) => event));
-  const wanted = isDense(picture, visible) ? all.filter(isFirst) : [
-    ...all.filter(isFirst),
-    ...all.filter((e) => broken.has(e) && isLit(e)),
-    ...all.filter((e) => kind[e] === MULTICAST && isLit(e)),
-    ...all.filter((e) => kind[e] === DELIVER && isLit(e)),
+  const violating = new Set(scene.violations.map(({ event }) => event));
+  const wanted = isDense(frame, visible) ? all.filter(isFocused) : [
+    ...all.filter(isFocused),
+    ...all.filter((e) => violating.has(e) && isUndimmed(e)),
+    ...all.filter((e) => kind[e] === MULTICAST && isUndimmed(e)),
+    ...all.filter((e) => kind[e] === DELIVER && isUndimmed(e)),
   ];
   const taken = new Map<number, Span[]>();
   return [...new Set(wanted)].flatMap((e) => {
-    const reach = broken.has(e) ? BESIDE : 0;
-    return placeLabel(context, picture, { event: e, isFirst: isFirst(e), reach }, taken) ?? [];
+    const reach = violating.has(e) ? SHIFT_MAX_PX : 0;
+    return placeLabel(context, frame, { event: e, isFirst: isFocused(e), reach }, taken) ?? [];
   });
 }
 
-/** Paints the names. */
 export function paintLabels(
   context: CanvasRenderingContext2D,
   { scene: { index }, palette, layout: { yOf } }: Picture,
@@ -67,38 +67,38 @@ export function paintLabels(
   context.lineJoin = "round";
   context.lineWidth = 3;
   context.strokeStyle = palette.bg;
-  for (const { event, name, x, isFirst } of labels) {
-    const isPlain = index.columns.kind[event] !== MULTICAST && !isFirst;
-    const y = yOf[index.columns.process[event]!]! - ABOVE;
-    context.font = fontOf(palette, isFirst);
+  for (const { event, name, x, isFirst: isFocused } of labels) {
+    const isPlain = index.columns.kind[event] !== MULTICAST && !isFocused;
+    const y = yOf[index.columns.process[event]!]! - ABOVE_PX;
+    context.font = labelFont(palette, isFocused);
     context.fillStyle = isPlain ? palette.muted : palette.fg;
     context.strokeText(name, x, y);
     context.fillText(name, x, y);
   }
 }
 
-/** Places a name; null if there is no room. */
+/** Places a label. Returns null if there is no room. */
 function placeLabel(
   context: CanvasRenderingContext2D,
-  picture: Picture,
-  { event, isFirst, reach }: { event: number; isFirst: boolean; reach: number },
+  frame: Picture,
+  { event, isFirst: isFocused, reach }: { event: number; isFirst: boolean; reach: number },
   taken: Map<number, Span[]>,
 ): Label | null {
-  const { scene: { index }, axis, palette, width } = picture;
+  const { scene: { index }, axis, palette, width } = frame;
   const process = index.columns.process[event]!;
   const name = index.nameOf(index.messageOf[event]!);
-  context.font = fontOf(palette, isFirst);
+  context.font = labelFont(palette, isFocused);
   const half = context.measureText(name).width / 2;
-  const middle = scaleOf(picture)(axis.places[event]!);
+  const middle = scaleOf(frame)(axis.places[event]!);
   const wanted = Math.min(Math.max(middle, half + 2), width - half - 2);
-  const spans = taken.get(process) ?? [[-Infinity, -APART], [width + APART, Infinity]];
-  const x = roomFor(wanted, half, spans, { apart: APART, reach });
+  const spans = taken.get(process) ?? [[-Infinity, -APART_PX], [width + APART_PX, Infinity]];
+  const x = roomFor(wanted, half, spans, { apart: APART_PX, reach });
   if (x === null) return null;
   spans.push([x - half, x + half]);
   taken.set(process, spans);
-  return { event, name, x, isBeside: x !== wanted, isFirst };
+  return { event, name, x, isBeside: x !== wanted, isFirst: isFocused };
 }
 
-function fontOf({ family }: Palette, isFirst: boolean): string {
-  return `${isFirst ? "600 " : ""}${FONT_SIZE}px ${family}`;
+function labelFont({ family }: Palette, isFocused: boolean): string {
+  return `${isFocused ? "600 " : ""}${FONT_SIZE}px ${family}`;
 }

@@ -24,7 +24,6 @@ const DENSE = 0.4;
 const RADIUS_MIN = 2.2;
 const RADIUS_MAX = 4.6;
 
-/** The visible events. */
 export interface VisibleEvents {
   readonly events: readonly number[];
   /** The number of events in the window, including hidden ones, and the first and last of them; -1
@@ -35,29 +34,31 @@ export interface VisibleEvents {
 }
 
 /** Finds the events in the window. */
-export function visibleEvents(picture: Picture): VisibleEvents {
-  const { axis: { kind, places }, viewport: { start, end }, scene: { index } } = picture;
+export function visibleEvents(frame: Picture): VisibleEvents {
+  const { axis: { kind, places }, viewport: { start, end }, scene: { index } } = frame;
   const events: number[] = [];
   let inWindow = 0;
   let first = -1;
   let last = -1;
   for (let e = 0; e < index.length; e++) {
-    // Columns are shown as a whole, so that the visible events have no gap in the linear order.
-    const place = kind === "order" ? Math.floor(places[e]!) : places[e]!;
-    if (place < start || place > end) continue;
+    // Show whole columns, so that the visible events are contiguous in the linear order.
+    const position = kind === "order" ? Math.floor(places[e]!) : places[e]!;
+    if (position < start || position > end) continue;
     inWindow++;
     if (first < 0) first = e;
     last = e;
-    if (isEventShown(picture, e)) events.push(e);
+    if (isEventShown(frame, e)) events.push(e);
   }
   return { events, inWindow, first, last };
 }
 
-/** If the window shows no event, the first one that the filter lets through; otherwise
- * {@linkcode NONE}. */
-export function firstOutside(picture: Picture): number {
-  if (visibleEvents(picture).events.length > 0) return NONE;
-  return picture.axis.places.findIndex((_, event) => isEventShown(picture, event));
+/**
+ * If the window shows no event, returns the first one that passes the filter; otherwise {@linkcode
+ * NONE}.
+ */
+export function firstOutside(frame: Picture): number {
+  if (visibleEvents(frame).events.length > 0) return NONE;
+  return frame.axis.places.findIndex((_, event) => isEventShown(frame, event));
 }
 
 /** Whether there are too many events for individual marks. */
@@ -65,21 +66,20 @@ export function isDense({ width, layout }: Picture, { events }: VisibleEvents): 
   return events.length > DENSE * width * layout.shown.length;
 }
 
-/** The size of marks. */
-function radiusOf({ width, layout }: Picture, { events }: VisibleEvents): number {
-  const each = width * layout.shown.length / Math.max(1, events.length);
-  return Math.min(RADIUS_MAX, Math.max(RADIUS_MIN, each / 2.4));
+function markRadius({ width, layout }: Picture, { events }: VisibleEvents): number {
+  const spacing = width * layout.shown.length / Math.max(1, events.length);
+  return Math.min(RADIUS_MAX, Math.max(RADIUS_MIN, spacing / 2.4));
 }
 
-/** Paints the events; of those in the same place, the one with a name is on top. */
+/** Paints the events. Where they overlap, the labelled one is on top. */
 export function paintMarks(
   context: CanvasRenderingContext2D,
-  picture: Picture,
+  frame: Picture,
   visible: VisibleEvents,
-  named: ReadonlySet<number>,
+  labelled: ReadonlySet<number>,
 ): void {
-  if (isDense(picture, visible)) paintStrokes(context, picture, visible);
-  else paintShapes(context, picture, visible, named);
+  if (isDense(frame, visible)) paintDensity(context, frame, visible);
+  else paintShapes(context, frame, visible, labelled);
 }
 
 /** Adds a mark to the current path; `shape` is an event's kind, or a nested delivery. */
@@ -99,36 +99,38 @@ function drawMark(
     context.closePath();
     return;
   }
-  const round = shape === MULTICAST ? radius * 1.2 : radius;
-  context.moveTo(x + round, y);
-  context.arc(x, y, round, 0, 2 * Math.PI);
+  const outerRadius = shape === MULTICAST ? radius * 1.2 : radius;
+  context.moveTo(x + outerRadius, y);
+  context.arc(x, y, outerRadius, 0, 2 * Math.PI);
 }
 
 function paintShapes(
   context: CanvasRenderingContext2D,
-  picture: Picture,
+  frame: Picture,
   visible: VisibleEvents,
-  named: ReadonlySet<number>,
+  labelled: ReadonlySet<number>,
 ): void {
-  const { scene: { index }, axis, layout: { yOf }, palette } = picture;
+  const { scene: { index }, axis, layout: { yOf }, palette } = frame;
   const { kind, process } = index.columns;
-  const x = scaleOf(picture);
-  const radius = radiusOf(picture, visible);
-  const isInPlace = (a: number, b: number) =>
+  const x = scaleOf(frame);
+  const radius = markRadius(frame, visible);
+  const overlaps = (a: number, b: number) =>
     a !== NONE && b !== NONE && Math.abs(x(axis.places[a]!) - x(axis.places[b]!)) < radius;
   const shapeOf = (e: number) => {
     const arrival = index.arrivalOf[e]!;
-    if (!isInPlace(e, arrival)) return kind[e]!;
+    if (!overlaps(e, arrival)) return kind[e]!;
     return kind[arrival] === MULTICAST ? NESTED_IN_DISC : NESTED_IN_RING;
   };
-  /** Of events in one place, the named one is raised, with what is nested in it or what it is nested in. */
+  /**
+   * Among overlapping events, raise the labelled one together with its nested or enclosing mark.
+   */
   const isRaised = (e: number) =>
-    [-1, 1].some((step) => isInPlace(e, index.neighbourOf(e, step))) &&
+    [-1, 1].some((step) => overlaps(e, index.neighbourOf(e, step))) &&
     [e, index.arrivalOf[e]!, index.deliveryOf[e]!].some((own) =>
-      named.has(own) && isInPlace(e, own)
+      labelled.has(own) && overlaps(e, own)
     );
   const groups = Map.groupBy(visible.events, (e) => {
-    const isDim = isDimmed(picture, e);
+    const isDim = isDimmed(frame, e);
     const layer = LAYERS.indexOf(shapeOf(e)) + (isRaised(e) ? LAYERS.length : 0);
     return (layer * 8 + index.senderOf(index.messageOf[e]!) % 8) * 2 + (isDim ? 1 : 0);
   });
@@ -163,14 +165,14 @@ function fillMarks(
 }
 
 /** Paints the number of events in each pixel of a lane: deliveries upwards, others downwards. */
-function paintStrokes(
+function paintDensity(
   context: CanvasRenderingContext2D,
-  picture: Picture,
+  frame: Picture,
   { events }: VisibleEvents,
 ): void {
-  const { scene: { index }, axis, layout, palette, width } = picture;
+  const { scene: { index }, axis, layout, palette, width } = frame;
   const { kind, process } = index.columns;
-  const x = scaleOf(picture);
+  const x = scaleOf(frame);
   const columns = Math.ceil(width) + 1;
   const row = new Map(layout.shown.map((p, i) => [p, i]));
   const counts = [0, 1].map(() => new Uint32Array(columns * layout.shown.length));
@@ -178,8 +180,8 @@ function paintStrokes(
     const column = Math.min(columns - 1, Math.max(0, Math.floor(x(axis.places[e]!))));
     counts[kind[e] === DELIVER ? 1 : 0]![row.get(process[e]!)! * columns + column]!++;
   }
-  const most = Math.max(1, ...counts.map((each) => each.reduce((a, b) => Math.max(a, b), 0)));
-  const heightOf = (count: number) => Math.sqrt(count / most) * layout.gap * 0.24;
+  const maxCount = Math.max(1, ...counts.map((each) => each.reduce((a, b) => Math.max(a, b), 0)));
+  const heightOf = (count: number) => Math.sqrt(count / maxCount) * layout.gap * 0.24;
   for (const process of layout.shown) {
     const y = layout.yOf[process]!;
     const base = row.get(process)! * columns;
@@ -192,8 +194,9 @@ function paintStrokes(
   context.globalAlpha = 1;
 }
 
-/** Adds a single shape for a lane, upwards or downwards, which is quicker than one for each
- * pixel. */
+/**
+ * Adds one polygon for a whole lane, upwards or downwards, which is faster than one for each pixel.
+ */
 function paintSilhouette(
   context: CanvasRenderingContext2D,
   y: number,
@@ -213,7 +216,6 @@ function paintSilhouette(
   context.closePath();
 }
 
-/** Whether a mark at x is on the screen. */
 export function isOnScreen({ width }: Picture, x: number): boolean {
   return x >= -MARGIN && x <= width + MARGIN;
 }

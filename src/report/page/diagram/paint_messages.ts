@@ -1,8 +1,6 @@
 /**
- * Paints messages as lines from multicast to receipt, in the sender's colour. If a trace says what
- * the network did, each copy has its own line and sign.
- *
- * @module
+ * Paints messages as lines from multicast to receipt, in the sender's colour. If there is a network
+ * trace, each copy has its own line and marker.
  */
 
 import { CONCURRENT, FUTURE, ITSELF, PAST } from "../../model/causal_cones.ts";
@@ -17,26 +15,27 @@ const DASHED_MAX = 250;
 /** With more lines of a colour than this, they become more transparent. */
 const DENSE = 100;
 
-/** Paints lines. */
 export function paintMessages(
   context: CanvasRenderingContext2D,
-  picture: Picture,
+  frame: Picture,
   { lines }: PaintedLines,
 ): void {
-  const { cones } = picture;
+  const { cones } = frame;
   context.lineCap = "butt";
-  if (cones !== null) paintCasings(context, picture, lines);
-  const groups = Map.groupBy(lines, (line) => styleOf(picture, line));
-  for (const [style, group] of groups) paintGroup(context, picture, style, group);
-  const marked = lines.filter((line) => isMarked(picture, line));
-  for (const [style, group] of Map.groupBy(marked, (line) => markedStyleOf(picture, line))) {
-    paintGroup(context, picture, style, group);
+  if (cones !== null) paintOutlines(context, frame, lines);
+  const groups = Map.groupBy(lines, (line) => styleKey(frame, line));
+  for (const [style, group] of groups) paintGroup(context, frame, style, group);
+  const highlighted = lines.filter((line) => isMarked(frame, line));
+  for (
+    const [style, group] of Map.groupBy(highlighted, (line) => highlightedStyleKey(frame, line))
+  ) {
+    paintGroup(context, frame, style, group);
   }
   context.globalAlpha = 1;
   context.setLineDash([]);
   for (const line of lines) {
-    paintSign(context, picture, line);
-    if (line.isIgnored) paintSquare(context, picture, line);
+    paintMarker(context, frame, line);
+    if (line.isIgnored) paintSquare(context, frame, line);
   }
   context.globalAlpha = 1;
 }
@@ -70,17 +69,19 @@ const ALPHAS: ReadonlyMap<string, number> = new Map([
   ["marked", 1],
 ]);
 
-function markedStyleOf(picture: Picture, { sender, sign, to }: MessageLine): string {
-  const isAside = relationOf(picture, to) === CONCURRENT;
+function highlightedStyleKey(frame: Picture, { sender, sign, to }: MessageLine): string {
+  const isAside = relationOf(frame, to) === CONCURRENT;
   return `${sender % 8} ${isAside ? "aside" : "marked"} ${sign}`;
 }
 
-function styleOf(picture: Picture, { sender, sign, to }: MessageLine): string {
-  return `${sender % 8} ${relationOf(picture, to) === CONCURRENT ? "dim" : "lit"} ${sign}`;
+function styleKey(frame: Picture, { sender, sign, to }: MessageLine): string {
+  return `${sender % 8} ${relationOf(frame, to) === CONCURRENT ? "dim" : "lit"} ${sign}`;
 }
 
-/** The relation of a line's target to the selected event; `ITSELF` if nothing is selected, and for
- * lines that only belong to the same violation. */
+/**
+ * Returns the relation of a line's target to the selected event. Returns `SELECTED` if nothing is
+ * selected, and for lines that are related only through a violation.
+ */
 function relationOf({ cones, named, scene }: Picture, to: number): number {
   if (cones === null) return ITSELF;
   if (to === NONE) return CONCURRENT;
@@ -91,13 +92,13 @@ function relationOf({ cones, named, scene }: Picture, to: number): number {
   return relation === ITSELF ? PAST : isRelated ? relation : named.has(to) ? ITSELF : CONCURRENT;
 }
 
-/** Outlines the lines of the causal past and future, to tell the two apart. */
-function paintCasings(
+/** Outlines the lines of the causal past and future, to distinguish the two. */
+function paintOutlines(
   context: CanvasRenderingContext2D,
-  picture: Picture,
+  frame: Picture,
   lines: readonly MessageLine[],
 ): void {
-  const { palette } = picture;
+  const { palette } = frame;
   for (
     const [relation, colour, dash] of [
       [PAST, palette.past, []],
@@ -107,11 +108,11 @@ function paintCasings(
     context.strokeStyle = colour;
     context.globalAlpha = 0.38;
     context.lineWidth = 5;
-    const cased = lines.filter(({ to }) => relationOf(picture, to) === relation);
-    if (picture.isMoving && cased.length > DASHED_MAX) continue;
-    context.setLineDash(cased.length > DASHED_MAX ? [] : [...dash]);
+    const outlined = lines.filter(({ to }) => relationOf(frame, to) === relation);
+    if (frame.isMoving && outlined.length > DASHED_MAX) continue;
+    context.setLineDash(outlined.length > DASHED_MAX ? [] : [...dash]);
     context.beginPath();
-    for (const { x1, y1, x2, y2 } of cased) {
+    for (const { x1, y1, x2, y2 } of outlined) {
       context.moveTo(x1, y1);
       context.lineTo(x2, y2);
     }
@@ -135,16 +136,16 @@ function paintSquare(
   context.stroke();
 }
 
-/** Paints the fate of a copy at its end, and the sign of a retransmission at its beginning. */
-function paintSign(
+/** Paints the fate of a copy at the end of its line, or a retransmission marker at the start. */
+function paintMarker(
   context: CanvasRenderingContext2D,
-  picture: Picture,
+  frame: Picture,
   line: MessageLine,
 ): void {
   const { sign, x1, y1, x2, y2, sender, to } = line;
   if (sign === "message" || sign === "duplicate") return;
-  const { palette } = picture;
-  context.globalAlpha = relationOf(picture, to) === CONCURRENT ? DIM * 2 : 1;
+  const { palette } = frame;
+  context.globalAlpha = relationOf(frame, to) === CONCURRENT ? DIM * 2 : 1;
   context.lineWidth = 2;
   context.strokeStyle = sign === "retransmission"
     ? palette.processes[sender % 8]!

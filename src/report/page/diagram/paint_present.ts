@@ -1,8 +1,6 @@
 /**
- * Paints the present moment: a line with a triangle on top, a ring around what happens, and the copy
- * of a message that it is about.
- *
- * @module
+ * Paints the stepper's current step: a cursor line with a triangle on top, a ring around the event,
+ * and the message copy that the step refers to.
  */
 
 import { endOf, startOf } from "../../model/flight_lines.ts";
@@ -11,16 +9,16 @@ import { lineOf } from "./message_lines.ts";
 import { isOnScreen } from "./paint_marks.ts";
 import { type Picture, scaleOf } from "./picture.ts";
 
-/** Where the line begins, below the names of the axis. */
+/** The top of the line, below the axis labels. */
 const TOP_PX = 24;
 const RING_PX = 11;
 
-/** Paints it above everything else, if it is in view. */
-export function paintPresent(context: CanvasRenderingContext2D, picture: Picture): void {
-  const { present, axis, layout, palette } = picture;
+/** Paints the cursor above everything else, if it is in view. */
+export function paintPresent(context: CanvasRenderingContext2D, frame: Picture): void {
+  const { present, axis, layout, palette } = frame;
   if (present === null) return;
-  const x = scaleOf(picture)(placeOfStep(present, axis));
-  if (!isOnScreen(picture, x)) return;
+  const x = scaleOf(frame)(placeOfStep(present, axis));
+  if (!isOnScreen(frame, x)) return;
   context.setLineDash([]);
   context.strokeStyle = context.fillStyle = palette.accent;
   context.lineWidth = 2;
@@ -33,7 +31,7 @@ export function paintPresent(context: CanvasRenderingContext2D, picture: Picture
   context.lineTo(x - 6, TOP_PX - 9);
   context.lineTo(x + 6, TOP_PX - 9);
   context.fill();
-  paintCopy(context, picture);
+  paintCopy(context, frame);
   const y = layout.yOf[present.processes[0] ?? -1] ?? NaN;
   if (Number.isNaN(y)) return;
   context.beginPath();
@@ -42,12 +40,12 @@ export function paintPresent(context: CanvasRenderingContext2D, picture: Picture
   context.stroke();
 }
 
-/** Paints a thicker line over that of the copy. */
-function paintCopy(context: CanvasRenderingContext2D, picture: Picture): void {
-  const { present, axis, layout: { yOf } } = picture;
+/** Highlights the copy with a thicker line. */
+function paintCopy(context: CanvasRenderingContext2D, frame: Picture): void {
+  const { present, axis, layout: { yOf } } = frame;
   const copy = present?.flight ?? null;
   if (copy === null) return;
-  const x = scaleOf(picture);
+  const x = scaleOf(frame);
   const { from, to } = copy.flight;
   const line = lineOf(copy, x(startOf(copy, axis)), yOf[from]!, x(endOf(copy, axis)), yOf[to]!);
   context.lineWidth = 4;

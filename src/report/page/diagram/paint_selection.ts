@@ -15,23 +15,23 @@ import { type Picture, scaleOf } from "./picture.ts";
 const BAND_PX = 13;
 
 /** Paints the bands, below everything else. */
-export function paintCones(context: CanvasRenderingContext2D, picture: Picture): void {
-  const { cones, scene: { index }, axis, layout, palette, width } = picture;
+export function paintCones(context: CanvasRenderingContext2D, frame: Picture): void {
+  const { cones, scene: { index }, axis, layout, palette, width } = frame;
   if (cones === null) return;
-  const x = scaleOf(picture);
-  const own = index.columns.process[cones.event]!;
+  const x = scaleOf(frame);
+  const selectedProcess = index.columns.process[cones.event]!;
   for (const process of layout.shown) {
     const lane = index.lane(process);
     const lastPast = lane.findLast((e) => cones.relations[e] === PAST);
     const firstFuture = lane.find((e) => cones.relations[e] === FUTURE);
     const y = layout.yOf[process]!;
-    const here = x(axis.places[cones.event]!);
-    if (lastPast !== undefined || process === own) {
-      const right = process === own ? here : x(axis.places[lastPast!]!);
+    const selectedX = x(axis.places[cones.event]!);
+    if (lastPast !== undefined || process === selectedProcess) {
+      const right = process === selectedProcess ? selectedX : x(axis.places[lastPast!]!);
       paintBand(context, 0, right, y, palette.past, false);
     }
-    if (firstFuture !== undefined || process === own) {
-      const left = process === own ? here : x(axis.places[firstFuture!]!);
+    if (firstFuture !== undefined || process === selectedProcess) {
+      const left = process === selectedProcess ? selectedX : x(axis.places[firstFuture!]!);
       paintBand(context, left, width, y, palette.future, true);
     }
   }
@@ -40,18 +40,18 @@ export function paintCones(context: CanvasRenderingContext2D, picture: Picture):
 
 /** Paints rings around the selected event, the one under the pointer, and violations, above
  * everything else. */
-export function paintFrames(context: CanvasRenderingContext2D, picture: Picture): void {
-  const { cones, named, hovered, scene, palette } = picture;
+export function paintFrames(context: CanvasRenderingContext2D, frame: Picture): void {
+  const { cones, named, hovered, scene, palette } = frame;
   context.setLineDash([]);
   const { kind } = scene.index.columns;
   for (const event of named) {
-    if (kind[event] !== RECEIVE) paintRing(context, picture, event, 7.5, palette.bad);
+    if (kind[event] !== RECEIVE) paintRing(context, frame, event, 7.5, palette.bad);
   }
-  for (const { event } of scene.violations) paintViolation(context, picture, event);
-  if (hovered >= 0) paintRing(context, picture, hovered, 8, palette.muted);
+  for (const { event } of scene.violations) paintViolation(context, frame, event);
+  if (hovered >= 0) paintRing(context, frame, hovered, 8, palette.muted);
   if (cones === null) return;
-  paintOwnBar(context, picture, cones.event);
-  paintRing(context, picture, cones.event, 9.5, palette.fg);
+  paintSelectedBar(context, frame, cones.event);
+  paintRing(context, frame, cones.event, 9.5, palette.fg);
 }
 
 function paintBand(
@@ -76,13 +76,13 @@ function paintBand(
 
 function paintViolation(
   context: CanvasRenderingContext2D,
-  picture: Picture,
+  frame: Picture,
   event: number,
 ): void {
-  const at = pointOf(picture, event);
+  const at = pointOf(frame, event);
   if (at === null) return;
-  const { palette } = picture;
-  paintRing(context, picture, event, 7.5, palette.bad);
+  const { palette } = frame;
+  paintRing(context, frame, event, 7.5, palette.bad);
   context.beginPath();
   context.lineWidth = 2.5;
   context.strokeStyle = palette.bad;
@@ -92,12 +92,12 @@ function paintViolation(
 
 function paintRing(
   context: CanvasRenderingContext2D,
-  picture: Picture,
+  frame: Picture,
   event: number,
   radius: number,
   colour: string,
 ): void {
-  const at = pointOf(picture, event);
+  const at = pointOf(frame, event);
   if (at === null) return;
   context.beginPath();
   context.lineWidth = 2;
@@ -106,16 +106,16 @@ function paintRing(
   context.stroke();
 }
 
-/** Paints the bar of the selected message, even if it was left out because there are too many. */
-function paintOwnBar(context: CanvasRenderingContext2D, picture: Picture, event: number): void {
-  const { scene: { index }, held, palette } = picture;
+/** Paints the bar of the selected message, even if sampling omitted it. */
+function paintSelectedBar(context: CanvasRenderingContext2D, frame: Picture, event: number): void {
+  const { scene: { index }, held, palette } = frame;
   const process = index.columns.process[event]!;
   const message = index.messageOf[event]!;
-  const own = held[process]!.holdBacks.find((each) =>
+  const holdBack = held[process]!.holdBacks.find((each) =>
     each.message === message && (each.from === event || each.to === event)
   );
-  if (own === undefined || Number.isNaN(picture.layout.yOf[process]!)) return;
-  const bar = barOf(picture, process, own);
+  if (holdBack === undefined || Number.isNaN(frame.layout.yOf[process]!)) return;
+  const bar = barOf(frame, process, holdBack);
   const { top } = bar;
   const thickness = Math.max(4, bar.thickness);
   context.fillStyle = palette.processes[index.senderOf(message) % 8]!;
@@ -125,11 +125,11 @@ function paintOwnBar(context: CanvasRenderingContext2D, picture: Picture, event:
   context.strokeRect(bar.left, top, Math.max(2, bar.right - bar.left), thickness);
 }
 
-/** The position of an event on the screen; null if it isn't visible. */
-export function pointOf(picture: Picture, event: number): { x: number; y: number } | null {
-  const { scene: { index }, axis, layout, isShown } = picture;
+/** Returns the screen position of an event, or null if it isn't visible. */
+export function pointOf(frame: Picture, event: number): { x: number; y: number } | null {
+  const { scene: { index }, axis, layout, isShown } = frame;
   const y = layout.yOf[index.columns.process[event]!]!;
-  const x = scaleOf(picture)(axis.places[event]!);
-  if (Number.isNaN(y) || !isOnScreen(picture, x)) return null;
+  const x = scaleOf(frame)(axis.places[event]!);
+  if (Number.isNaN(y) || !isOnScreen(frame, x)) return null;
   return isShown[index.messageOf[event]!] === 1 ? { x, y } : null;
 }

@@ -22,11 +22,10 @@ export interface Palette {
   readonly future: string;
   /** The colours of processes, by number modulo their count. */
   readonly processes: readonly string[];
-  /** The font family. */
   readonly family: string;
 }
 
-/** Reads the colours. */
+/** Reads the colours of the current theme. */
 export function readPalette(): Palette {
   return {
     bg: themeColor("--bg"),

@@ -18,11 +18,10 @@ import type { Palette } from "./palette.ts";
 export interface BarLayout {
   /** The number of rows that fit. */
   readonly rows: number;
-  /** Only one in `oneOf` rows has bars. */
+  /** Only every Nth row has bars. */
   readonly oneOf: number;
 }
 
-/** A frame. */
 export interface Picture {
   readonly scene: Scene;
   readonly axis: Axis;
@@ -31,9 +30,9 @@ export interface Picture {
   readonly palette: Palette;
   /** The plot's width in CSS pixels. */
   readonly width: number;
-  /** By message: 1 if the filter lets it through. */
+  /** By message: 1 if it passes the filter. */
   readonly isShown: Uint8Array;
-  /** The views of the group; null if its members never changed. */
+  /** The views of the group; null if its membership never changed. */
   readonly group: GroupLayout | null;
   /** By process: the messages it held back, after filtering. */
   readonly held: readonly HoldBackLane[];
@@ -41,24 +40,27 @@ export interface Picture {
   readonly bars: BarLayout;
   /** The causal past and future of the selected event; null if there is none. */
   readonly cones: CausalCones | null;
-  /** If the selected event violates properties: all events that the descriptions name. */
+  /** If the selected event is part of a violation, all events that the description refers to. */
   readonly named: ReadonlySet<number>;
-  /** The present step; null if nobody can step through the run. */
+  /** The stepper's current step; null if there is no stepper. */
   readonly present: OrderStep | null;
-  /** Whether the window is moving, so that frames must be quick. */
+  /** Whether the window is moving, so that frames must be cheap. */
   readonly isMoving: boolean;
   /** The event under the pointer; -1 if there is none. */
   readonly hovered: number;
 }
 
-/** Converts positions on the axis to pixels from the plot's left edge. */
-export function scaleOf({ viewport: { start, end }, width }: Picture): (place: number) => number {
+/** Returns a function that converts axis positions to pixels from the plot's left edge. */
+export function scaleOf(
+  { viewport: { start, end }, width }: Picture,
+): (position: number) => number {
   const factor = width / (end - start);
-  return (place) => (place - start) * factor;
+  return (position) => (position - start) * factor;
 }
 
-/** Whether an event's message and lane are shown, and it isn't one of many that came with the group's
- * state. */
+/**
+ * Whether an event's message and lane are shown. Deliveries received by state transfer never are.
+ */
 export function isEventShown(
   { scene, isShown, layout }: Pick<Picture, "scene" | "isShown" | "layout">,
   event: number,
@@ -68,14 +70,13 @@ export function isEventShown(
     !Number.isNaN(layout.yOf[index.columns.process[event]!]!);
 }
 
-/** Whether an event is dimmed, since it is unrelated to the selected one. */
-export function isDimmed({ cones, named }: Picture, event: number): boolean {
-  return cones !== null && cones.relations[event] === CONCURRENT && !named.has(event);
+/** Whether an event is dimmed because it is unrelated to the selected one. */
+export function isDimmed({ cones, named: related }: Picture, event: number): boolean {
+  return cones !== null && cones.relations[event] === CONCURRENT && !related.has(event);
 }
 
 /** The opacity of dimmed items. */
 export const DIM = 0.16;
 /** Marks are painted up to this far beyond the window's edges. */
 export const MARGIN = 12;
-/** The font size, in pixels. */
 export const FONT_SIZE = 12;

@@ -1,8 +1,6 @@
 /**
- * Decides which processes and messages of a run are shown: an excerpt of a large run at first, then
- * what the viewer chooses.
- *
- * @module
+ * Decides which processes and messages of a run are shown: initially an excerpt of a large run,
+ * then whatever the user selects.
  */
 
 import { MULTICAST } from "../../event_columns.ts";
@@ -18,34 +16,31 @@ import { narrowed, type Scene } from "../../model/scene.ts";
 import { h } from "../elements.ts";
 import { FilterForm, NO_FILTER, type OfferedRun } from "./filter_form.ts";
 
-/** The note, hidden unless there is an excerpt. */
+/** A note that the diagram shows an excerpt, with a button that shows everything. */
 class ExcerptNote {
   readonly element: HTMLElement;
-  readonly #words = h("span");
+  readonly #text = h("span");
 
   constructor(showEverything: () => void) {
     const button = h("button", { type: "button", onclick: showEverything }, "Show everything");
-    this.element = h("p", { class: "diagram-excerpt", hidden: true }, this.#words, " ", button);
+    this.element = h("p", { class: "diagram-excerpt", hidden: true }, this.#text, " ", button);
   }
 
-  /** Whether it is on the page. */
   get isShown(): boolean {
     return !this.element.hidden;
   }
 
-  /** Describes an excerpt. */
   show(scene: Scene, excerpt: Excerpt): void {
     this.element.hidden = false;
-    this.#words.textContent = describe(scene, excerpt);
+    this.#text.textContent = describeExcerpt(scene, excerpt);
   }
 
-  /** Hides it: the viewer has chosen something else. */
   hide(): void {
     this.element.hidden = true;
   }
 }
 
-function describe({ index, report }: Scene, { hidden, messages, place }: Excerpt): string {
+function describeExcerpt({ index, report }: Scene, { hidden, messages, place }: Excerpt): string {
   const all = index.processes;
   const sent = report.event.messages ??
     index.columns.kind.reduce((sum, kind) => sum + (kind === MULTICAST ? 1 : 0), 0);
@@ -56,7 +51,7 @@ function describe({ index, report }: Scene, { hidden, messages, place }: Excerpt
   return `This is an excerpt: ${parts.join(" and ")}, ${place}.`;
 }
 
-/** A run, and what depends on the filter. */
+/** A run with the filter applied. */
 export interface FilteredRun {
   readonly scene: Scene;
   readonly layout: LaneLayout;
@@ -65,7 +60,6 @@ export interface FilteredRun {
   readonly held: readonly HoldBackLane[];
 }
 
-/** The filter with its form, and the note on an excerpt. */
 export class RunFilter {
   readonly #form: FilterForm;
   readonly #note: ExcerptNote;
@@ -73,10 +67,10 @@ export class RunFilter {
   readonly #lanesHeight: (() => number) | undefined;
 
   /**
-   * @param onChange Called when something else is to be shown.
-   * @param showAll Called when the viewer wants to see more than an excerpt.
-   * @param lanesHeight For a run in progress, which has no excerpts: the height that all lanes should
-   * have together, in pixels.
+   * @param onChange Called when the filter changes.
+   * @param showAll Called when the user asks for more than the excerpt.
+   * @param lanesHeight Returns the target height of all lanes in pixels. Given only for a run in
+   * progress, which has no excerpts.
    */
   constructor(onChange: () => void, showAll: () => void, lanesHeight?: () => number) {
     this.#onChange = onChange;
@@ -88,29 +82,28 @@ export class RunFilter {
     this.#note = new ExcerptNote(showAll);
   }
 
-  /** The form, and the note. */
   get elements(): { readonly form: HTMLElement; readonly note: HTMLElement } {
     return { form: this.#form.element, note: this.#note.element };
   }
 
-  /** The messages that are let through, and whether they are an excerpt. */
+  /** The message filter, and whether it is an automatic excerpt. */
   get current(): { readonly filter: MessageFilter; readonly isExcerpt: boolean } {
     return { filter: this.#form.filter.messages, isExcerpt: this.#note.isShown };
   }
 
-  /** Starts with a new run. */
+  /** Resets the filter for a new run. */
   begin(scene: Scene, hasMessages: OfferedRun["hasMessages"]): FilteredRun {
-    this.#form.offer(offeredRun(scene, hasMessages));
+    this.#form.offer(filterChoices(scene, hasMessages));
     this.#chooseExcerpt(scene, scene.opening?.event ?? NONE);
     return this.run(scene);
   }
 
-  /** Offers the processes that a run in progress has now. */
+  /** Adds the processes that have joined a run in progress. */
   extend(scene: Scene, hasMessages: OfferedRun["hasMessages"]): void {
-    this.#form.offer(offeredRun(scene, hasMessages), this.#form.filter);
+    this.#form.offer(filterChoices(scene, hasMessages), this.#form.filter);
   }
 
-  /** Filters the run. */
+  /** Applies the filter to a scene. */
   run(scene: Scene): FilteredRun {
     const { index, faults } = scene;
     const { hidden, messages } = this.#form.filter;
@@ -140,8 +133,7 @@ export class RunFilter {
     };
   }
 
-  /** Makes sure that events are shown: by another excerpt, around the first of them, or by hiding
-   * less. */
+  /** Makes events visible, by moving the excerpt to the first of them or by relaxing the filter. */
   uncover({ scene, isShown }: FilteredRun, events: readonly number[]): void {
     const { index: { columns: { process }, messageOf } } = scene;
     const { hidden, messages } = this.#form.filter;
@@ -158,7 +150,7 @@ export class RunFilter {
     this.#onChange();
   }
 
-  /** Shows all processes and messages, if they were an excerpt so far. */
+  /** Shows all processes and messages if the current filter is an excerpt. */
   endExcerpt(): void {
     if (!this.#note.isShown) return;
     this.#form.set(NO_FILTER);
@@ -167,7 +159,7 @@ export class RunFilter {
   }
 
   #chooseExcerpt(scene: Scene, event: number): void {
-    // An excerpt from the beginning might be without anything that befell the group.
+    // An excerpt from the start of the run might miss all view changes.
     const isWhole = this.#lanesHeight !== undefined || (scene.isOfGroup && event === NONE);
     const excerpt = isWhole ? null : excerptAround(scene, event);
     this.#note.hide();
@@ -181,7 +173,10 @@ export class RunFilter {
   }
 }
 
-function offeredRun({ names, report }: Scene, hasMessages: OfferedRun["hasMessages"]): OfferedRun {
+function filterChoices(
+  { names, report }: Scene,
+  hasMessages: OfferedRun["hasMessages"],
+): OfferedRun {
   return {
     labels: names,
     names: report.processes.map(({ name, logName = name }) => logName),

@@ -39,19 +39,20 @@ import { statusText } from "./status_text.ts";
 import { Toolbar } from "./toolbar.ts";
 import { viewsTable } from "./views_table.ts";
 
-/** Options for showing a run. */
 export interface ShowOptions {
-  /** The run is the same as before, with more events: the window and selection stay, and a window
-   * at the end follows the newest events. */
+  /**
+   * Whether this is the same run as before, with more events. The window and selection are kept,
+   * and a window at the end follows the newest events.
+   */
   readonly grown?: boolean;
 }
 
-/** The state of the run on the screen. */
-interface Shown extends FilteredRun {
+/** The run that is on the screen. */
+interface ShownRun extends FilteredRun {
   readonly window: TimeWindow;
 }
 
-const NOTHING: ReadonlySet<number> = new Set();
+const NO_EVENTS: ReadonlySet<number> = new Set();
 
 /** The diagram, empty until `show` is called. */
 export class SpaceTimeDiagram {
@@ -62,37 +63,37 @@ export class SpaceTimeDiagram {
   readonly #filter: RunFilter;
   readonly #status = h("p", { class: "diagram-status muted" });
   readonly #details = h("p", { class: "diagram-details", role: "status", "aria-live": "polite" });
-  readonly #foot = h("div");
+  readonly #footer = h("div");
   /** Null for a run in progress. */
   readonly #stepper: Stepper<OrderStep> | null;
   readonly #frames = new FrameLoop(() => this.#paint());
   readonly #onSelect: (event: number | null) => void;
-  /** For a run in progress, uses the events at the time of the call. */
+  /** Reads the current scene on each call, because a run in progress grows. */
   readonly #hasMessages = (sender: number, first: number, last: number) =>
     this.#shown?.scene.index.hasAny(sender, first, last) ?? true;
   #palette = readPalette();
-  #shown: Shown | null = null;
+  #shown: ShownRun | null = null;
   #cones: CausalCones | null = null;
-  #named = NOTHING;
-  #present: OrderStep | null = null;
+  #related = NO_EVENTS;
+  #currentStep: OrderStep | null = null;
   #hovered = NONE;
   #isOverviewStale = true;
 
   /**
-   * @param onSelect Called when the user selects an event, or none.
-   * @param lanesHeight For a run in progress, which is always shown as a whole: the height that all
-   * lanes should have together, in pixels.
+   * @param onSelect Called when the user selects an event or clears the selection.
+   * @param lanesHeight Returns the target height of all lanes in pixels. Given only for a run in
+   * progress, which is never reduced to an excerpt.
    */
   constructor(onSelect: (event: number | null) => void, lanesHeight?: () => number) {
     this.#onSelect = onSelect;
     this.#stage = new Stage({
-      pan: (share) => this.#move((window) => window.pan(share)),
-      zoom: (factor, share) => this.#move((window) => window.zoom(factor, share)) ?? false,
-      tap: (event, words) => this.#tap(event, words),
+      pan: (fraction) => this.#move((window) => window.pan(fraction)),
+      zoom: (factor, fraction) => this.#move((window) => window.zoom(factor, fraction)) ?? false,
+      tap: (event, text) => this.#tap(event, text),
       hover: (event) => this.#hover(event),
       press: (event) => this.#press(event),
       describe: (event) => describeEvent(this.#shown!.scene, event),
-      resize: () => this.#restyle(),
+      resize: () => this.#repaintAll(),
     });
     this.#overview = new Overview(
       this.#stage.id,
@@ -112,7 +113,7 @@ export class SpaceTimeDiagram {
     );
     this.#stepper = lanesHeight !== undefined ? null : new Stepper({
       names: null,
-      onStep: (step, isChosen) => this.#mark(step, isChosen),
+      onStep: (step, isUserAction) => this.#markStep(step, isUserAction),
     });
     const { form, note } = this.#filter.elements;
     this.element = h(
@@ -125,60 +126,63 @@ export class SpaceTimeDiagram {
       this.#stepper?.element ?? null,
       this.#status,
       this.#details,
-      this.#foot,
+      this.#footer,
       h("p", { class: "diagram-hint muted" }, HINT),
     );
     this.#stepper?.listenTo(this.element);
-    onThemeChange(() => this.#restyle());
+    onThemeChange(() => this.#repaintAll());
   }
 
-  /** Shows a run. */
   show(order: LoadedOrder, { grown = false }: ShowOptions = {}): void {
     if (order.events === null) return;
     const scene = makeScene(order.report, order.events);
     const before = this.#shown;
     if (grown && before !== null) this.#grow(before, scene);
-    else this.#begin(scene);
-    this.#tellDetails(scene);
+    else this.#load(scene);
+    this.#updateDetails(scene);
     this.#showTools();
-    this.#restyle();
+    this.#repaintAll();
   }
 
-  /** Selects an event of the run, or none; `reveal` brings it into view. */
+  /** Selects an event or clears the selection. `reveal` scrolls the event into view. */
   select(event: number | null, reveal = false): void {
     if (this.#shown === null) return;
     const { scene } = this.#shown;
     const isEvent = event !== null && event >= 0 && event < scene.index.length;
     if (isEvent && reveal) this.#reveal(event, "revealViolation");
     if ((isEvent ? event : null) === (this.#cones?.event ?? null)) return;
-    this.#light(scene, isEvent ? event : NONE);
-    this.#tellDetails(scene);
-    if (isEvent) this.#stepper?.follow((walk) => walk.goTo(({ events }) => events.includes(event)));
+    this.#highlight(scene, isEvent ? event : NONE);
+    this.#updateDetails(scene);
+    if (isEvent) {
+      this.#stepper?.follow((moveSelection) =>
+        moveSelection.goTo(({ events }) => events.includes(event))
+      );
+    }
     this.#frames.request();
   }
 
-  /** Highlights what is related to an event. */
-  #light({ index, violations }: Scene, event: number): void {
+  /** Highlights the events that are related to an event. */
+  #highlight({ index, violations }: Scene, event: number): void {
     this.#cones = event === NONE ? null : causalCones(index, event);
-    this.#named = event === NONE ? NOTHING : namedWith(index, violations, event);
+    this.#related = event === NONE ? NO_EVENTS : namedWith(index, violations, event);
   }
 
-  #tellDetails(scene: Scene): void {
+  #updateDetails(scene: Scene): void {
     this.#details.textContent = detailsOf(scene, this.#cones);
     this.#details.classList.toggle("selected", this.#cones !== null);
   }
 
   // --- content
 
-  #begin(scene: Scene): void {
-    this.#light(scene, NONE);
+  #load(scene: Scene): void {
+    this.#highlight(scene, NONE);
     this.#hovered = NONE;
     const run = this.#filter.begin(scene, this.#hasMessages);
     this.#stage.setLanes(run.scene, run.layout);
     const { opening } = scene;
-    // Who was in the group when is seen in the whole run, and how long changes took in real time.
+    // Membership changes are best seen over the whole run, and their durations on the time axis.
     const showsGroup = scene.isOfGroup && opening === null && this.#stepper !== null;
-    // Whoever has chosen an axis compares runs on it.
+    // Keep the user's choice of axis, so that runs can be compared.
     const kind = this.#shown?.window.axis.kind ??
       (showsGroup && scene.sharesClock ? "time" : undefined);
     const window = new TimeWindow(run.scene, () => this.#stage.width, kind);
@@ -195,7 +199,7 @@ export class SpaceTimeDiagram {
   }
 
   /** Updates the run with more events. */
-  #grow({ scene: before, window }: Shown, grown: Scene): void {
+  #grow({ scene: before, window }: ShownRun, grown: Scene): void {
     this.#hovered = NONE;
     if (grown.names.length > before.names.length) this.#filter.extend(grown, this.#hasMessages);
     const run = this.#filtered(grown);
@@ -205,7 +209,7 @@ export class SpaceTimeDiagram {
     if (this.#cones === null) return;
     const process = before.index.columns.process[this.#cones.event]!;
     const event = scene.index.lane(process)[before.index.rankOf[this.#cones.event]!];
-    this.#light(scene, event ?? NONE);
+    this.#highlight(scene, event ?? NONE);
   }
 
   #applyFilter(): void {
@@ -213,10 +217,10 @@ export class SpaceTimeDiagram {
     const { window, scene } = this.#shown;
     this.#shown = { window, ...this.#filtered(scene) };
     window.narrow(this.#shown.scene);
-    const first = firstOutside(this.#picture(this.#shown));
+    const first = firstOutside(this.#frame(this.#shown));
     if (first !== NONE) this.#move((window) => window.reveal(first));
     this.#stepper?.replace(orderSteps(this.#shown));
-    this.#restyle();
+    this.#repaintAll();
   }
 
   #filtered(scene: Scene): FilteredRun {
@@ -230,7 +234,7 @@ export class SpaceTimeDiagram {
     const { scene, window, held } = this.#shown;
     this.#toolbar.show(window.axis.kind, scene);
     const goTo = (ms: number) => this.#move((window) => window.centre(window.axis.placeOf(ms)));
-    this.#foot.replaceChildren(
+    this.#footer.replaceChildren(
       ...viewsTable(scene, goTo),
       diagramLegend(scene, held),
       ...faultList(scene, goTo),
@@ -239,14 +243,14 @@ export class SpaceTimeDiagram {
 
   // --- window
 
-  #move<T>(how: (window: TimeWindow) => T): T | undefined {
+  #move<T>(action: (window: TimeWindow) => T): T | undefined {
     if (this.#shown === null) return undefined;
     const { scene, window } = this.#shown;
     const { kind } = window.axis;
-    const result = how(window);
+    const result = action(window);
     if (window.axis.kind !== kind) {
       this.#toolbar.show(window.axis.kind, scene);
-      this.#restyle();
+      this.#repaintAll();
     }
     this.#frames.move();
     return result;
@@ -260,62 +264,69 @@ export class SpaceTimeDiagram {
   /** Zooms by a button or key, keeping the selected event in place. */
   #zoomAtSelected(factor: number): void {
     this.#move((window) => {
-      const share = this.#cones === null ? NaN : window.shareOf(this.#cones.event);
-      window.zoom(factor, share > 0 && share < 1 ? share : 0.5);
+      const fraction = this.#cones === null ? NaN : window.shareOf(this.#cones.event);
+      window.zoom(factor, fraction > 0 && fraction < 1 ? fraction : 0.5);
     });
   }
 
-  #reveal(event: number, how: "reveal" | "revealViolation"): void {
+  #reveal(event: number, action: "reveal" | "revealViolation"): void {
     const { index, violations } = this.#shown!.scene;
-    const wanted = how === "reveal" ? [event] : [event, ...violationsAt(violations, event).flat()];
+    const wanted = action === "reveal"
+      ? [event]
+      : [event, ...violationsAt(violations, event).flat()];
     this.#filter.uncover(this.#shown!, wanted);
-    this.#move((window) => window[how](event));
+    this.#move((window) => window[action](event));
     this.#stage.scrollToLane(this.#shown!.layout.shown.indexOf(index.columns.process[event]!));
   }
 
-  /** Goes to the next violation after the selected event. Without a selection, goes to the one
-   * described below the diagram or, if that is out of view, starts at the window's edge. */
+  /**
+   * Moves to the next violation after the selected event. Without a selection, moves to the one
+   * described below the diagram or, if that is out of view, searches from the window's edge.
+   */
   #showViolation(step: 1 | -1): void {
     if (this.#shown === null) return;
     const { scene: { violations, opening }, window } = this.#shown;
-    const share = opening === null ? NaN : window.shareOf(opening.event);
-    if (this.#cones === null && share > 0 && share < 1) {
-      return this.#walk(opening!.event, "revealViolation");
+    const fraction = opening === null ? NaN : window.shareOf(opening.event);
+    if (this.#cones === null && fraction > 0 && fraction < 1) {
+      return this.#moveSelection(opening!.event, "revealViolation");
     }
-    const here = this.#cones?.event ?? window.edge(step === 1 ? "first" : "last") - step / 2;
-    this.#walk(nextOfSome(violations.map(({ event }) => event), here, step), "revealViolation");
+    const current = this.#cones?.event ?? window.edge(step === 1 ? "first" : "last") - step / 2;
+    this.#moveSelection(
+      nextOfSome(violations.map(({ event }) => event), current, step),
+      "revealViolation",
+    );
   }
 
-  /** Marks the present step. If somebody went there, it comes into view, and the selection ends. */
-  #mark(step: OrderStep | null, isChosen: boolean): void {
-    this.#present = step;
+  /** Marks the current step. If the user moved there, reveals it and clears the selection. */
+  #markStep(step: OrderStep | null, isUserAction: boolean): void {
+    this.#currentStep = step;
     this.#frames.request();
-    if (step === null || !isChosen) return;
-    if (this.#cones !== null) this.#choose(NONE);
+    if (step === null || !isUserAction) return;
+    if (this.#cones !== null) this.#selectAndNotify(NONE);
     const event = step.events.at(-1);
     this.#move((window) => {
       if (event !== undefined) return window.reveal(event);
       const { start, end } = window.viewport;
-      const place = placeOfStep(step, window.axis);
-      if (place < start || place > end) window.centre(place);
+      const position = placeOfStep(step, window.axis);
+      if (position < start || position > end) window.centre(position);
     });
   }
 
   // --- pointer and keys
 
-  #choose(event: number): void {
+  #selectAndNotify(event: number): void {
     this.select(event === NONE ? null : event);
     this.#onSelect(event === NONE ? null : event);
   }
 
-  /** The pointer stays on the event that was just selected. Without one, tells what else is there. */
-  #tap(event: number, words: string | null): void {
+  /** Selects the tapped event and keeps it hovered. If there is no event, shows `text` instead. */
+  #tap(event: number, text: string | null): void {
     if (this.#hovered !== NONE) this.#hover(event);
-    this.#choose(event);
+    this.#selectAndNotify(event);
     if (this.#shown === null) return;
     if (event === NONE) {
-      this.#tellDetails(this.#shown.scene);
-      if (words !== null) this.#details.textContent = `${words}.`;
+      this.#updateDetails(this.#shown.scene);
+      if (text !== null) this.#details.textContent = `${text}.`;
       return;
     }
     const { layout, scene: { index } } = this.#shown;
@@ -336,9 +347,9 @@ export class SpaceTimeDiagram {
     this.#execute(command, this.#shown);
   }
 
-  #execute(command: KeyCommand, shown: Shown): void {
+  #execute(command: KeyCommand, shown: ShownRun): void {
     const { scene: { index }, layout } = shown;
-    const here = this.#cones?.event ?? NONE;
+    const current = this.#cones?.event ?? NONE;
     switch (command.do) {
       case "pan":
         return this.#move((window) => window.pan(command.share));
@@ -347,36 +358,36 @@ export class SpaceTimeDiagram {
       case "goto":
         return this.#move((window) => window.goTo(command.end));
       case "step":
-        return this.#walk(
-          nextInLane(index, here, command.by, (event) => isEventShown(shown, event)),
+        return this.#moveSelection(
+          nextInLane(index, current, command.by, (event) => isEventShown(shown, event)),
         );
       case "cross":
-        return this.#walk(nextOfMessage(index, here, command.by, layout.shown));
+        return this.#moveSelection(nextOfMessage(index, current, command.by, layout.shown));
       case "pick":
-        return this.#walk(this.#stage.nearestToMiddle(this.#picture(this.#shown!)));
+        return this.#moveSelection(this.#stage.nearestToMiddle(this.#frame(this.#shown!)));
       case "clear":
-        return this.#choose(NONE);
+        return this.#selectAndNotify(NONE);
     }
   }
 
-  #walk(event: number, how: "reveal" | "revealViolation" = "reveal"): void {
+  #moveSelection(event: number, action: "reveal" | "revealViolation" = "reveal"): void {
     if (event === NONE) return;
-    this.#reveal(event, how);
-    this.#choose(event);
+    this.#reveal(event, action);
+    this.#selectAndNotify(event);
   }
 
   // --- frames
 
   /** Repaints everything, after sizes, colours or content have changed. */
-  #restyle(): void {
+  #repaintAll(): void {
     this.#palette = readPalette();
     this.#isOverviewStale = true;
     this.#frames.request();
   }
 
-  #picture({ scene, window, layout, isShown, held }: Shown): Picture {
+  #frame({ scene, window, layout, isShown, held }: ShownRun): Picture {
     const viewport: Viewport = window.viewport;
-    const picture = {
+    const frame = {
       scene,
       viewport,
       layout,
@@ -387,23 +398,23 @@ export class SpaceTimeDiagram {
       palette: this.#palette,
       width: this.#stage.width,
       cones: this.#cones,
-      named: this.#named,
-      present: this.#present,
+      named: this.#related,
+      present: this.#currentStep,
       isMoving: this.#frames.isMoving,
       hovered: this.#hovered,
     };
-    return { ...picture, bars: layOutBars(picture) };
+    return { ...frame, bars: layOutBars(frame) };
   }
 
   #paint(): void {
     if (this.#shown === null) return;
     const { scene, layout, window } = this.#shown;
-    const picture = this.#picture(this.#shown);
-    const frame = this.#stage.paint(picture);
+    const frame = this.#frame(this.#shown);
+    const contents = this.#stage.paint(frame);
     this.#stage.label = labelOf(scene, layout.shown);
-    const words = statusText(picture, { ...frame, ...this.#filter.current });
-    if (this.#status.textContent !== words) this.#status.textContent = words;
-    if (this.#isOverviewStale) this.#overview.paint(picture, window.whole);
+    const text = statusText(frame, { ...contents, ...this.#filter.current });
+    if (this.#status.textContent !== text) this.#status.textContent = text;
+    if (this.#isOverviewStale) this.#overview.paint(frame, window.whole);
     this.#isOverviewStale = false;
     this.#overview.place(window.viewport);
   }

@@ -24,23 +24,22 @@ import { paintCones, paintFrames, pointOf } from "./paint_selection.ts";
 import { isEventShown, type Picture } from "./picture.ts";
 import { context2d, h } from "../elements.ts";
 
-/** The content of a lane extends this far below its name, in pixels. */
+/** How far the content of a lane extends below its name, in pixels. */
 const LANE_PX = 30;
 
-/** Actions on the stage; shares are fractions of the plot's width. */
+/** Receives input on the stage. Fractions are relative to the plot's width. */
 export interface StageListener {
-  pan(share: number): void;
+  pan(fraction: number): void;
   /** Returns whether anything changed. */
-  zoom(factor: number, share: number): boolean;
-  /** `event` is -1 if there is none; `words` describe what else is there, if anything. */
-  tap(event: number, words: string | null): void;
+  zoom(factor: number, fraction: number): boolean;
+  /** `event` is -1 if the tap hit none. `text` then describes any view marker that it hit. */
+  tap(event: number, text: string | null): void;
   hover(event: number): void;
   press(event: KeyboardEvent): void;
   describe(event: number): string;
   resize(): void;
 }
 
-/** The stage. */
 export class Stage {
   readonly id = "diagram-plot";
   readonly element: HTMLElement;
@@ -50,9 +49,9 @@ export class Stage {
   readonly #tip = h("div", { class: "diagram-tip", hidden: true, "aria-hidden": "true" });
   readonly #listener: StageListener;
   #width = 0;
-  #painted: { picture: Picture; lines: PaintedLines } | null = null;
-  /** Under the pointer, if there is no event. */
-  #told: { readonly words: string; readonly x: number; readonly y: number } | null = null;
+  #painted: { frame: Picture; lines: PaintedLines } | null = null;
+  /** The tooltip for a view marker under the pointer. */
+  #markerTip: { readonly words: string; readonly x: number; readonly y: number } | null = null;
 
   constructor(listener: StageListener) {
     this.#listener = listener;
@@ -74,7 +73,7 @@ export class Stage {
       pan: (dx) => listener.pan(-dx / this.width),
       zoom: (factor, x) => listener.zoom(factor, x / this.width),
       tap: (x, y) =>
-        listener.tap(nextInStack(this.#eventsAt(x, y), this.#selected), this.#wordsAt(x, y)),
+        listener.tap(nextInStack(this.#eventsAt(x, y), this.#selected), this.#textAt(x, y)),
       hover: (at) => this.#hover(at),
     });
     new ResizeObserver(() => this.#measure()).observe(this.#plot);
@@ -86,9 +85,9 @@ export class Stage {
   }
 
   /** The label for screen readers. */
-  set label(words: string) {
-    if (this.#plot.getAttribute("aria-label") !== words) {
-      this.#plot.setAttribute("aria-label", words);
+  set label(text: string) {
+    if (this.#plot.getAttribute("aria-label") !== text) {
+      this.#plot.setAttribute("aria-label", text);
     }
   }
 
@@ -111,39 +110,39 @@ export class Stage {
     scrollBy(0, Math.max(0, below - cover.getBoundingClientRect().top));
   }
 
-  /** Paints a frame, and returns what it contained. */
-  paint(picture: Picture): { visible: VisibleEvents; painted: PaintedLines } {
-    const visible = visibleEvents(picture);
-    const painted = visibleLines(picture);
-    this.#painted = { picture, lines: painted };
-    const context = context2d(this.#canvas, picture.width, picture.layout.height);
+  /** Paints a frame, and returns the events and lines that it contained. */
+  paint(frame: Picture): { visible: VisibleEvents; painted: PaintedLines } {
+    const visible = visibleEvents(frame);
+    const painted = visibleLines(frame);
+    this.#painted = { frame, lines: painted };
+    const context = context2d(this.#canvas, frame.width, frame.layout.height);
     if (context !== null) {
-      paintAxis(context, picture);
-      paintViews(context, picture);
-      paintFaults(context, picture);
-      paintCones(context, picture);
-      if (picture.group === null) paintLanes(context, picture);
-      else paintLaneParts(context, picture);
-      paintHoldBacks(context, picture);
-      paintMessages(context, picture, painted);
-      const labels = placeLabels(context, picture, visible);
-      const named = labels.filter(({ isBeside }) => !isBeside).map(({ event }) => event);
-      paintStarts(context, picture);
-      paintMarks(context, picture, visible, new Set(named));
-      paintLabels(context, picture, labels);
-      paintFrames(context, picture);
-      paintPresent(context, picture);
+      paintAxis(context, frame);
+      paintViews(context, frame);
+      paintFaults(context, frame);
+      paintCones(context, frame);
+      if (frame.group === null) paintLanes(context, frame);
+      else paintLaneParts(context, frame);
+      paintHoldBacks(context, frame);
+      paintMessages(context, frame, painted);
+      const labels = placeLabels(context, frame, visible);
+      const labelled = labels.filter(({ isBeside }) => !isBeside).map(({ event }) => event);
+      paintStarts(context, frame);
+      paintMarks(context, frame, visible, new Set(labelled));
+      paintLabels(context, frame, labels);
+      paintFrames(context, frame);
+      paintPresent(context, frame);
     }
-    this.#placeTip(picture);
+    this.#positionTip(frame);
     return { visible, painted };
   }
 
-  /** The visible event nearest to the middle of the plot; -1 if there is none. */
-  nearestToMiddle(picture: Picture): number {
-    const { axis: { places }, viewport: { start, end } } = picture;
+  /** Returns the visible event nearest to the middle of the plot, or -1. */
+  nearestToMiddle(frame: Picture): number {
+    const { axis: { places }, viewport: { start, end } } = frame;
     const middle = (start + end) / 2;
     let best = NONE;
-    for (const e of visibleEvents(picture).events) {
+    for (const e of visibleEvents(frame).events) {
       const isNearer = best === NONE ||
         Math.abs(places[e]! - middle) < Math.abs(places[best]! - middle);
       if (isNearer) best = e;
@@ -159,18 +158,18 @@ export class Stage {
   }
 
   get #selected(): number {
-    return this.#painted?.picture.cones?.event ?? NONE;
+    return this.#painted?.frame.cones?.event ?? NONE;
   }
 
   #eventsAt(x: number, y: number): number[] {
     if (this.#painted === null) return [];
-    const { picture, lines } = this.#painted;
-    return eventsAt(picture, lines.lines, x, y);
+    const { frame, lines } = this.#painted;
+    return eventsAt(frame, lines.lines, x, y);
   }
 
-  /** What is to be said of a point without events. */
-  #wordsAt(x: number, y: number): string | null {
-    return this.#painted === null ? null : describeGroupAt(this.#painted.picture, x, y);
+  /** Describes the view marker at a point, if any. */
+  #textAt(x: number, y: number): string | null {
+    return this.#painted === null ? null : describeGroupAt(this.#painted.frame, x, y);
   }
 
   /** Highlights the selected event if the pointer is on it, otherwise the one that a click would
@@ -178,20 +177,20 @@ export class Stage {
   #hover(at: { readonly x: number; readonly y: number } | null): void {
     const events = at === null ? [] : this.#eventsAt(at.x, at.y);
     const event = events.includes(this.#selected) ? this.#selected : events[0] ?? NONE;
-    const words = at === null || event !== NONE ? null : this.#wordsAt(at.x, at.y);
-    this.#told = words === null ? null : { words, x: at!.x, y: at!.y };
-    this.#plot.classList.toggle("pointing", event !== NONE || words !== null);
+    const text = at === null || event !== NONE ? null : this.#textAt(at.x, at.y);
+    this.#markerTip = text === null ? null : { words: text, x: at!.x, y: at!.y };
+    this.#plot.classList.toggle("pointing", event !== NONE || text !== null);
     this.#listener.hover(event);
-    if (this.#painted !== null) this.#placeTip(this.#painted.picture);
+    if (this.#painted !== null) this.#positionTip(this.#painted.frame);
   }
 
-  #placeTip(picture: Picture): void {
-    const { hovered, width } = picture;
-    const point = this.#told ??
-      (hovered === NONE || !isEventShown(picture, hovered) ? null : pointOf(picture, hovered));
+  #positionTip(frame: Picture): void {
+    const { hovered, width } = frame;
+    const point = this.#markerTip ??
+      (hovered === NONE || !isEventShown(frame, hovered) ? null : pointOf(frame, hovered));
     this.#tip.hidden = point === null;
     if (point === null) return;
-    this.#tip.textContent = this.#told?.words ?? this.#listener.describe(hovered);
+    this.#tip.textContent = this.#markerTip?.words ?? this.#listener.describe(hovered);
     const isLeft = point.x > width / 2;
     this.#tip.style.left = isLeft ? "auto" : `${point.x + 14}px`;
     this.#tip.style.right = isLeft ? `${width - point.x + 14}px` : "auto";

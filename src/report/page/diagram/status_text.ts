@@ -1,8 +1,4 @@
-/**
- * Describes what the diagram shows, and what it leaves out.
- *
- * @module
- */
+/** Describes what the diagram shows and what it omits. */
 
 import { grouped, WITHIN } from "../../model/event_words.ts";
 import type { MessageFilter } from "../../model/message_filter.ts";
@@ -15,28 +11,28 @@ export interface Shown {
   readonly visible: VisibleEvents;
   readonly painted: PaintedLines;
   readonly filter: MessageFilter;
-  /** Whether a note says which processes and messages are shown. */
+  /** Whether the excerpt note already says which processes and messages are shown. */
   readonly isExcerpt: boolean;
 }
 
 /** Describes a frame, in sentences. */
 export function statusText(
-  picture: Picture,
+  frame: Picture,
   { visible, painted, filter, isExcerpt }: Shown,
 ): string {
   return [
-    describeClocks(picture),
-    describeEvents(picture, visible, isExcerpt),
-    describeLog(picture),
-    isExcerpt ? "" : describeFilter(picture, visible, filter),
-    isDense(picture, visible)
+    describeClocks(frame),
+    describeEvents(frame, visible, isExcerpt),
+    describeLog(frame),
+    isExcerpt ? "" : describeFilter(frame, visible, filter),
+    isDense(frame, visible)
       ? "The height of the bars shows how many events there are; zoom in to see each one."
       : "",
     painted.oneOf > 1
       ? `Only one in ${painted.oneOf} messages has its lines drawn; zoom in to see all.`
       : "",
-    describeQueues(picture),
-    describeTrace(picture),
+    describeQueues(frame),
+    describeTrace(frame),
   ].filter((sentence) => sentence !== "").join(" ");
 }
 
@@ -84,13 +80,13 @@ function describeFilter(
     `${grouped(inWindow - events.length)} of these events.`;
 }
 
-function describeQueues(picture: Picture): string {
-  const { layout, held, scene: { extent } } = picture;
-  const most = layout.shown.reduce((rows, process) => Math.max(rows, held[process]!.rows), 0);
-  const { oneOf } = picture.bars;
-  if (most === 0 || oneOf === 1) return "";
-  return `Only one in ${oneOf} messages that are held back has a bar. The shading shows how many wait: ` +
-    `up to ${grouped(most)} at once${WITHIN[extent]}. Filter by message to see all bars.`;
+function describeQueues(frame: Picture): string {
+  const { layout, held, scene: { extent } } = frame;
+  const maxRows = layout.shown.reduce((rows, process) => Math.max(rows, held[process]!.rows), 0);
+  const { oneOf: stride } = frame.bars;
+  if (maxRows === 0 || stride === 1) return "";
+  return `Only one in ${stride} held-back messages has a bar. The shading shows the queue length: up ` +
+    `to ${grouped(maxRows)}${WITHIN[extent]}. Filter by message to see all bars.`;
 }
 
 function describeTrace({ scene: { report: { trace } } }: Picture): string {

@@ -8,7 +8,6 @@ import type { AxisKind } from "../../model/axis.ts";
 import type { Scene } from "../../model/scene.ts";
 import { h } from "../elements.ts";
 
-/** The actions of the buttons. */
 export interface ToolbarListener {
   chooseAxis(kind: AxisKind): void;
   zoom(factor: number): void;
@@ -16,32 +15,31 @@ export interface ToolbarListener {
   showViolation(step: 1 | -1): void;
 }
 
-const AXES: readonly (readonly [kind: AxisKind, words: string])[] = [
+const AXES: readonly (readonly [kind: AxisKind, text: string])[] = [
   ["order", "Order of events"],
   ["time", "Real time"],
 ];
 
-/** The tooltip of the violations. */
-const EXAMPLES = "One example of each violated property; there may be more violations";
+/** The tooltip of the violation buttons. */
+const EXAMPLES_TIP = "One example of each violated property; there may be more violations";
 
-/** The toolbar. */
 export class Toolbar {
   readonly element: HTMLElement;
   readonly #axes: ReadonlyMap<AxisKind, HTMLButtonElement>;
   readonly #violations: HTMLElement;
 
   constructor(listener: ToolbarListener) {
-    const button = (words: string, label: string, onclick: () => void) =>
-      h("button", { type: "button", "aria-label": label, title: label, onclick }, words);
-    this.#axes = new Map(AXES.map(([kind, words]) => [
+    const button = (text: string, label: string, onclick: () => void) =>
+      h("button", { type: "button", "aria-label": label, title: label, onclick }, text);
+    this.#axes = new Map(AXES.map(([kind, text]) => [
       kind,
-      h("button", { type: "button", onclick: () => listener.chooseAxis(kind) }, words),
+      h("button", { type: "button", onclick: () => listener.chooseAxis(kind) }, text),
     ]));
     this.#violations = h(
       "span",
       { class: "diagram-group", role: "group", "aria-label": "Examples of violations" },
       button("◀", "Show the previous example of a violation", () => listener.showViolation(-1)),
-      h("span", { class: "alarm", title: EXAMPLES }, "✗ examples"),
+      h("span", { class: "alarm", title: EXAMPLES_TIP }, "✗ examples"),
       button("▶", "Show the next example of a violation", () => listener.showViolation(1)),
     );
     this.element = h(
@@ -65,14 +63,14 @@ export class Toolbar {
 
   /** Updates the buttons for an axis and a run. */
   show(axis: AxisKind, { axes, sharesClock, violations }: Scene): void {
-    for (const [kind, words] of AXES) {
+    for (const [kind, text] of AXES) {
       const button = this.#axes.get(kind)!;
       button.setAttribute("aria-pressed", String(kind === axis));
       if (kind === "time") {
         button.disabled = axes.time === null;
-        button.textContent = axes.time === null || sharesClock ? words : `${words} ⚠`;
+        button.textContent = axes.time === null || sharesClock ? text : `${text} ⚠`;
         button.title = button.disabled
-          ? "The logs don't say when everything happened"
+          ? "Some events in the logs have no time"
           : sharesClock
           ? ""
           : "The processes' clocks may not agree";

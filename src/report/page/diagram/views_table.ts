@@ -1,8 +1,4 @@
-/**
- * A table of the views of the group: who was in, who came and went, and what each change cost.
- *
- * @module
- */
+/** A table of the group's views: their members, who joined or left, and the cost of each change. */
 
 import { milliseconds } from "../../model/event_words.ts";
 import { counted } from "../../model/formats.ts";
@@ -11,10 +7,12 @@ import { changesOf, costOf, memberNames } from "../../model/change_words.ts";
 import type { ReportedView } from "../../report_data.ts";
 import { h } from "../elements.ts";
 
-const HEADER = ["view", "began at", "members", "change", "longest standstill", "waited for it"];
+const HEADER = ["view", "installed at", "members", "change", "longest stall", "delayed messages"];
 
-/** Creates the table if the members changed. `goTo` moves the diagram to a time, in milliseconds since
- * the run's first event. */
+/**
+ * Creates the table if the membership changed. `goTo` moves the diagram to a time, in milliseconds
+ * since the run's first event.
+ */
 export function viewsTable({ report, names }: Scene, goTo: (ms: number) => void): HTMLElement[] {
   const { views } = report;
   if (views === undefined) return [];
@@ -22,14 +20,14 @@ export function viewsTable({ report, names }: Scene, goTo: (ms: number) => void)
     const at = Math.min(...view.starts.map((start) => start.at));
     const changes = changesOf(view, views, names);
     const cost = i === 0 ? null : costOf(view);
-    const begin = i === 0
-      ? "the beginning"
+    const startCell = i === 0
+      ? "start"
       : h("button", { type: "button", class: "link", onclick: () => goTo(at) }, milliseconds(at));
     return h(
       "tr",
       {},
       h("th", { scope: "row" }, String(view.number)),
-      h("td", {}, begin),
+      h("td", {}, startCell),
       h("td", {}, memberNames(view, names)),
       h("td", {}, changes.length === 0 ? "–" : changes.join(", ")),
       h("td", {}, cost === null ? "–" : milliseconds(cost.standstillMs)),

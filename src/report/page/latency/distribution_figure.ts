@@ -18,64 +18,64 @@ const TITLES: Readonly<Record<Measured, string>> = {
   own: "Time from multicast to the sender's own delivery",
 };
 
-/** Who must have delivered a message for it to have a latency. */
-function whoCounts(lines: readonly Line[], measured: Measured): string {
-  if (measured === "own") return "their senders";
+/** Names the processes that must have delivered a message for it to have a latency. */
+function requiredReceivers(lines: readonly Line[], kind: Measured): string {
+  if (kind === "own") return "their senders";
   const hasChanges = lines.some(({ report }) => report.views !== undefined);
-  return hasChanges ? "all who stayed" : "all processes";
+  return hasChanges ? "all surviving members" : "all processes";
 }
 
 /** The percentiles in the table. */
-const TOLD = [5, 25, 50, 75, 95, 99, 100];
+const TABLE_PERCENTILES = [5, 25, 50, 75, 95, 99, 100];
 
 /** If the slowest median is this many times the fastest, short times would vanish on a linear
  * axis. */
 const LINEAR_MAX = 40;
 /** A decade at least this wide, in pixels, has room for three tick labels. */
 const DECADE_PX = 160;
-/** For each coinciding line on top of it, a line is this much wider, in pixels. */
-const BELOW_WIDER = 2.6;
+/** A line is this many pixels wider for each coinciding line on top of it. */
+const EXTRA_WIDTH_PX = 2.6;
 /** The lowest value on a logarithmic axis, in milliseconds. */
 const LOG_MIN = 0.01;
 
-/** Creates the figure; null if this wasn't measured. */
+/** Creates the chart; null if this latency wasn't measured. */
 export function distributionFigure(
   orders: readonly NamedOrder[],
-  measured: Measured,
+  kind: Measured,
 ): Figure | null {
   const lines = orders.flatMap((order) => {
     const { latency, event } = order.report;
-    const quantiles = latency?.[measured] ?? null;
+    const quantiles = latency?.[kind] ?? null;
     if (quantiles === null) return [];
-    const count = measured === "last" ? latency!.lastCount : latency!.ownCount;
+    const count = kind === "last" ? latency!.lastCount : latency!.ownCount;
     return [{ ...order, quantiles, count, all: event.messages ?? count }];
   });
   if (lines.length === 0) return null;
-  const floors = measured === "own" ? [] : floorsOf(lines);
+  const floors = kind === "own" ? [] : latencyFloors(lines);
   const median = ({ name, quantiles }: Line) => `${name} ${formatMs(quantiles[50])}`;
   return figure({
-    title: TITLES[measured],
+    title: TITLES[kind],
     description: `Median latency: ${lines.map(median).join(", ")}.${
       floors.map((floor) => ` Dotted line: ${floorLabel(floor)}.`).join("")
-    }${describeUncounted(lines, measured).map((words) => ` ${words}`).join("")}`,
-    draw: (width) => draw(lines, floors, width, measured),
+    }${describeUncounted(lines, kind).map((text) => ` ${text}`).join("")}`,
+    draw: (width) => draw(lines, floors, width, kind),
     above: h(
       "div",
       {},
       legend(lines),
-      floors.length === 0 ? null : floorWords(),
-      remarks(lines, measured),
+      floors.length === 0 ? null : floorNote(),
+      remarks(lines, kind),
     ),
-    table: () => table(lines, floors, TITLES[measured]),
+    table: () => table(lines, floors, TITLES[kind]),
   });
 }
 
 function table(lines: readonly Line[], floors: readonly number[], title: string): HTMLElement {
-  return dataTable(title, ["", "messages", ...TOLD.map((percent) => `${percent} %`)], [
+  return dataTable(title, ["", "messages", ...TABLE_PERCENTILES.map((percent) => `${percent} %`)], [
     ...lines.map(({ name, quantiles, count, all }) => [
       name,
       count < all ? `${formatCount(count)} of ${formatCount(all)}` : formatCount(count),
-      ...TOLD.map((percent) => formatMs(quantiles[percent])),
+      ...TABLE_PERCENTILES.map((percent) => formatMs(quantiles[percent])),
     ]),
     ...floors.map((floor) => [floorLabel(floor)]),
   ]);
@@ -84,7 +84,7 @@ function table(lines: readonly Line[], floors: readonly number[], title: string)
 /** The curve of a run. */
 interface Line extends NamedOrder {
   readonly quantiles: readonly number[];
-  /** How many messages have a latency, and how many were multicast. */
+  /** The number of messages with a latency, and the number that were multicast. */
   readonly count: number;
   readonly all: number;
 }
@@ -93,7 +93,7 @@ function draw(
   lines: readonly Line[],
   floors: readonly number[],
   width: number,
-  measured: Measured,
+  kind: Measured,
 ): Element {
   const isPart = lines.some(({ count, all }) => count < all);
   const isLog = needsLog(lines);
@@ -113,7 +113,7 @@ function draw(
         ? {
           type: "log" as const,
           ticks: Math.max(3, width / 90),
-          tickFormat: tickWords(lines, width),
+          tickFormat: logTickFormat(lines, width),
         }
         : {
           domain: [0, Math.max(slowest(lines), ...floors)],
@@ -122,7 +122,7 @@ function draw(
         }),
     },
     y: {
-      label: `% of messages${isPart ? ` delivered by ${whoCounts(lines, measured)}` : ""}`,
+      label: `% of messages${isPart ? ` delivered by ${requiredReceivers(lines, kind)}` : ""}`,
       domain: [0, 100],
       ticks: 5,
       grid: true,
@@ -135,7 +135,7 @@ function draw(
           line.quantiles.map((ms, percent) => [isLog ? Math.max(ms, LOG_MIN) : ms, percent]),
           {
             stroke: line.color,
-            strokeWidth: 2.2 + BELOW_WIDER * countAbove(groups, i),
+            strokeWidth: 2.2 + EXTRA_WIDTH_PX * countAbove(groups, i),
             strokeDasharray: line.dashes,
           },
         )
@@ -144,72 +144,78 @@ function draw(
   });
 }
 
-/** Groups of lines that coincide, as indices. */
+/** Returns the groups of coinciding lines, as indices. */
 function coincidingLines(lines: readonly Line[]): number[][] {
   if (!needsLog(lines)) return coinciding(lines.map(({ quantiles }) => quantiles), slowest(lines));
   const curves = lines.map(({ quantiles }) =>
     quantiles.map((ms) => Math.log(Math.max(ms, LOG_MIN)))
   );
-  const least = Math.min(...curves.map(([first]) => first!));
-  return coinciding(curves, Math.log(slowest(lines)) - least);
+  const min = Math.min(...curves.map(([first]) => first!));
+  return coinciding(curves, Math.log(slowest(lines)) - min);
 }
 
-/** How many lines are drawn on top of a coinciding line. */
+/** Counts the coinciding lines that are drawn on top of a line. */
 function countAbove(groups: readonly (readonly number[])[], line: number): number {
   const group = groups.find((members) => members.includes(line)) ?? [];
   return group.filter((other) => other > line).length;
 }
 
-/** Notes on how to read the plot. */
-function remarks(lines: readonly Line[], measured: Measured): HTMLElement | null {
-  const isCut = needsLog(lines) && lines.some(({ quantiles }) => quantiles[0]! < LOG_MIN);
-  const words = [
-    ...describeUncounted(lines, measured),
+/** Returns notes on how to read the chart. */
+function remarks(lines: readonly Line[], kind: Measured): HTMLElement | null {
+  const isClamped = needsLog(lines) && lines.some(({ quantiles }) => quantiles[0]! < LOG_MIN);
+  const notes = [
+    ...describeUncounted(lines, kind),
     ...coincidingLines(lines).map((group) =>
-      `${list(group.map((i) => lines[i]!.name))} coincide: the wider lines are underneath.`
+      `${joinWithAnd(group.map((i) => lines[i]!.name))} coincide: the wider lines are underneath.`
     ),
-    ...(isCut ? [`Times below ${LOG_MIN} ms are drawn at ≤ ${LOG_MIN}.`] : []),
+    ...(isClamped ? [`Times below ${LOG_MIN} ms are drawn at ≤ ${LOG_MIN}.`] : []),
   ];
-  return words.length === 0 ? null : h("p", { class: "muted legend" }, words.join(" "));
+  return notes.length === 0 ? null : h("p", { class: "muted legend" }, notes.join(" "));
 }
 
-/** Says how many messages have no latency, if any: an order isn't fast because it loses messages. */
-function describeUncounted(lines: readonly Line[], measured: Measured): string[] {
+/**
+ * Says how many messages have no latency, so that an order that loses messages doesn't look fast.
+ */
+function describeUncounted(lines: readonly Line[], kind: Measured): string[] {
   const counts = lines.filter(({ count, all }) => count < all)
     .map(({ name, count, all }) => `${formatCount(count)} of ${formatCount(all)} with ${name}`);
   if (counts.length === 0) return [];
   return [
-    `Only messages delivered by ${whoCounts(lines, measured)} are counted: ${counts.join(", ")}.`,
+    `Only messages delivered by ${requiredReceivers(lines, kind)} are counted: ${
+      counts.join(", ")
+    }.`,
   ];
 }
 
-/** `a and b`, `a, b and c`. */
-function list(words: readonly string[]): string {
-  return `${words.slice(0, -1).join(", ")} and ${words.at(-1)}`;
+/** Formats `a and b` or `a, b and c`. */
+function joinWithAnd(names: readonly string[]): string {
+  return `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
 }
 
-/** Labels for the ticks of a logarithmic axis: powers of ten and, if there is room, 2 and 5 times
- * these. */
-function tickWords(lines: readonly Line[], width: number): (ms: number) => string {
-  const least = Math.min(...lines.map(({ quantiles }) => Math.max(quantiles[0]!, LOG_MIN)));
-  const decades = Math.max(1, Math.log10(slowest(lines) / least));
-  const told = width / decades > DECADE_PX ? ["1", "2", "5"] : ["1"];
+/**
+ * Labels the ticks of a logarithmic axis: powers of ten and, if there is room, their multiples by 2
+ * and 5.
+ */
+function logTickFormat(lines: readonly Line[], width: number): (ms: number) => string {
+  const min = Math.min(...lines.map(({ quantiles }) => Math.max(quantiles[0]!, LOG_MIN)));
+  const decades = Math.max(1, Math.log10(slowest(lines) / min));
+  const labelledDigits = width / decades > DECADE_PX ? ["1", "2", "5"] : ["1"];
   return (ms) => {
-    if (!told.includes(ms.toExponential()[0]!)) return "";
-    const words = String(Number(ms.toPrecision(1)));
-    return ms < LOG_MIN * 1.01 ? `≤ ${words}` : words;
+    if (!labelledDigits.includes(ms.toExponential()[0]!)) return "";
+    const text = String(Number(ms.toPrecision(1)));
+    return ms < LOG_MIN * 1.01 ? `≤ ${text}` : text;
   };
 }
 
-/** @param share Its horizontal position, as a share of the plot's width. */
-function floorMarks(floor: number, share: number, width: number): Plot.Markish[] {
+/** @param fraction The horizontal position, as a fraction of the plot's width. */
+function floorMarks(floor: number, fraction: number, width: number): Plot.Markish[] {
   const short = width < 520;
   return [
     Plot.ruleX([floor], { stroke: "var(--fg)", strokeWidth: 1.5, strokeDasharray: "3 3" }),
     Plot.text([[floor, 100]], {
       text: () => short ? "all acknowledgements" : floorLabel(floor),
       dy: -14,
-      textAnchor: share < 0.3 ? "start" : share > 0.7 ? "end" : "middle",
+      textAnchor: fraction < 0.3 ? "start" : fraction > 0.7 ? "end" : "middle",
       fill: "var(--fg)",
     }),
   ];
@@ -219,9 +225,11 @@ function slowest(lines: readonly Line[]): number {
   return Math.max(LOG_MIN, ...lines.map(({ quantiles }) => quantiles.at(-1)!));
 }
 
-/** The earliest times by which everyone can have all acknowledgements, for the runs where they are
- * known. */
-function floorsOf(lines: readonly Line[]): number[] {
+/**
+ * Returns the earliest time by which all processes can have all acknowledgements, for the runs
+ * where it is known.
+ */
+function latencyFloors(lines: readonly Line[]): number[] {
   return [...new Set(lines.flatMap(({ report }) => report.latency?.floorMs ?? []))];
 }
 
@@ -229,7 +237,7 @@ function floorLabel(floor: number): string {
   return `all acknowledgements received: ${formatMs(floor)}`;
 }
 
-function floorWords(): HTMLElement {
+function floorNote(): HTMLElement {
   return h(
     "p",
     { class: "muted legend" },
@@ -252,7 +260,7 @@ function legend(lines: readonly Line[]): HTMLElement {
   );
 }
 
-/** A sample of a line for the legend. */
+/** Draws a line sample for the legend. */
 function stroke(color: string, dashes: string): Node {
   const svg = document.createElementNS("http://www.w3.org/2000/svg", "svg");
   const line = document.createElementNS("http://www.w3.org/2000/svg", "line");

@@ -18,12 +18,14 @@ import { pairsFigure } from "./pairs_figure.ts";
 const TITLE = "Paths";
 
 const LEGEND =
-  "A message goes to everyone, so the slowest path sets a sender's pace. Limited by: " +
-  "the sender itself, the path, if the network took no more, or the receiver, if that one didn't.";
+  'A message goes to every process, so the slowest path sets a sender\'s pace. "Limited by" names ' +
+  "the bottleneck: the sender itself, the network path, or the receiver.";
 
-/** Creates the table; null if no path is known. It is open if processes multicast as fast as they
- * could. */
-function pathsFigure(named: readonly NamedOrder[]): HTMLElement | null {
+/**
+ * Creates the table of paths between processes; null if none is known. It starts expanded if the
+ * processes multicast at full speed.
+ */
+function pathsTable(named: readonly NamedOrder[]): HTMLElement | null {
   const known = named.filter(({ report: { event } }) => event.paths !== undefined);
   if (known.length === 0) return null;
   const isMeasured = known.some(({ report: { event } }) => event.deliveredPerSecond !== undefined);
@@ -37,47 +39,47 @@ function pathsFigure(named: readonly NamedOrder[]): HTMLElement | null {
       ]);
     });
   const header = ["from → to", ...(known.length === 1 ? [] : ["order"]), ...PATH_COLUMNS];
-  const make = () => dataTable(TITLE, header, rows());
+  const build = () => dataTable(TITLE, header, rows());
   return h(
     "figure",
     { class: "picture wide" },
     h("figcaption", {}, h("h3", {}, TITLE)),
     h("p", { class: "muted legend" }, LEGEND),
-    tableBelow(TITLE, make, { summary: "From each process to each other", isOpen: isMeasured }),
+    tableBelow(TITLE, build, { summary: "From each process to each other", isOpen: isMeasured }),
   );
 }
 
 /** Creates the section; null if nothing was measured. */
 export function latencySection({ report }: PageContext): HTMLElement | null {
   const orders = namedOrders(report.orders);
-  const figures = [
+  const charts = [
     distributionFigure(orders, "last"),
     distributionFigure(orders, "own"),
     ...costFigures(orders),
     pairsFigure(orders),
-  ].flatMap((figure) => figure?.element ?? []);
-  const paths = pathsFigure(orders);
-  if (paths !== null) figures.push(paths);
-  if (figures.length === 0) return null;
+  ].flatMap((chart) => chart?.element ?? []);
+  const paths = pathsTable(orders);
+  if (paths !== null) charts.push(paths);
+  if (charts.length === 0) return null;
   return sectionElement(
     "latency",
     "Latency and cost",
-    h("div", { class: "figures" }, ...figures),
+    h("div", { class: "figures" }, ...charts),
   );
 }
 
 const BAR_HEIGHT = 30;
-const CHARACTER = 7.5;
+const CHARACTER_PX = 7.5;
 
-/** Charts of datagrams and bytes per message, if they were counted. */
+/** Returns charts of datagrams and bytes per message, if they were counted. */
 export function costFigures(orders: readonly NamedOrder[]): Figure[] {
   return [
-    costFigure(orders, "Datagrams per message", ({ datagrams }) => datagrams),
-    costFigure(orders, "Bytes per message", ({ bytes }) => bytes),
-  ].filter((figure) => figure !== null);
+    costChart(orders, "Datagrams per message", ({ datagrams }) => datagrams),
+    costChart(orders, "Bytes per message", ({ bytes }) => bytes),
+  ].filter((chart) => chart !== null);
 }
 
-function costFigure(
+function costChart(
   orders: readonly NamedOrder[],
   title: string,
   total: (run: RunEvent) => number | null,
@@ -97,7 +99,7 @@ function costFigure(
       Plot.plot({
         width,
         height: bars.length * BAR_HEIGHT + 30,
-        marginLeft: 14 + CHARACTER * widest,
+        marginLeft: 14 + CHARACTER_PX * widest,
         marginRight: 60,
         marginTop: 8,
         marginBottom: 22,

@@ -1,8 +1,4 @@
-/**
- * The latency from each place to each other one, compared with the delay of the link.
- *
- * @module
- */
+/** The latency between each pair of regions or processes, compared with the link's delay. */
 
 import * as Plot from "@observablehq/plot";
 import type { PairLatency } from "../../report_data.ts";
@@ -11,26 +7,30 @@ import { dataTable, type Figure, figure, PLOT_STYLE } from "../figure.ts";
 import { formatCount, formatMs } from "../../model/formats.ts";
 import { lengthOf, type NamedOrder, shortPair } from "../labels.ts";
 
-/** With more pairs than this, the rest are only in the table: for panels side by side, and for
- * stacked panels. */
-const BESIDE_MAX = 60;
-const BELOW_MAX = 12;
+/**
+ * The maximum number of pairs to draw in side-by-side panels, and in stacked panels. The rest are
+ * only in the table.
+ */
+const SIDE_BY_SIDE_MAX = 60;
+const STACKED_MAX = 12;
 const ROW_HEIGHT = 17;
 /** Panels are side by side if each can be at least this wide. */
 const PANEL_MIN = 170;
-/** The gap between them, in pixels, so that their axis labels don't collide. */
-const BESIDE_GAP = 36;
-const CHARACTER = 6.6;
-/** Names take a third of the width, or up to `NAMES_ROOM` if that leaves `PANEL_LEFT` for a panel;
- * in pixels. */
-const NAMES_ROOM = 240;
-const PANEL_LEFT = 150;
+/** The gap between panels in pixels, so that their axis labels don't collide. */
+const PANEL_GAP_PX = 36;
+const CHARACTER_PX = 6.6;
+/**
+ * Names take a third of the width, or up to `NAMES_MAX_PX` if that leaves `PANEL_REST_PX` for a
+ * panel.
+ */
+const NAMES_MAX_PX = 240;
+const PANEL_REST_PX = 150;
 /** The gap around names. */
 const NAMES_GAP = 16;
 
 const TITLE = "Latency from sender to receiver";
 
-/** The latencies of one run between two places. */
+/** The latencies of one run between two endpoints. */
 interface Row {
   readonly order: string;
   readonly color: string;
@@ -55,39 +55,39 @@ interface Panels {
   readonly isBeside: boolean;
 }
 
-/** Creates the figure; null if the clocks differ. */
+/** Creates the chart; null if the clocks differ. */
 export function pairsFigure(named: readonly NamedOrder[]): Figure | null {
   const rows = named.flatMap(({ name, color, report }) =>
-    (report.latency?.pairs ?? []).map((pair) => rowOf(name, color, pair))
+    (report.latency?.pairs ?? []).map((pair) => toRow(name, color, pair))
   );
   if (rows.length === 0) return null;
   const pairs = sortedPairs(rows);
   const orders = [...new Set(rows.map(({ order }) => order))];
-  const left = h("span", {});
-  const made = figure({
+  const omittedNote = h("span", {});
+  const chart = figure({
     title: TITLE,
     description: `How long messages took on ${pairs.length} routes, for ${orders.join(", ")}; ` +
       "the table has the numbers.",
     draw: (width) => {
       const marginLeft = marginFor(pairs, width);
-      const isBeside = orders.length === 1 || width >= marginLeft + orders.length * PANEL_MIN;
-      const drawn = pairs.slice(0, isBeside ? BESIDE_MAX : BELOW_MAX);
-      left.textContent = drawn.length === pairs.length
+      const isSideBySide = orders.length === 1 || width >= marginLeft + orders.length * PANEL_MIN;
+      const drawn = pairs.slice(0, isSideBySide ? SIDE_BY_SIDE_MAX : STACKED_MAX);
+      omittedNote.textContent = drawn.length === pairs.length
         ? ""
         : ` Only the ${drawn.length} longest of ${pairs.length} routes are drawn; the table has all.`;
-      return draw({ rows, orders, pairs: drawn, width, marginLeft, isBeside });
+      return draw({ rows, orders, pairs: drawn, width, marginLeft, isBeside: isSideBySide });
     },
-    above: h("p", { class: "muted legend" }, LEGEND, left),
+    above: h("p", { class: "muted legend" }, LEGEND, omittedNote),
     table: () => dataTable(TITLE, HEADER, rows.map(cells)),
   });
-  made.element.classList.add("wide");
-  return made;
+  chart.element.classList.add("wide");
+  return chart;
 }
 
-/** As wide as the longest name, if there is room. */
+/** Returns a left margin as wide as the longest name, if there is room. */
 function marginFor(pairs: readonly string[], width: number): number {
-  const longest = NAMES_GAP + CHARACTER * Math.max(...pairs.map(lengthOf));
-  return Math.min(longest, Math.max(width / 3, Math.min(NAMES_ROOM, width - PANEL_LEFT)));
+  const longest = NAMES_GAP + CHARACTER_PX * Math.max(...pairs.map(lengthOf));
+  return Math.min(longest, Math.max(width / 3, Math.min(NAMES_MAX_PX, width - PANEL_REST_PX)));
 }
 
 const LEGEND =
@@ -100,7 +100,7 @@ function cells({ pair, order, count, oneWayMs, p5, p50, p95 }: Row): string[] {
   return [pair, order, formatCount(count), ...[oneWayMs, p5, p50, p95].map(formatMs)];
 }
 
-function rowOf(
+function toRow(
   order: string,
   color: string,
   { from, to, count, quantiles, oneWayMs }: PairLatency,
@@ -119,7 +119,7 @@ function rowOf(
   };
 }
 
-/** The pairs, slowest first. */
+/** Returns the pairs, slowest first. */
 function sortedPairs(rows: readonly Row[]): string[] {
   const length = new Map<string, number>();
   for (const { pair, oneWayMs, p50 } of rows) {
@@ -128,17 +128,17 @@ function sortedPairs(rows: readonly Row[]): string[] {
   return [...length].sort(([, a], [, b]) => b - a).map(([pair]) => pair);
 }
 
-function draw({ rows, orders, pairs, width, marginLeft, isBeside }: Panels): Element {
+function draw({ rows, orders, pairs, width, marginLeft, isBeside: isSideBySide }: Panels): Element {
   const shown = new Set(pairs);
   const data = rows.filter(({ pair }) => shown.has(pair));
-  const facet = isBeside ? "fx" : "fy";
-  const place = { [facet]: "order", y: "pair" };
-  const panels = isBeside ? 1 : orders.length;
-  const letters = Math.round((marginLeft - NAMES_GAP) / CHARACTER);
+  const facet = isSideBySide ? "fx" : "fy";
+  const channels = { [facet]: "order", y: "pair" };
+  const panels = isSideBySide ? 1 : orders.length;
+  const letters = Math.round((marginLeft - NAMES_GAP) / CHARACTER_PX);
   const shortNames = new Map(
     data.map(({ pair, from, to }) => [pair, shortPair(from, to, letters)]),
   );
-  const besidePadding = Math.min(0.4, BESIDE_GAP * orders.length / (width - marginLeft));
+  const facetPadding = Math.min(0.4, PANEL_GAP_PX * orders.length / (width - marginLeft));
   return Plot.plot({
     width,
     height: panels * (pairs.length * ROW_HEIGHT + 30) + 60,
@@ -146,7 +146,7 @@ function draw({ rows, orders, pairs, width, marginLeft, isBeside }: Panels): Ele
     marginTop: 34,
     marginBottom: 40,
     style: PLOT_STYLE,
-    [facet]: { domain: orders, axis: null, padding: isBeside ? besidePadding : 0.12 },
+    [facet]: { domain: orders, axis: null, padding: isSideBySide ? facetPadding : 0.12 },
     x: { label: "milliseconds", zero: true, ticks: 4, grid: true, nice: true },
     y: { domain: pairs, axis: null },
     // The data contains the colours, which are the same in all plots.
@@ -167,24 +167,26 @@ function draw({ rows, orders, pairs, width, marginLeft, isBeside }: Panels): Ele
         dy: -6,
         fontWeight: 600,
       }),
-      delayStrokes(data, place, 1, 4),
-      delayStrokes(data, place, 2, 0.5),
-      Plot.ruleY(data, { ...place, x1: "p5", x2: "p95", stroke: "color", strokeWidth: 2.5 }),
-      Plot.dot(data, { ...place, x: "p50", fill: "color", r: 3.5 }),
+      delayTicks(data, channels, 1, 4),
+      delayTicks(data, channels, 2, 0.5),
+      Plot.ruleY(data, { ...channels, x1: "p5", x2: "p95", stroke: "color", strokeWidth: 2.5 }),
+      Plot.dot(data, { ...channels, x: "p50", fill: "color", r: 3.5 }),
     ],
   });
 }
 
-/** A tick in each row at a multiple of the one-way delay; `inset` shortens it at both ends. */
-function delayStrokes(
+/**
+ * Draws a tick in each row at a multiple of the one-way delay. `inset` shortens it at both ends.
+ */
+function delayTicks(
   rows: readonly Row[],
-  place: Readonly<Record<string, string>>,
-  times: number,
+  channels: Readonly<Record<string, string>>,
+  factor: number,
   inset: number,
 ): Plot.Markish {
   return Plot.tickX(rows.filter(({ oneWayMs }) => oneWayMs !== null), {
-    ...place,
-    x: (row: Row) => row.oneWayMs! * times,
+    ...channels,
+    x: (row: Row) => row.oneWayMs! * factor,
     stroke: "var(--muted)",
     strokeWidth: 1.5,
     insetTop: inset,

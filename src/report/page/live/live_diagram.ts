@@ -10,11 +10,11 @@ import type { OrderReport } from "../../report_data.ts";
 import { SpaceTimeDiagram } from "../diagram/space_time_diagram.ts";
 import { h } from "../elements.ts";
 
-/** The buttons above the lanes, and the axis and overview, need about this height, in pixels. */
-const OTHERS_PX = 180;
+/** The approximate height of the toolbar, the axis and the overview, in pixels. */
+const CONTROLS_PX = 180;
 const LANES_MIN_PX = 250;
 
-/** Follows the newest events, unless the viewer has moved to others. */
+/** Follows the newest events, unless the user has scrolled away from them. */
 export class LiveDiagram {
   readonly element = h("div", { id: "live-diagram" });
   #diagram: SpaceTimeDiagram | null = null;
@@ -28,18 +28,20 @@ export class LiveDiagram {
   /** Shows the run so far. */
   show({ report, events }: LiveSnapshot): void {
     if (events.kind.length === 0) return;
-    this.#diagram ??= this.#begin(report, events);
+    this.#diagram ??= this.#createDiagram(report, events);
     this.#diagram.show({ report, events, rounds: null }, { grown: true });
   }
 
-  /** Starts with only the first event. Since that is the whole run, the diagram then follows the
-   * newest events, however many there are already. */
-  #begin(report: OrderReport, events: EventColumns): SpaceTimeDiagram {
+  /**
+   * Starts with only the first event. The window then covers the whole run, so it follows the
+   * newest events however many have already arrived.
+   */
+  #createDiagram(report: OrderReport, events: EventColumns): SpaceTimeDiagram {
     const diagram = new SpaceTimeDiagram(() => {
       // Nothing else on this page follows the selection.
-    }, () => Math.max(LANES_MIN_PX, innerHeight - OTHERS_PX - this.#top));
+    }, () => Math.max(LANES_MIN_PX, innerHeight - CONTROLS_PX - this.#top));
     this.element.replaceChildren(diagram.element);
-    diagram.show({ report, events: firstOf(events), rounds: null });
+    diagram.show({ report, events: firstEvent(events), rounds: null });
     return diagram;
   }
 
@@ -49,7 +51,7 @@ export class LiveDiagram {
   }
 }
 
-function firstOf({ kind, process, sender, seq, time, at }: EventColumns): EventColumns {
+function firstEvent({ kind, process, sender, seq, time, at }: EventColumns): EventColumns {
   return {
     kind: kind.subarray(0, 1),
     process: process.subarray(0, 1),

@@ -10,13 +10,12 @@ import { h } from "../elements.ts";
 import { formatCount } from "../../model/formats.ts";
 import { outcomeMark } from "../verdict/signs.ts";
 
-/** A row of the table. */
 interface OrderRow {
   readonly order: string;
   readonly state: HTMLElement;
   readonly outOfOrder: HTMLElement;
   readonly promise: HTMLElement;
-  /** A second line, over the full width. */
+  /** A second line that spans the full width. */
   readonly remarks: HTMLElement;
   readonly element: HTMLElement;
   /** The expected number of deliveries. */
@@ -44,7 +43,7 @@ export class LiveOrders {
 
   /** Lists the orders of a new experiment. */
   begin(orders: readonly string[]): void {
-    this.#rows = orders.map(makeRow);
+    this.#rows = orders.map(createRow);
     this.#current = -1;
     this.#table.replaceChildren(this.#head, ...this.#rows.map(({ element }) => element));
   }
@@ -69,7 +68,7 @@ export class LiveOrders {
     state.replaceChildren(h("label", {}, `${text} `, bar));
   }
 
-  /** Shows the verdict on the current run. */
+  /** Shows the verdict of the current run. */
   judge({ run, problems }: LiveVerdict): void {
     const row = this.#rows[this.#current];
     if (row === undefined) return;
@@ -79,14 +78,14 @@ export class LiveOrders {
     }`;
     row.promise.replaceChildren(...promiseMarks(run));
     row.remarks.replaceChildren(
-      ...unpromised(run),
+      ...unpromisedViolations(run),
       ...problems.map((problem) => h("div", { class: "alarm" }, problem)),
     );
     row.remarks.parentElement!.hidden = row.remarks.childElementCount === 0;
   }
 }
 
-function makeRow(order: string): OrderRow {
+function createRow(order: string): OrderRow {
   const state = h("td", { class: "muted" }, "waiting");
   const outOfOrder = h("td");
   const promise = h("td");
@@ -100,17 +99,17 @@ function makeRow(order: string): OrderRow {
   return { order, state, outOfOrder, promise, remarks, element, deliveries: 0 };
 }
 
-/** One mark if all promises were kept, otherwise those that weren't. */
+/** Returns a single mark if all promised properties hold, otherwise one for each that doesn't. */
 function promiseMarks(run: RunEvent): HTMLElement[] {
   const { properties } = run;
-  const notKept = promisesOf(run).filter((property) => properties[property] !== "holds");
-  if (notKept.length === 0) return [outcomeMark("holds", true)];
-  return notKept.map((property) =>
+  const failing = promisesOf(run).filter((property) => properties[property] !== "holds");
+  if (failing.length === 0) return [outcomeMark("holds", true)];
+  return failing.map((property) =>
     h("div", {}, `${property} `, outcomeMark(properties[property]!, true))
   );
 }
 
-function unpromised({ properties, promised }: RunEvent): HTMLElement[] {
+function unpromisedViolations({ properties, promised }: RunEvent): HTMLElement[] {
   const others = REPORTED_PROPERTIES.filter((property) =>
     !promised.includes(property) && properties[property] === "violated"
   );

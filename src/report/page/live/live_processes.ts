@@ -1,15 +1,11 @@
-/**
- * The processes of a running experiment: who has registered, and the number of events at each.
- *
- * @module
- */
+/** The table of processes in a running experiment, with their event counts. */
 
 import type { LiveMember } from "../../live_message.ts";
 import type { LiveRun } from "../../live_run.ts";
 import { h } from "../elements.ts";
 import { formatCount } from "../../model/formats.ts";
 
-/** The cells that change, for one process. */
+/** The cells of one process that are updated. */
 interface ProcessRow {
   readonly region: HTMLElement;
   readonly multicast: HTMLElement;
@@ -17,7 +13,6 @@ interface ProcessRow {
   readonly delivered: HTMLElement;
 }
 
-/** A table with a row for each process. */
 export class LiveProcesses {
   readonly element: HTMLElement;
   readonly #body = h("tbody");
@@ -34,7 +29,7 @@ export class LiveProcesses {
     );
   }
 
-  /** Shows the processes registered so far. They get their numbers when the run begins. */
+  /** Shows the processes registered so far. They are numbered only when the run starts. */
   register(members: readonly LiveMember[]): void {
     this.#run = null;
     this.#body.replaceChildren(...members.map(({ name, region }) =>
@@ -56,13 +51,13 @@ export class LiveProcesses {
     this.refresh();
   }
 
-  /** Updates the counts, and adds processes that were started again. */
+  /** Updates the counts, and adds restarted processes. */
   refresh(): void {
     const run = this.#run;
     if (run === null) return;
     const { counts: all } = run;
     run.names.slice(this.#rows.length).forEach((name) => {
-      const { row, element } = makeRow(name, this.#rows.length);
+      const { row, element } = createRow(name, this.#rows.length);
       this.#rows.push(row);
       this.#body.append(element);
     });
@@ -76,7 +71,7 @@ export class LiveProcesses {
   }
 }
 
-function makeRow(name: string, process: number): { row: ProcessRow; element: HTMLElement } {
+function createRow(name: string, process: number): { row: ProcessRow; element: HTMLElement } {
   const region = h("td");
   const multicast = h("td");
   const received = h("td");

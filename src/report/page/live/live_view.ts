@@ -13,23 +13,24 @@ import { LiveDiagram } from "./live_diagram.ts";
 import { LiveOrders } from "./live_orders.ts";
 import { LiveProcesses } from "./live_processes.ts";
 
-/** The page is refreshed at this interval. If refreshing takes more than this share of the time, it
- * happens less often, so that the page stays responsive. */
+/**
+ * The refresh interval. It is extended if refreshing would take more than `REFRESH_FRACTION` of the
+ * time, so that the page stays responsive.
+ */
 const REFRESH_MS = 200;
-const REFRESH_SHARE = 0.25;
+const REFRESH_FRACTION = 0.25;
 
-/** After this long without news, no older events are expected for now. */
+/** After this long without a message, assume that no older events are still in flight. */
 const SETTLED_MS = 500;
 
-/** The messages that belong to an experiment. */
-type LiveNews = Exclude<LiveMessage, { readonly type: "begin" | "report" | "failure" | "end" }>;
+/** The messages that are sent during an experiment. */
+type LiveUpdate = Exclude<LiveMessage, { readonly type: "begin" | "report" | "failure" | "end" }>;
 
-/** The live page's content. */
 export class LiveView {
   readonly element: HTMLElement;
   readonly #title = h("h1", {}, "Experiment");
   readonly #status = h("p", { role: "status", class: "live-status" }, "Connecting ...");
-  readonly #trouble = h("p", { role: "alert", class: "failure", hidden: true });
+  readonly #problem = h("p", { role: "alert", class: "failure", hidden: true });
   readonly #note = h("p", { class: "muted" });
   readonly #orders = new LiveOrders();
   readonly #processes = new LiveProcesses();
@@ -37,7 +38,7 @@ export class LiveView {
   #timer = setTimeout(() => this.#tick(), REFRESH_MS);
   #wanted: number | null = null;
   #run: LiveRun | null = null;
-  #heardAt = 0;
+  #lastMessageAt = 0;
   /** What is on the screen: the number of events, and whether the newest were included. */
   #shown = { length: 0, isSettled: false };
 
@@ -56,7 +57,7 @@ export class LiveView {
       h(
         "main",
         {},
-        this.#trouble,
+        this.#problem,
         h(
           "div",
           { class: "live-tables" },
@@ -68,25 +69,24 @@ export class LiveView {
     );
   }
 
-  /** Shows a connection problem; null if there is none. */
-  showConnectionProblem(trouble: string | null): void {
-    this.#trouble.hidden = trouble === null;
-    this.#trouble.textContent = trouble ?? "";
+  /** Shows a connection problem, or hides it if null. */
+  showConnectionProblem(problem: string | null): void {
+    this.#problem.hidden = problem === null;
+    this.#problem.textContent = problem ?? "";
   }
 
-  /** Begins a new experiment. */
+  /** Resets the view for a new experiment. */
   begin({ orders, wanted, messagesPerPeer, senders }: LiveBegin): void {
     this.#title.textContent = describeSize(wanted, messagesPerPeer, senders);
     document.title = `${this.#title.textContent} - mpcomm live`;
     this.#wanted = wanted;
     this.#orders.begin(orders);
     this.#showStatus("Waiting for processes");
-    this.#note.textContent = "Messages appear here as soon as all processes are there.";
+    this.#note.textContent = "Messages appear here as soon as all processes have registered.";
   }
 
-  /** Handles a message about the experiment. */
-  take(message: LiveNews): void {
-    this.#heardAt = performance.now();
+  take(message: LiveUpdate): void {
+    this.#lastMessageAt = performance.now();
     switch (message.type) {
       case "members":
         this.#processes.register(message.members);
@@ -123,7 +123,7 @@ export class LiveView {
     }
   }
 
-  /** Says why the experiment ended without a report. */
+  /** Shows why the experiment ended without a report. */
   fail(reason: string): void {
     this.#showStatus(`The experiment ended without a report: ${reason}.`);
     this.close();
@@ -138,7 +138,7 @@ export class LiveView {
     if (this.#status.textContent !== text) this.#status.textContent = text;
   }
 
-  /** Says who keeps the others from going faster, if somebody does. */
+  /** Shows which process is slowing down the others, if any. */
   #showPace({ slowest }: Pick<LiveProgress, "slowest">): void {
     if (this.#run === null) return;
     const { order: { order }, names } = this.#run;
@@ -155,13 +155,13 @@ export class LiveView {
     const from = performance.now();
     this.#refresh();
     const tookMs = performance.now() - from;
-    this.#timer = setTimeout(() => this.#tick(), Math.max(REFRESH_MS, tookMs / REFRESH_SHARE));
+    this.#timer = setTimeout(() => this.#tick(), Math.max(REFRESH_MS, tookMs / REFRESH_FRACTION));
   }
 
   #refresh(isOver = false): void {
     const run = this.#run;
     if (run === null) return;
-    const isSettled = isOver || performance.now() - this.#heardAt > SETTLED_MS;
+    const isSettled = isOver || performance.now() - this.#lastMessageAt > SETTLED_MS;
     this.#processes.refresh();
     const { length } = run;
     if (length === this.#shown.length && (this.#shown.isSettled || !isSettled)) return;
@@ -170,17 +170,17 @@ export class LiveView {
   }
 }
 
-/** Notes on what the live view can't show. */
+/** Returns notes on the limitations of the live view. */
 function liveNotes(run: LiveRun): string {
-  return [describeLimit(run), ...(run.clocks > 1 ? [CLOCKS] : [])].join(" ").trim();
+  return [describeLimit(run), ...(run.clocks > 1 ? [CLOCKS_NOTE] : [])].join(" ").trim();
 }
 
 /** Explains distortions caused by different clocks. */
-const CLOCKS =
+const CLOCKS_NOTE =
   "The processes run on several machines, and each uses its own machine's clock. Where the clocks " +
   "disagree, lines between machines are too long or too short, or even point back in time.";
 
-/** Says which events the live view leaves out. */
+/** Says which events the live view omits. */
 function describeLimit({ order, maxEventsEach }: LiveRun): string {
   const { maxEvents, processes, messages } = order;
   if (maxEvents === 0) {

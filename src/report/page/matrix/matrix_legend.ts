@@ -1,8 +1,4 @@
-/**
- * The legend of the delivery matrix, and its descriptions in words.
- *
- * @module
- */
+/** The legend of the delivery matrix, and its text descriptions. */
 
 import type { DeliveryMatrix } from "../../model/delivery_matrix.ts";
 import { counted, formatCount, processLabels } from "../../model/formats.ts";
@@ -18,13 +14,18 @@ const SWATCH_STEPS = dashSteps(ROW_MAX);
 
 /** The legend of all matrices on the page. */
 export class MatrixLegend {
-  readonly element = h("ul", { class: "keys", "aria-label": "Colours and signs" });
+  readonly element = h("ul", { class: "keys", "aria-label": "Colours and symbols" });
 
-  /** Lists the processes of the run that has the most.
+  /**
+   * Lists the processes of the largest run.
    *
-   * @param hasRestored Whether deliveries came with the state of a group. */
+   * @param hasRestored Whether any deliveries were received by state transfer.
+   */
   show(runs: readonly (readonly ReportedProcess[])[], hasRestored: boolean): void {
-    const processes = runs.reduce((most, run) => run.length > most.length ? run : most, []);
+    const processes = runs.reduce(
+      (largest, run) => run.length > largest.length ? run : largest,
+      [],
+    );
     const labels = processLabels(processes);
     const named = processes.slice(0, NAMED_MAX).map(({ region }, process) => {
       const label = labels[process]!;
@@ -41,7 +42,7 @@ export class MatrixLegend {
       h("li", {}, h("span", { class: "alarm" }, "▼ "), "round out of order"),
       h("li", {}, h("span", { class: "swatch hatched" }), "nothing delivered"),
       hasRestored
-        ? h("li", {}, h("span", { class: "swatch hatched missed" }), "missed, and got later")
+        ? h("li", {}, h("span", { class: "swatch hatched missed" }), "missed, and recovered later")
         : null,
       h("li", {}, "▲ selected"),
     ];
@@ -49,7 +50,7 @@ export class MatrixLegend {
   }
 }
 
-/** Says how many rounds are out of order. */
+/** Describes how many rounds are out of order. */
 export function describeMatrix(matrix: DeliveryMatrix): string {
   const outOfOrder = matrix.countOutOfOrder();
   const rounds = counted(
@@ -61,7 +62,7 @@ export function describeMatrix(matrix: DeliveryMatrix): string {
     : `${formatCount(outOfOrder)} of ${rounds} out of order`;
 }
 
-/** Says what one process delivered in one round. */
+/** Describes what one process delivered in one round. */
 export function describeCell(
   matrix: DeliveryMatrix,
   names: readonly string[],
@@ -70,18 +71,18 @@ export function describeCell(
   const round = `round ${formatCount(matrix.first + column + 1)}`;
   const name = names[process] ?? `process ${process}`;
   if (!matrix.hasLog(process)) return `${round}: no log of ${name}`;
-  const what = matrix.nameAt(process, column) ?? "nothing";
-  const whole = matrix.isOutOfOrder(column) ? "out of order" : "in order";
+  const message = matrix.nameAt(process, column) ?? "nothing";
+  const roundState = matrix.isOutOfOrder(column) ? "out of order" : "in order";
   if (matrix.isGone(process, column)) {
-    return `${round}, ${whole}: ${name} was no longer in the group`;
+    return `${round}, ${roundState}: ${name} was no longer in the group`;
   }
-  const how = matrix.isRestored(process, column)
-    ? "had missed the delivery, and got it with the group's state:"
+  const verb = matrix.isRestored(process, column)
+    ? "missed the delivery, and recovered it by state transfer:"
     : "delivered";
-  return `${round}, ${whole}: ${name} ${how} ${what}`;
+  return `${round}, ${roundState}: ${name} ${verb} ${message}`;
 }
 
-/** Says which rounds are missing; null if none are. */
+/** Describes the rounds that the report omits; null if there are none. */
 export function describeMissingRounds({ first, columns, total }: DeliveryMatrix): string | null {
   if (columns === total) return null;
   return `Rounds ${formatCount(first + 1)} to ${formatCount(first + columns)} of ` +

@@ -16,26 +16,25 @@ import {
 } from "./matrix_geometry.ts";
 
 const FONT = "12px system-ui, sans-serif";
-/** From these sizes on, there are lines between cells, and a name for every row. */
+/** The minimum cell sizes for drawing grid lines, and for labelling every row. */
 const GRID_WIDTH = 6;
 const GRID_HEIGHT = 5;
 const NAME_HEIGHT = 14;
-/** The room around the name of a message. */
+/** The padding around the name of a message. */
 const NAME_GAP = 4;
 const TICK_DISTANCE = 64;
 
 /** The highlighted cells. */
 export interface Marked {
-  /** The cell under the pointer, or with the focus. */
+  /** The cell under the pointer or with the focus. */
   readonly cursor: Cell | null;
   /** The same message at all processes. */
   readonly same: readonly Cell[];
-  /** The cell of the selected event, and those that violate a property together with it. */
+  /** The cell of the selected event, and the other cells of its violation. */
   readonly selected: Cell | null;
   readonly together: readonly Cell[];
 }
 
-/** Paints one matrix. */
 export class MatrixPainter {
   readonly #matrix: DeliveryMatrix;
   readonly #names: readonly string[];
@@ -47,20 +46,19 @@ export class MatrixPainter {
     this.#names = names;
   }
 
-  /** Reads the colours of the theme again before the next frame. */
+  /** Discards the cached image, so that the next frame uses the current theme's colours. */
   forgetColors(): void {
     this.#image = null;
   }
 
-  /** The width of the process names, up to a limit. */
+  /** Returns the width needed for the process names, up to a limit. */
   gutter(context: CanvasRenderingContext2D): number {
     context.font = FONT;
     const widest = Math.max(...this.#names.map((name) => context.measureText(name).width));
     return Math.ceil(Math.min(130, Math.max(44, widest + 12)));
   }
 
-  /** Paints the visible part. */
-  paint(context: CanvasRenderingContext2D, geometry: MatrixGeometry, marked: Marked): void {
+  paint(context: CanvasRenderingContext2D, geometry: MatrixGeometry, highlights: Marked): void {
     const { width, gutter } = geometry.shape;
     context.clearRect(0, 0, width, geometry.height);
     context.font = FONT;
@@ -73,7 +71,7 @@ export class MatrixPainter {
     this.#paintGrid(context, geometry);
     this.#paintMessages(context, geometry);
     this.#paintMarks(context, geometry);
-    this.#paintMarked(context, geometry, marked);
+    this.#paintHighlights(context, geometry, highlights);
     this.#paintAxis(context, geometry);
     context.restore();
     this.#paintNames(context, geometry);
@@ -132,13 +130,13 @@ export class MatrixPainter {
     if (!this.#hasNames(context, geometry)) return;
     const { columnWidth, rowHeight } = geometry;
     const { from, to } = geometry.seen;
-    const inks = Array.from({ length: 8 }, (_, i) => inkOn(processPaint(i)));
+    const textColors = Array.from({ length: 8 }, (_, i) => inkOn(processPaint(i)));
     context.textAlign = "center";
     for (let process = 0; process < this.#matrix.processes; process++) {
       for (let column = from; column < to; column++) {
         const text = this.#matrix.nameAt(process, column);
         if (text === null) continue;
-        context.fillStyle = inks[this.#matrix.senderAt(process, column) % 8]!;
+        context.fillStyle = textColors[this.#matrix.senderAt(process, column) % 8]!;
         const x = geometry.left(column) + columnWidth / 2;
         context.fillText(text, x, geometry.top(process) + rowHeight / 2);
       }
@@ -167,23 +165,23 @@ export class MatrixPainter {
     }
   }
 
-  #paintMarked(
+  #paintHighlights(
     context: CanvasRenderingContext2D,
     geometry: MatrixGeometry,
-    { cursor, same, selected, together }: Marked,
+    { cursor, same, selected, together: violation }: Marked,
   ): void {
-    const ink = themeColor("--fg");
+    const color = themeColor("--fg");
     const halo = themeColor("--bg");
-    for (const cell of same) outline(context, geometry, cell, ink, halo, 1.5);
+    for (const cell of same) outline(context, geometry, cell, color, halo, 1.5);
     const bad = themeColor("--bad");
-    for (const cell of together) outline(context, geometry, cell, bad, halo, 2.5);
-    if (cursor !== null) outline(context, geometry, cursor, ink, halo, 2.5);
-    if (selected !== null) outline(context, geometry, selected, ink, halo, 3);
+    for (const cell of violation) outline(context, geometry, cell, bad, halo, 2.5);
+    if (cursor !== null) outline(context, geometry, cursor, color, halo, 2.5);
+    if (selected !== null) outline(context, geometry, selected, color, halo, 3);
     if (selected === null) return;
-    // Marks the selected round, since a single cell may be too small to find.
+    // Mark the selected round, because a single cell may be too small to find.
     const middle = geometry.left(selected.column) + geometry.columnWidth / 2;
     const top = geometry.top(0) + geometry.rowsHeight;
-    context.fillStyle = ink;
+    context.fillStyle = color;
     context.beginPath();
     context.moveTo(middle, top + 1);
     context.lineTo(middle - 5, top + 8);
@@ -218,7 +216,7 @@ export class MatrixPainter {
       const y = geometry.top(process) + geometry.rowHeight / 2;
       context.fillStyle = themeColor(this.#matrix.hasLog(process) ? "--fg" : "--muted");
       const name = this.#names[process] ?? "";
-      context.fillText(shortened(context, name, gutter - 8), 0, Math.max(y, 6));
+      context.fillText(truncateLabel(context, name, gutter - 8), 0, Math.max(y, 6));
     }
     context.fillStyle = themeColor("--muted");
     context.fillText("round", 0, geometry.top(0) + geometry.rowsHeight + 14);
@@ -229,22 +227,22 @@ function outline(
   context: CanvasRenderingContext2D,
   geometry: MatrixGeometry,
   { process, column }: Cell,
-  ink: string,
+  color: string,
   halo: string,
   width: number,
 ): void {
   const { columnWidth, rowHeight } = geometry;
-  const wide = Math.max(columnWidth, 3);
-  const box = [geometry.left(column), geometry.top(process), wide, rowHeight] as const;
+  const boxWidth = Math.max(columnWidth, 3);
+  const box = [geometry.left(column), geometry.top(process), boxWidth, rowHeight] as const;
   context.strokeStyle = halo;
   context.lineWidth = width + 2;
   context.strokeRect(...box);
-  context.strokeStyle = ink;
+  context.strokeStyle = color;
   context.lineWidth = width;
   context.strokeRect(...box);
 }
 
-/** A hatch pattern for rounds without a delivery. */
+/** Returns a hatch pattern for rounds without a delivery. */
 function hatching(context: CanvasRenderingContext2D): CanvasPattern | string {
   const tile = document.createElement("canvas");
   tile.width = tile.height = 6;
@@ -260,11 +258,11 @@ function hatching(context: CanvasRenderingContext2D): CanvasPattern | string {
   return context.createPattern(tile, "repeat") ?? themeColor("--line");
 }
 
-/** The name, shortened if necessary; a number at its end stays. */
-function shortened(context: CanvasRenderingContext2D, label: string, room: number): string {
-  if (context.measureText(label).width <= room) return label;
+/** Truncates a label to fit, keeping any number at its end. */
+function truncateLabel(context: CanvasRenderingContext2D, label: string, maxWidth: number): string {
+  if (context.measureText(label).width <= maxWidth) return label;
   const end = `…${/ \(\d+\)$/.exec(label)?.[0] ?? ""}`;
   let length = label.length - end.length;
-  while (length > 1 && context.measureText(label.slice(0, length) + end).width > room) length--;
+  while (length > 1 && context.measureText(label.slice(0, length) + end).width > maxWidth) length--;
   return label.slice(0, length) + end;
 }

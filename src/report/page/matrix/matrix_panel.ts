@@ -16,12 +16,10 @@ import type { Cell } from "./matrix_geometry.ts";
 import { type MatrixListener, MatrixView } from "./matrix_view.ts";
 import { describeCell, describeMatrix, describeMissingRounds } from "./matrix_legend.ts";
 
-/** Whether a run has a matrix. */
 export function hasMatrix({ rounds, report: { matrix } }: LoadedOrder): boolean {
   return rounds !== null && matrix !== null && matrix.count > 0;
 }
 
-/** The matrix of one run. */
 export class MatrixPanel {
   readonly element: HTMLElement;
   readonly view: MatrixView;
@@ -35,7 +33,7 @@ export class MatrixPanel {
 
   /**
    * @param name The name of the run.
-   * @throws {RangeError} If there is no matrix of the run.
+   * @throws {RangeError} If the run has no matrix.
    */
   constructor(order: LoadedOrder, number: number, name: string, listener: MatrixListener) {
     const { rounds, report: { matrix, processes, verdicts, views } } = order;
@@ -46,37 +44,38 @@ export class MatrixPanel {
     this.#matrix = new DeliveryMatrix(rounds, matrix, processes, views);
     this.#index = eventIndexOf(order);
     this.#verdicts = verdicts;
-    const words = describeMatrix(this.#matrix);
-    const left = describeMissingRounds(this.#matrix);
-    this.view = new MatrixView(this.#matrix, this.#processes, `${name}: ${words}`, listener);
+    const summary = describeMatrix(this.#matrix);
+    const omittedNote = describeMissingRounds(this.#matrix);
+    this.view = new MatrixView(this.#matrix, this.#processes, `${name}: ${summary}`, listener);
     this.element = h(
       "div",
       { class: "matrix" },
-      h("h3", {}, name, h("span", { class: "muted" }, ` ${words}`)),
+      h("h3", {}, name, h("span", { class: "muted" }, ` ${summary}`)),
       this.view.element,
-      left === null ? null : h("p", { class: "muted legend" }, left),
+      omittedNote === null ? null : h("p", { class: "muted legend" }, omittedNote),
     );
   }
 
-  /** Describes a cell. */
   describe(cell: Cell): string {
     return `${this.#name}, ${describeCell(this.#matrix, this.#processes, cell)}`;
   }
 
-  /** The delivery event of a cell; {@linkcode NONE} if the report doesn't contain it. */
+  /** Returns the delivery event of a cell, or {@linkcode NONE} if the report omits it. */
   eventAt({ process, column }: Cell): number {
     return this.#index?.deliveryAt(process, this.#matrix.first + column) ?? NONE;
   }
 
-  /** The cells of the events that violate a property together with this one. */
+  /** Returns the cells of all violations that include an event. */
   cellsWith(event: number): Cell[] {
     if (this.#index === null) return [];
     const violations = seenViolations(this.#index, this.#verdicts);
     return violationsAt(violations, event).flat().flatMap((each) => this.cellOf(each) ?? []);
   }
 
-  /** The cell of a delivery or, for another event, of the delivery of its message by the same
-   * process. Null if that isn't in the matrix. */
+  /**
+   * Returns the cell of a delivery. For other events, returns the cell in which the same process
+   * delivered the message. Returns null if that cell isn't in the matrix.
+   */
   cellOf(event: number): Cell | null {
     const index = this.#index;
     if (index === null) return null;

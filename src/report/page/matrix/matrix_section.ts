@@ -36,35 +36,35 @@ class MatrixSection {
   readonly element: HTMLElement;
   readonly #context: PageContext;
   readonly #names: readonly string[];
-  readonly #place = h("div");
+  readonly #container = h("div");
   /** Shown if columns are narrower than a pixel. */
   readonly #tooMany = h("span", { class: "muted", hidden: true }, TOO_MANY);
-  readonly #words = h("p", { class: "matrix-words", role: "status" });
-  readonly #beside: HTMLSelectElement;
+  readonly #status = h("p", { class: "matrix-words", role: "status" });
+  readonly #compareSelect: HTMLSelectElement;
   readonly #narrower = this.#zoomButton("−", "Narrower columns", () => this.#zoom / ZOOM_STEP);
   readonly #wider = this.#zoomButton("+", "Wider columns", () => this.#zoom * ZOOM_STEP);
   readonly #legend = new MatrixLegend();
   /** The zoom factor, relative to the width that fits. */
   #zoom = 1;
-  /** The indices of the selected run and of the one it is compared with. */
+  /** The indices of the selected run and of the run that it is compared with. */
   #pair: readonly [number, number | null];
   #panels: readonly MatrixPanel[] = [];
-  /** The text shown while the pointer is on no cell. */
-  #restingWords = HINT;
+  /** The status text while the pointer isn't on a cell. */
+  #idleStatus = HINT;
 
   constructor(context: PageContext) {
     this.#context = context;
     this.#names = orderNames(context.report.orders);
     const { order } = context.selection.current;
     this.#pair = [order, counterpart(context.orders, order)];
-    this.#beside = this.#makeBeside();
+    this.#compareSelect = this.#createCompareSelect();
     this.element = sectionElement(
       "matrix",
       "Delivery matrix",
       h("p", { class: "muted legend" }, INTRODUCTION),
       this.#controls(),
-      this.#place,
-      this.#words,
+      this.#container,
+      this.#status,
       this.#legend.element,
     );
     this.#show();
@@ -74,11 +74,11 @@ class MatrixSection {
 
   #controls(): HTMLElement {
     const whole = this.#zoomButton("Whole run", "Whole run", () => 1);
-    const canChoose = this.#beside.options.length > 2;
+    const canChoose = this.#compareSelect.options.length > 2;
     return h(
       "div",
       { class: "controls" },
-      canChoose ? h("label", {}, "Compare with: ", this.#beside) : null,
+      canChoose ? h("label", {}, "Compare with: ", this.#compareSelect) : null,
       h("span", { class: "group" }, this.#narrower, this.#wider, whole),
       this.#tooMany,
     );
@@ -89,9 +89,9 @@ class MatrixSection {
     return h("button", { type: "button", "aria-label": label, onclick: click }, text);
   }
 
-  #makeBeside(): HTMLSelectElement {
+  #createCompareSelect(): HTMLSelectElement {
     const choose = () => {
-      const { value } = this.#beside;
+      const { value } = this.#compareSelect;
       this.#pair = [this.#pair[0], value === "" ? null : Number(value)];
       this.#show();
     };
@@ -104,16 +104,18 @@ class MatrixSection {
   /** Shows both runs. */
   #show(): void {
     const { orders } = this.#context;
-    const [main, beside] = this.#pair;
-    const numbers = beside === null || beside === main ? [main] : [main, beside];
-    const isThere = (number: number) => hasMatrix(orders[number]!);
-    this.#panels = numbers.filter(isThere).map((number) => this.#makePanel(number));
-    const missing = numbers.filter((number) => !isThere(number));
-    this.#place.replaceChildren(
+    const [main, compareSelect] = this.#pair;
+    const numbers = compareSelect === null || compareSelect === main
+      ? [main]
+      : [main, compareSelect];
+    const isAvailable = (number: number) => hasMatrix(orders[number]!);
+    this.#panels = numbers.filter(isAvailable).map((number) => this.#createPanel(number));
+    const missing = numbers.filter((number) => !isAvailable(number));
+    this.#container.replaceChildren(
       ...missing.map((number) => h("p", {}, `${this.#names[number]}: no logs were kept.`)),
       ...this.#panels.map(({ element }) => element),
     );
-    this.#beside.value = String(numbers[1] ?? "");
+    this.#compareSelect.value = String(numbers[1] ?? "");
     const reports = numbers.map((number) => orders[number]!.report);
     const starts = reports.flatMap(({ views = [] }) => views.flatMap((view) => view.starts));
     this.#legend.show(
@@ -124,14 +126,14 @@ class MatrixSection {
     this.#outline(this.#context.selection.current);
   }
 
-  #makePanel(number: number): MatrixPanel {
+  #createPanel(number: number): MatrixPanel {
     const panel: MatrixPanel = new MatrixPanel(
       this.#context.orders[number]!,
       number,
       this.#names[number]!,
       {
         point: (cell) =>
-          this.#words.textContent = cell === null ? this.#restingWords : panel.describe(cell),
+          this.#status.textContent = cell === null ? this.#idleStatus : panel.describe(cell),
         pick: (cell) => this.#pick(panel, cell),
         scroll: (left) => {
           for (const other of this.#panels) if (other !== panel) other.view.scrollTo(left);
@@ -145,7 +147,7 @@ class MatrixSection {
   #pick(panel: MatrixPanel, cell: Cell): void {
     const event = panel.eventAt(cell);
     if (event === NONE) {
-      this.#words.textContent = `${panel.describe(cell)}; the report doesn't contain this event`;
+      this.#status.textContent = `${panel.describe(cell)}; the report doesn't contain this event`;
     } else this.#context.selection.select({ order: panel.number, event, reveal: true });
   }
 
@@ -159,14 +161,14 @@ class MatrixSection {
 
   /** Outlines and describes the selected event. */
   #outline({ order, event }: Selected): void {
-    this.#restingWords = HINT;
+    this.#idleStatus = HINT;
     for (const panel of this.#panels) {
       const isHere = event !== null && panel.number === order;
       const cell = isHere ? panel.cellOf(event) : null;
       panel.view.select(cell, isHere ? panel.cellsWith(event) : []);
-      if (cell !== null) this.#restingWords = panel.describe(cell);
+      if (cell !== null) this.#idleStatus = panel.describe(cell);
     }
-    this.#words.textContent = this.#restingWords;
+    this.#status.textContent = this.#idleStatus;
   }
 
   #zoomTo(zoom: number): void {
@@ -183,8 +185,7 @@ class MatrixSection {
   }
 }
 
-/** The run to compare with: preferably one with total order if the other has none, and vice
- * versa. */
+/** Chooses the run to compare with, preferring one that differs in whether total order holds. */
 function counterpart(orders: readonly LoadedOrder[], number: number): number | null {
   const isOrdered = orders.map(({ report }) => report.event.properties.total === "holds");
   const others = orders.map((_, i) => i).filter((i) => i !== number && hasMatrix(orders[i]!));

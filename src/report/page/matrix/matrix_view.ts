@@ -10,19 +10,16 @@ import type { Cell } from "./matrix_geometry.ts";
 import { MatrixGeometry } from "./matrix_geometry.ts";
 import { MatrixPainter } from "./matrix_painter.ts";
 
-/** The events of a view. */
+/** Receives user input from a `MatrixView`. */
 export interface MatrixListener {
-  /** A cell is under the pointer or has the focus; null for none. */
+  /** The pointer or the focus moved to a cell, or left the matrix. */
   point(cell: Cell | null): void;
-  /** A cell was chosen. */
+  /** The user clicked a cell or pressed Enter on it. */
   pick(cell: Cell): void;
-  /** The user scrolled it. */
   scroll(left: number): void;
-  /** Its width changed. */
   resize(): void;
 }
 
-/** One matrix. */
 export class MatrixView {
   /** The scrolling box. */
   readonly element: HTMLElement;
@@ -36,8 +33,8 @@ export class MatrixView {
   #zoom = 1;
   #cursor: Cell | null = null;
   #selected: Cell | null = null;
-  #together: readonly Cell[] = [];
-  #isDue = false;
+  #violation: readonly Cell[] = [];
+  #isDrawScheduled = false;
 
   constructor(
     matrix: DeliveryMatrix,
@@ -53,11 +50,11 @@ export class MatrixView {
       role: "application",
       "aria-roledescription": "delivery matrix",
       "aria-label": label,
-      onpointermove: (event) => this.#pointAt(this.#cellOf(event as PointerEvent)),
+      onpointermove: (event) => this.#pointAt(this.#cellAt(event as PointerEvent)),
       onpointerleave: () => this.#pointAt(null),
-      onclick: (event) => this.#pick(this.#cellOf(event as PointerEvent)),
+      onclick: (event) => this.#pick(this.#cellAt(event as PointerEvent)),
       onkeydown: (event) => this.#press(event as KeyboardEvent),
-      onfocus: () => this.#pointAt(this.#cursor ?? this.#selected ?? this.#firstSeen()),
+      onfocus: () => this.#pointAt(this.#cursor ?? this.#selected ?? this.#firstVisibleCell()),
       onblur: () => this.#pointAt(null),
     });
     this.#context = this.#canvas.getContext("2d")!;
@@ -65,7 +62,7 @@ export class MatrixView {
     this.#track = h("div", { class: "matrix-track" }, this.#canvas);
     this.element = h(
       "div",
-      { class: "matrix-box", onscroll: () => this.#scrolled() },
+      { class: "matrix-box", onscroll: () => this.#onScroll() },
       this.#track,
     );
     new ResizeObserver(() => {
@@ -86,11 +83,11 @@ export class MatrixView {
     });
   }
 
-  /** Zooms, relative to the width that fits; the middle stays in place. */
+  /** Zooms relative to the width that fits, keeping the middle fixed. */
   zoomTo(zoom: number): void {
-    const { shape: { scrolled, width, gutter }, columnWidth } = this.geometry;
+    const { shape: { scrolled: onScroll, width, gutter }, columnWidth } = this.geometry;
     const half = (width - gutter) / 2;
-    const middle = (scrolled + half) / columnWidth;
+    const middle = (onScroll + half) / columnWidth;
     this.#zoom = zoom;
     const { columnWidth: after, fullWidth } = this.geometry;
     this.#track.style.width = `${fullWidth}px`;
@@ -103,10 +100,10 @@ export class MatrixView {
     this.element.scrollLeft = left;
   }
 
-  /** Outlines a cell, and scrolls to it; also those that violate a property together with it. */
-  select(cell: Cell | null, together: readonly Cell[]): void {
+  /** Outlines a cell and the other cells of its violation, and scrolls to it. */
+  select(cell: Cell | null, violation: readonly Cell[]): void {
     this.#selected = cell;
-    this.#together = together;
+    this.#violation = violation;
     if (cell !== null) this.#show(cell.column);
     this.#draw();
   }
@@ -121,16 +118,16 @@ export class MatrixView {
     this.element.scrollLeft = this.geometry.scrolledTo(column);
   }
 
-  #scrolled(): void {
+  #onScroll(): void {
     this.#listener.scroll(this.element.scrollLeft);
     this.#draw();
   }
 
-  #firstSeen(): Cell {
+  #firstVisibleCell(): Cell {
     return { process: 0, column: this.geometry.seen.from };
   }
 
-  #cellOf(event: PointerEvent): Cell | null {
+  #cellAt(event: PointerEvent): Cell | null {
     return this.geometry.cellAt(event.offsetX, event.offsetY);
   }
 
@@ -148,7 +145,7 @@ export class MatrixView {
 
   #press(event: KeyboardEvent): void {
     if (event.ctrlKey || event.altKey || event.metaKey) return;
-    const from = this.#cursor ?? this.#firstSeen();
+    const from = this.#cursor ?? this.#firstVisibleCell();
     if (event.key === "Enter" || event.key === " ") this.#pick(from);
     else {
       const to = this.#neighbour(from, event.key);
@@ -185,10 +182,10 @@ export class MatrixView {
 
   /** Schedules a redraw for the next frame; further calls before that have no effect. */
   #draw(): void {
-    if (this.#isDue) return;
-    this.#isDue = true;
+    if (this.#isDrawScheduled) return;
+    this.#isDrawScheduled = true;
     requestAnimationFrame(() => {
-      this.#isDue = false;
+      this.#isDrawScheduled = false;
       this.#drawNow();
     });
   }
@@ -208,12 +205,14 @@ export class MatrixView {
       cursor: this.#cursor,
       same: this.#sameMessage(),
       selected: this.#selected,
-      together: this.#together,
+      together: this.#violation,
     });
   }
 
-  /** The cells with the same message as the one under the pointer or, if there is none, the
-   * selected one. */
+  /**
+   * Returns the cells with the same message as the cell under the pointer, or else as the selected
+   * cell.
+   */
   #sameMessage(): Cell[] {
     const cell = this.#cursor ?? this.#selected;
     const message = cell === null ? null : this.#matrix.at(cell.process, cell.column);

@@ -6,20 +6,16 @@
 
 import { h } from "../elements.ts";
 
-/** A drop-down list and its value: an index, from 0. */
+/** A drop-down list. Its value is the index of the selected item. */
 export interface Choice {
   readonly element: HTMLElement;
-  /** Null for none. */
+  /** Null if nothing is selected. */
   readonly value: number | null;
-  /** Selects an item, as a user would. */
+  /** Selects an item and calls the change listener. */
   choose(value: number): void;
 }
 
-/**
- * Creates the list.
- *
- * @param none The text of the item that selects nothing.
- */
+/** @param none The text of the item that selects nothing. */
 export function choice(
   name: string,
   none: string,

@@ -11,44 +11,44 @@ import { type Figure, figure, type FigureParts, PLOT_STYLE } from "../figure.ts"
 import { formatCount, processColor } from "../../model/formats.ts";
 import { processSymbol } from "./process_shapes.ts";
 
-/** Something that took time. Times are in milliseconds. */
+/** One point of the plot. Times are in milliseconds. */
 export interface Duration {
-  /** When it began. */
+  /** The start time. */
   readonly at: number;
   readonly tookMs: number;
-  /** Stands for the process, or for what is measured. */
+  /** Identifies the process or the measured quantity. */
   readonly shape: number;
   /** Marks are filled or hollow, depending on the outcome. */
   readonly isFilled: boolean;
-  /** The tooltip. */
   readonly tip: string;
 }
 
-/** The parts of the figure. */
 export interface DurationsParts extends Omit<FigureParts, "draw"> {
   readonly durations: readonly Duration[];
   /** The duration of the run. */
   readonly durationMs: number;
   readonly xLabel: string;
   readonly yLabel: string;
-  /** Draws a line at this time, and one at this duration. */
+  /** Optional reference lines: at a time, and at a duration. */
   readonly markedAt?: number;
   readonly markedMs?: number;
 }
 
 const HEIGHT = 250;
 
-/** Shorter durations are drawn here, since a logarithmic scale has no zero. */
-const LEAST_MS = 0.01;
+/** Shorter durations are clamped to this, because a logarithmic scale has no zero. */
+const MIN_MS = 0.01;
 
-/** The label of the lowest tick, if shorter durations are drawn there. */
-const LEAST = `≤ ${LEAST_MS}`;
+/** The label of the lowest tick if any durations were clamped. */
+const MIN_LABEL = `≤ ${MIN_MS}`;
 
-/** Creates the figure. */
-export function durationsFigure(parts: DurationsParts): Figure {
-  const { durations, durationMs, xLabel, yLabel, markedAt, markedMs, ...others } = parts;
-  const shown = durations.map((one) => ({ ...one, tookMs: Math.max(LEAST_MS, one.tookMs) }));
-  const least = durations.filter(({ tookMs }) => tookMs < LEAST_MS).length;
+export function durationsFigure(options: DurationsParts): Figure {
+  const { durations, durationMs, xLabel, yLabel, markedAt, markedMs, ...rest } = options;
+  const shown = durations.map((duration) => ({
+    ...duration,
+    tookMs: Math.max(MIN_MS, duration.tookMs),
+  }));
+  const clampedCount = durations.filter(({ tookMs }) => tookMs < MIN_MS).length;
   const domain = logDomain([...shown.map(({ tookMs }) => tookMs), markedMs ?? []].flat());
   const line = { stroke: "var(--muted)", strokeDasharray: "4 3" };
   const draw = (width: number) =>
@@ -69,7 +69,7 @@ export function durationsFigure(parts: DurationsParts): Figure {
         label: yLabel,
         ticks: 5,
         tickFormat: (ms: number) =>
-          least > 0 && ms <= LEAST_MS ? LEAST : ms.toLocaleString("en-US"),
+          clampedCount > 0 && ms <= MIN_MS ? MIN_LABEL : ms.toLocaleString("en-US"),
       },
       marks: [
         markedAt === undefined ? null : Plot.ruleX([markedAt / 1000], line),
@@ -94,13 +94,13 @@ export function durationsFigure(parts: DurationsParts): Figure {
         ),
       ],
     });
-  const remark = least === 0 ? null : h(
+  const remark = clampedCount === 0 ? null : h(
     "p",
     { class: "legend muted" },
-    `${formatCount(least)} of ${
+    `${formatCount(clampedCount)} of ${
       formatCount(durations.length)
-    } took less than ${LEAST_MS} ms, and ` +
-      `are drawn at ${LEAST}.`,
+    } took less than ${MIN_MS} ms, and ` +
+      `are drawn at ${MIN_LABEL}.`,
   );
-  return figure({ ...others, draw, legend: h("div", {}, others.legend ?? null, remark) });
+  return figure({ ...rest, draw, legend: h("div", {}, rest.legend ?? null, remark) });
 }

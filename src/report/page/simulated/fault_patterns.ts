@@ -1,12 +1,11 @@
 /**
- * Patterns that fill faults in lanes: stripes for what stopped, dots for what was delayed.
- *
- * @module
+ * Fill patterns for faults in lanes: stripes for faults that stop progress, dots for faults that
+ * delay it.
  */
 
 import { svgElement } from "../elements.ts";
 
-/** Creates an invisible element that defines them, for all pictures of the page. */
+/** Creates an invisible element that defines the patterns for the whole page. */
 export function faultPatterns(): Element {
   const svg = svgElement("svg", { width: 0, height: 0, class: "unseen", "aria-hidden": true });
   const lines = { d: "M-1 7L7 -1M-1 1L1 -1M5 7L7 5", stroke: "var(--bad)", "stroke-width": 1 };
@@ -23,7 +22,7 @@ export function faultPatterns(): Element {
 
 function pattern(id: string, color: string, drawing: Element): Element {
   const size = { width: 6, height: 6 };
-  const made = svgElement("pattern", { id, ...size, patternUnits: "userSpaceOnUse" });
-  made.append(svgElement("rect", { ...size, fill: color, opacity: 0.2 }), drawing);
-  return made;
+  const element = svgElement("pattern", { id, ...size, patternUnits: "userSpaceOnUse" });
+  element.append(svgElement("rect", { ...size, fill: color, opacity: 0.2 }), drawing);
+  return element;
 }

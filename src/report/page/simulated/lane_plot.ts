@@ -28,18 +28,20 @@ export interface LaneSizes {
   readonly laneHeight: number;
 }
 
-/** The left margin: as wide as the longest name, but limited on phones, where long names are cut. */
+/**
+ * Returns the left margin: as wide as the longest name, but limited on phones, where long names are
+ * truncated.
+ */
 export function marginFor(names: readonly string[], width: number): number {
   const letters = Math.max(...names.map((name) => name.length), 1);
   return Math.min(letters * LETTER_PX + 14, Math.max(60, width / 4));
 }
 
-/** The duration of one pixel, in milliseconds. */
+/** Returns the duration of one pixel, in milliseconds. */
 export function pixelMs(names: readonly string[], { from, to }: TimeSpan, width: number): number {
   return (to - from) / (width - marginFor(names, width) - MARGIN.right);
 }
 
-/** Draws them. */
 export function lanePlot(items: LaneItems, window: TimeSpan, sizes: LaneSizes): Element {
   const { lanes, lines } = items;
   const { from, to } = window;
@@ -85,7 +87,7 @@ export function lanePlot(items: LaneItems, window: TimeSpan, sizes: LaneSizes): 
         y2: ({ toLane }) => toLane + 0.5,
       }),
       ...ruleMarks(items.rules, window, msPerPixel),
-      ...signMarks(marks),
+      ...pointMarks(marks),
       tips(bars, marks),
     ],
   });
@@ -108,10 +110,10 @@ function shorten(name: string, letters: number): string {
 const middle = ({ lane, top, bottom }: LaneBar) => lane + (top + bottom) / 2;
 
 function barMarks(bars: readonly LaneBar[], labels: readonly BarLabel[]): Plot.Markish[] {
-  // Labels in another colour are on bars that are dark enough for them.
+  // Labels in other colours are on bars with enough contrast, so they need no halo.
   const isPlain = ({ bar }: BarLabel) => bar.ink === "var(--fg)";
-  const words = (some: readonly BarLabel[], halo: Plot.TextOptions) =>
-    Plot.text(some, {
+  const textMark = (subset: readonly BarLabel[], halo: Plot.TextOptions) =>
+    Plot.text(subset, {
       x: "at",
       y: ({ bar }: BarLabel) => middle(bar),
       textAnchor: "start",
@@ -126,15 +128,15 @@ function barMarks(bars: readonly LaneBar[], labels: readonly BarLabel[]): Plot.M
       fill: "fill",
       fillOpacity: "opacity",
       stroke: "stroke",
-      y1: (one: LaneBar) => one.lane + one.top,
-      y2: (one: LaneBar) => one.lane + one.bottom,
+      y1: (item: LaneBar) => item.lane + item.top,
+      y2: (item: LaneBar) => item.lane + item.bottom,
     }),
-    words(labels.filter(isPlain), { stroke: "var(--bg)", strokeWidth: 3 }),
-    words(labels.filter((label) => !isPlain(label)), {}),
+    textMark(labels.filter(isPlain), { stroke: "var(--bg)", strokeWidth: 3 }),
+    textMark(labels.filter((label) => !isPlain(label)), {}),
   ];
 }
 
-/** Paints the lines and their labels, which stay within the picture. */
+/** Draws the rules and their labels, keeping the labels inside the plot. */
 function ruleMarks(
   rules: readonly LaneRule[],
   window: TimeSpan,
@@ -163,7 +165,7 @@ function ruleMarks(
   ];
 }
 
-function signMarks(marks: readonly LaneMark[]): Plot.Markish[] {
+function pointMarks(marks: readonly LaneMark[]): Plot.Markish[] {
   const ticks = marks.filter(({ symbol }) => symbol === "tick");
   const others = marks.filter(({ symbol }) => symbol !== "tick");
   return [
@@ -194,9 +196,9 @@ function signMarks(marks: readonly LaneMark[]): Plot.Markish[] {
 function clickable(marks: readonly LaneMark[]): Plot.RenderFunction {
   return (index, scales, values, dimensions, context, next) => {
     const drawn = next?.(index, scales, values, dimensions, context) ?? null;
-    for (const [place, i] of index.entries()) {
+    for (const [position, i] of index.entries()) {
       const { onChoose } = marks[i]!;
-      const shape = drawn?.children[place];
+      const shape = drawn?.children[position];
       if (onChoose === undefined || shape === undefined) continue;
       shape.classList.add("clickable");
       shape.addEventListener("click", onChoose);
@@ -205,14 +207,14 @@ function clickable(marks: readonly LaneMark[]): Plot.RenderFunction {
   };
 }
 
-/** Tooltips for the item nearest to the pointer. */
+/** Shows a tooltip for the item nearest to the pointer. */
 function tips(bars: readonly LaneBar[], marks: readonly LaneMark[]): Plot.Markish {
-  const places = [
-    ...bars.map((one) => ({ x: (one.from + one.to) / 2, y: middle(one), tip: one.tip })),
+  const points = [
+    ...bars.map((item) => ({ x: (item.from + item.to) / 2, y: middle(item), tip: item.tip })),
     ...marks.map(({ lane, place, at, tip }) => ({ x: at, y: lane + place, tip })),
   ];
   return Plot.tip(
-    places,
+    points,
     Plot.pointer({
       x: "x",
       y: "y",
@@ -224,7 +226,7 @@ function tips(bars: readonly LaneBar[], marks: readonly LaneMark[]): Plot.Markis
   );
 }
 
-/** Axis labels in seconds, with as many digits as the window needs. */
+/** Formats axis labels in seconds, with as many digits as the window needs. */
 function tickFormat(spanMs: number): (ms: number) => string {
   const digits = Math.max(2, Math.ceil(5 - Math.log10(spanMs)));
   return (ms) => `${Number((ms / 1000).toFixed(digits))} s`;

@@ -11,10 +11,12 @@ import type { BreachLinks } from "./run_verdict.ts";
 import { type Sign, SIGNS } from "./signs.ts";
 import type { Timeline } from "./timeline.ts";
 
-/** For each property, a function that shows its violation: it selects the message and scrolls to
- * the timeline.
+/**
+ * Returns a function for each violated property that selects its message and scrolls to the
+ * timeline.
  *
- * @param messages Null if none can be selected. */
+ * @param messages The message selector; null if there is none.
+ */
 export function breachLinks(
   breaches: readonly ShownBreach[],
   messages: Choice | null,
@@ -27,12 +29,11 @@ export function breachLinks(
   }]));
 }
 
-/** The legend entry for violations, if there are any. */
+/** Returns the legend entry for violations, if there are any. */
 export function breachLegend(breaches: readonly ShownBreach[]): LegendEntry[] {
   return breaches.length === 0 ? [] : [{ sign: SIGNS.breach, text: "violation" }];
 }
 
-/** A sign and its meaning. */
 export interface LegendEntry {
   readonly sign: Sign;
   readonly text: string;
@@ -45,16 +46,15 @@ export const FAULT_LEGEND: readonly LegendEntry[] = [
   { sign: SIGNS.absent, text: "left, or not started" },
 ];
 
-/** A list of signs and their meanings. */
+/** Creates a legend from icons and their meanings. */
 export function legendOf(entries: readonly LegendEntry[]): HTMLElement {
   return h(
     "ul",
     { class: "legend signs" },
-    ...entries.map(({ sign, text }) => h("li", {}, signElement(sign), ` ${text}`)),
+    ...entries.map(({ sign: icon, text }) => h("li", {}, signElement(icon), ` ${text}`)),
   );
 }
 
-/** Draws a sign. */
 export function signElement({ tag, attributes }: Sign): Element {
   const svg = svgElement("svg", { width: 22, height: 14, "aria-hidden": "true" });
   svg.append(svgElement(tag, attributes));

@@ -1,8 +1,4 @@
-/**
- * The shapes that stand for processes in scatter plots, and their legend.
- *
- * @module
- */
+/** The shapes that identify processes in scatter plots, and their legend. */
 
 import { processColor } from "../../model/formats.ts";
 import { shapeOf } from "../../model/shapes.ts";
@@ -12,12 +8,11 @@ import { signElement } from "./legend.ts";
 /** More names would take more room than the plot. */
 const NAMED_MAX = 24;
 
-/** A symbol as Plot wants it; the size is an area. */
+/** Observable Plot's interface for custom symbols. `size` is an area. */
 interface PlotSymbol {
   draw(context: CanvasPath, size: number): void;
 }
 
-/** A process's shape, for Plot. */
 export function processSymbol(process: number): PlotSymbol {
   return {
     draw(context, size) {

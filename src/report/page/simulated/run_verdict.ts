@@ -1,8 +1,6 @@
 /**
- * The verdict on a simulated run of any protocol except ordered multicast: its properties and
- * violations, and what happened.
- *
- * @module
+ * The verdict of a simulated run of any protocol except ordered multicast: its properties,
+ * violations and event counts.
  */
 
 import { capital, counted, formatCount } from "../../model/formats.ts";
@@ -13,25 +11,25 @@ import { outcomeMark } from "../verdict/signs.ts";
 /** For each property, a function that shows its violation. */
 export type BreachLinks = ReadonlyMap<string, () => void>;
 
-/** The elements before the pictures. */
+/** Creates the elements that precede the charts. */
 export function runVerdict(
   run: ShownRun,
-  story: readonly string[],
+  summary: readonly string[],
   links: BreachLinks = new Map(),
 ): HTMLElement[] {
-  const broken = run.properties.filter(({ sentence }) => sentence !== null);
+  const violated = run.properties.filter(({ sentence }) => sentence !== null);
   return [
-    ...story.map((sentence) => h("p", { class: "story" }, sentence)),
-    h("p", { class: "story" }, h("strong", {}, summaryOf(broken))),
+    ...summary.map((sentence) => h("p", { class: "story" }, sentence)),
+    h("p", { class: "story" }, h("strong", {}, countViolations(violated))),
     h("div", { class: "scroll" }, propertyTable(run.properties, links)),
     countList(run.counts),
   ];
 }
 
-function summaryOf(broken: readonly JudgedProperty[]): string {
-  const promised = broken.filter(({ isPromised }) => isPromised).length;
-  const others = broken.length - promised;
-  if (broken.length === 0) return "No violations.";
+function countViolations(violated: readonly JudgedProperty[]): string {
+  const promised = violated.filter(({ isPromised }) => isPromised).length;
+  const others = violated.length - promised;
+  if (violated.length === 0) return "No violations.";
   const parts = [
     ...(promised === 0 ? [] : [counted(promised, "violation")]),
     ...(others === 0 ? [] : [
@@ -61,15 +59,15 @@ function propertyTable(
     h(
       "tbody",
       {},
-      ...[...properties].sort(violatedFirst).map((one) =>
-        propertyRow(one, links.get(one.property))
+      ...[...properties].sort(violatedFirst).map((entry) =>
+        propertyRow(entry, links.get(entry.property))
       ),
     ),
   );
 }
 
-function violatedFirst(one: JudgedProperty, other: JudgedProperty): number {
-  return Number(one.sentence === null) - Number(other.sentence === null);
+function violatedFirst(a: JudgedProperty, b: JudgedProperty): number {
+  return Number(a.sentence === null) - Number(b.sentence === null);
 }
 
 function propertyRow(
@@ -95,27 +93,27 @@ function propertyRow(
   );
 }
 
-/** The description of a violation: a button if it can be shown. */
-function witness(words: string, show: (() => void) | undefined): HTMLElement {
+/** Shows the description of a violation, as a button if the timeline can show it. */
+function witness(text: string, show: (() => void) | undefined): HTMLElement {
   return show === undefined
-    ? h("span", { class: "witness" }, words)
-    : h("button", { type: "button", class: "witness link", onclick: show }, words);
+    ? h("span", { class: "witness" }, text)
+    : h("button", { type: "button", class: "witness link", onclick: show }, text);
 }
 
-/** The counts that aren't 0. */
+/** Lists the non-zero counts. */
 function countList(counts: ShownRun["counts"]): HTMLElement {
-  const some = counts.filter((_, i) => hasCounts(counts, i));
+  const nonZero = counts.filter((_, i) => hasCounts(counts, i));
   return h(
     "details",
     { open: true },
     h("summary", {}, "What happened in this run"),
-    some.length === 0 ? h("p", { class: "muted" }, "Nothing happened.") : h(
+    nonZero.length === 0 ? h("p", { class: "muted" }, "Nothing happened.") : h(
       "dl",
       { class: "counts" },
-      ...some.map(([name, count]) =>
+      ...nonZero.map(([name, count]) =>
         h(
           "div",
-          { class: `level-${levelOf(name)}` },
+          { class: `level-${indentLevel(name)}` },
           h("dt", {}, name.trim()),
           h("dd", {}, formatCount(count)),
         )
@@ -129,36 +127,36 @@ function hasCounts(counts: ShownRun["counts"], row: number): boolean {
   const [name, count] = counts[row]!;
   if (count > 0) return true;
   for (const [other, times] of counts.slice(row + 1)) {
-    if (levelOf(other) <= levelOf(name)) return false;
+    if (indentLevel(other) <= indentLevel(name)) return false;
     if (times > 0) return true;
   }
   return false;
 }
 
-/** The level of a row, which is indented by two spaces per level. */
-function levelOf(name: string): number {
+/** Returns the nesting level of a row, which is indented by two spaces per level. */
+function indentLevel(name: string): number {
   return (name.length - name.trimStart().length) / 2;
 }
 
-/** A note for each list that is only partly shown. */
+/** Returns a note for each list that is only partly shown. */
 export function leftOut(
-  excerpts: readonly (readonly [excerpt: Excerpt<unknown>, what: string])[],
+  excerpts: readonly (readonly [excerpt: Excerpt<unknown>, noun: string])[],
 ): HTMLElement[] {
   return excerpts.filter(([{ items, total }]) => items.length < total)
-    .map(([{ items, total, first }, what]) => {
+    .map(([{ items, total, first }, noun]) => {
       const from = formatCount(first + 1);
       const to = formatCount(first + items.length);
       return h(
         "p",
         { class: "legend muted" },
-        `Only ${from} to ${to} of ${formatCount(total)} ${what} are shown.`,
+        `Only ${from} to ${to} of ${formatCount(total)} ${noun} are shown.`,
       );
     });
 }
 
-/** A note on items that were left out at the end. */
-export function leftBehind(left: number, what: string): HTMLElement | null {
-  return left === 0
+/** Returns a note on items omitted from the end of a list, or null if there are none. */
+export function leftBehind(omitted: number, noun: string): HTMLElement | null {
+  return omitted === 0
     ? null
-    : h("p", { class: "legend muted" }, `${formatCount(left)} more ${what} are not shown.`);
+    : h("p", { class: "legend muted" }, `${formatCount(omitted)} more ${noun} are not shown.`);
 }

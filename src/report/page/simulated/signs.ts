@@ -1,10 +1,6 @@
-/**
- * Signs for the legends of several figures.
- *
- * @module
- */
+/** Icons for the legends of several charts. */
 
-/** A sign: one SVG shape in a box that is 22 wide and 14 high. */
+/** One SVG shape in a 22 by 14 box. */
 export interface Sign {
   readonly tag: "rect" | "circle" | "path";
   readonly attributes: Readonly<Record<string, string | number>>;
@@ -13,7 +9,6 @@ export interface Sign {
 const FG = "var(--fg)";
 const DIAMOND = "M11 1.5L16.5 7L11 12.5L5.5 7Z";
 
-/** All signs. */
 export const SIGNS = {
   use: box(2, 10, { fill: "var(--s0)" }),
   wait: box(5, 4, { fill: "var(--s0)", "fill-opacity": 0.35 }),
@@ -36,7 +31,7 @@ export const SIGNS = {
   tick: line("M11 2V12"),
 } as const satisfies Readonly<Record<string, Sign>>;
 
-/** A sample of a line with its colour and dashes. */
+/** Returns a line sample with a colour and a dash pattern. */
 export function lineSign(stroke: string, dashes: string): Sign {
   return {
     tag: "path",

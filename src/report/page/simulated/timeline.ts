@@ -1,8 +1,6 @@
 /**
- * A timeline with lanes. Buttons, keys and the pointer move and zoom its time window; the names of
- * the lanes stay in place.
- *
- * @module
+ * A timeline with lanes. Buttons, keys and the pointer pan and zoom its time window, while the lane
+ * names stay fixed.
  */
 
 import type { FaultSpan } from "../../../core/history/network_trace.ts";
@@ -18,107 +16,110 @@ import { faultPatterns } from "./fault_patterns.ts";
 import { lanePlot, marginFor, pixelMs } from "./lane_plot.ts";
 import { listenToKeys, listenToPointer, type Moves, windowBar } from "./window_controls.ts";
 
-/** The parts of a timeline. */
 export interface TimelineParts extends Omit<FigureParts, "draw"> {
   /** Returns what to draw, which may depend on a selection. */
   readonly items: () => LaneItems;
   readonly durationMs: number;
   /** The initial time window; null for the whole run. */
   readonly opensWith: TimeSpan | null;
-  /** Returns what happened, which may depend on the selection, too. */
+  /** Returns the steps, which may also depend on the selection. */
   readonly steps: () => readonly Step[];
-  /** The processes that steps name by number, in the order of their lanes, which are the last. */
+  /**
+   * The process names, indexed by the numbers that steps use. Their lanes are the last ones, in the
+   * same order.
+   */
   readonly names: readonly string[];
-  /** Plots over the same time, in seconds, which mark the present moment as well. */
+  /** Other charts with the same time axis (in seconds), which also show the stepper's cursor. */
   readonly others: readonly Figure[];
 }
 
-/** A timeline. */
 export interface Timeline extends Figure {
-  /** Moves the present moment to a time, and the window, unless that is already visible. */
+  /** Moves the cursor to a time, and scrolls the window there if necessary. */
   show(at: number): void;
 }
 
-/** The height that all lanes should have together, and limits for one lane. */
+/** The target height of all lanes together, and limits for one lane. */
 const HEIGHT_PX = 560;
 const LANE_MIN_PX = 20;
 const LANE_MAX_PX = 46;
 
 const ZOOM = 0.5;
 
-/** Creates a timeline. */
 export function timeline(
-  { items, durationMs, opensWith, steps, names, others, ...parts }: TimelineParts,
+  { items, durationMs, opensWith: initialWindow, steps, names, others: linkedCharts, ...options }:
+    TimelineParts,
 ): Timeline {
-  const frame = new WindowFrame(durationMs);
+  const bounds = new WindowFrame(durationMs);
   const lanes = items().lanes;
   const laneHeight = Math.min(LANE_MAX_PX, Math.max(LANE_MIN_PX, HEIGHT_PX / lanes.length));
-  let window = opensWith === null ? frame.whole : frame.fit(opensWith);
+  let window = initialWindow === null ? bounds.whole : bounds.fit(initialWindow);
   let width = 0;
-  let present = NaN;
-  const said = h("output", { class: "muted" });
-  const made = figure({
-    ...parts,
+  let cursorAt = NaN;
+  const windowLabel = h("output", { class: "muted" });
+  const chart = figure({
+    ...options,
     isInteractive: true,
     description:
-      `${parts.description}. Arrow keys move the time window, + and - zoom, 0 shows the whole run, ` +
+      `${options.description}. Arrow keys move the time window, + and - zoom, 0 shows the whole run, ` +
       "comma and full stop step through it",
-    draw: (now) => {
-      width = now;
+    draw: (newWidth) => {
+      width = newWidth;
       return lanePlot(items(), window, { width, laneHeight });
     },
   });
-  const look = (next: TimeSpan) => {
+  const setWindow = (next: TimeSpan) => {
     window = next;
-    said.textContent = describe(window, frame);
-    made.redraw();
+    windowLabel.textContent = describeWindow(window, bounds);
+    chart.redraw();
   };
-  /** The present moment stays in place, if it is in view. */
-  const presentAt = () => present >= window.from && present <= window.to ? present : undefined;
-  const scaleAt = (px: number) => window.from + (px - marginFor(lanes, width)) * perPixel();
+  /** Zooming keeps the cursor fixed if it is in view. */
+  const zoomAnchor = () => cursorAt >= window.from && cursorAt <= window.to ? cursorAt : undefined;
+  const timeAt = (px: number) => window.from + (px - marginFor(lanes, width)) * perPixel();
   const perPixel = () => pixelMs(lanes, window, width);
-  const moves: Moves = {
-    earlier: () => look(frame.step(window, -1)),
-    later: () => look(frame.step(window, 1)),
-    zoomIn: () => look(frame.scale(window, ZOOM, presentAt())),
-    zoomOut: () => look(frame.scale(window, 1 / ZOOM, presentAt())),
-    all: () => look(frame.whole),
+  const actions: Moves = {
+    earlier: () => setWindow(bounds.step(window, -1)),
+    later: () => setWindow(bounds.step(window, 1)),
+    zoomIn: () => setWindow(bounds.scale(window, ZOOM, zoomAnchor())),
+    zoomOut: () => setWindow(bounds.scale(window, 1 / ZOOM, zoomAnchor())),
+    all: () => setWindow(bounds.whole),
   };
-  const plot = made.element.querySelector<HTMLElement>(".plot")!;
-  plot.before(faultPatterns(), windowBar(moves, said));
-  listenToKeys(plot, moves);
+  const plot = chart.element.querySelector<HTMLElement>(".plot")!;
+  plot.before(faultPatterns(), windowBar(actions, windowLabel));
+  listenToKeys(plot, actions);
   listenToPointer(plot, {
     drag: (px) =>
-      look(frame.fit({ from: window.from - px * perPixel(), to: window.to - px * perPixel() })),
-    wheel: (px, factor) => look(frame.scale(window, factor, scaleAt(px))),
+      setWindow(
+        bounds.fit({ from: window.from - px * perPixel(), to: window.to - px * perPixel() }),
+      ),
+    wheel: (px, factor) => setWindow(bounds.scale(window, factor, timeAt(px))),
   });
-  said.textContent = describe(window, frame);
+  windowLabel.textContent = describeWindow(window, bounds);
   const reveal = (at: number) => {
-    if (at < window.from || at > window.to) look(frame.around(at, window.to - window.from));
+    if (at < window.from || at > window.to) setWindow(bounds.around(at, window.to - window.from));
   };
   const stepper = new Stepper({
     names,
-    onStep: (step, isChosen) => {
-      present = step?.at ?? NaN;
-      if (isChosen) reveal(present);
+    onStep: (step, isUserAction) => {
+      cursorAt = step?.at ?? NaN;
+      if (isUserAction) reveal(cursorAt);
       const firstLane = lanes.length - names.length;
       const shown = step?.processes.map((process) => firstLane + process) ?? [];
-      made.mark(step === null ? null : { x: step.at, lanes: shown });
-      for (const other of others) other.mark(step === null ? null : { x: step.at / 1000 });
+      chart.mark(step === null ? null : { x: step.at, lanes: shown });
+      for (const other of linkedCharts) other.mark(step === null ? null : { x: step.at / 1000 });
     },
   });
   plot.after(stepper.element);
-  stepper.listenTo(made.element);
+  stepper.listenTo(chart.element);
   stepper.show(steps());
   return {
-    ...made,
+    ...chart,
     redraw: () => {
-      made.redraw();
+      chart.redraw();
       stepper.replace(steps());
     },
     show: (at) => {
       reveal(at);
-      stepper.follow((walk) => walk.goToTime(at));
+      stepper.follow((cursor) => cursor.goToTime(at));
     },
   };
 }
@@ -134,13 +135,13 @@ export function faultTable(
   other = "",
 ): HTMLElement {
   return dataTable(
-    "What went wrong",
+    "Faults",
     ["what", "who", "from", "to"],
     faultRows(faults, names, other),
   );
 }
 
-function describe(window: TimeSpan, frame: WindowFrame): string {
-  if (frame.isWhole(window)) return `the whole run, ${formatAt(frame.durationMs)}`;
-  return `${formatAt(window.from)} to ${formatAt(window.to)} of ${formatAt(frame.durationMs)}`;
+function describeWindow(window: TimeSpan, bounds: WindowFrame): string {
+  if (bounds.isWhole(window)) return `the whole run, ${formatAt(bounds.durationMs)}`;
+  return `${formatAt(window.from)} to ${formatAt(window.to)} of ${formatAt(bounds.durationMs)}`;
 }

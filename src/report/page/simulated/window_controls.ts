@@ -6,7 +6,6 @@
 
 import { h } from "../elements.ts";
 
-/** Ways to move and zoom the window. */
 export interface Moves {
   readonly earlier: () => void;
   readonly later: () => void;
@@ -15,38 +14,38 @@ export interface Moves {
   readonly all: () => void;
 }
 
-/** The buttons, and the current window in words. */
-export function windowBar(moves: Moves, said: HTMLElement): HTMLElement {
+/** Creates the bar with the buttons and a label for the current window. */
+export function windowBar(actions: Moves, label: HTMLElement): HTMLElement {
   return h(
     "div",
     { class: "window", role: "group", "aria-label": "Time window" },
-    ...buttons(moves),
-    said,
+    ...buttons(actions),
+    label,
     h("span", { class: "hint muted" }, "(drag to move, or use the arrow keys, + and −)"),
   );
 }
 
-function buttons(moves: Moves): HTMLElement[] {
+function buttons(actions: Moves): HTMLElement[] {
   const button = (text: string, name: string, onclick: () => void) =>
     h("button", { type: "button", "aria-label": name, title: name, onclick }, text);
   return [
-    button("←", "Earlier", moves.earlier),
-    button("→", "Later", moves.later),
-    button("+", "Zoom in", moves.zoomIn),
-    button("−", "Zoom out", moves.zoomOut),
-    button("All", "Show the whole run", moves.all),
+    button("←", "Earlier", actions.earlier),
+    button("→", "Later", actions.later),
+    button("+", "Zoom in", actions.zoomIn),
+    button("−", "Zoom out", actions.zoomOut),
+    button("All", "Show the whole run", actions.all),
   ];
 }
 
 /** Makes the plot focusable, and handles its keys. */
-export function listenToKeys(plot: HTMLElement, moves: Moves): void {
+export function listenToKeys(plot: HTMLElement, actions: Moves): void {
   const keys: Readonly<Record<string, () => void>> = {
-    ArrowLeft: moves.earlier,
-    ArrowRight: moves.later,
-    "+": moves.zoomIn,
-    "=": moves.zoomIn,
-    "-": moves.zoomOut,
-    "0": moves.all,
+    ArrowLeft: actions.earlier,
+    ArrowRight: actions.later,
+    "+": actions.zoomIn,
+    "=": actions.zoomIn,
+    "-": actions.zoomOut,
+    "0": actions.all,
   };
   plot.tabIndex = 0;
   plot.addEventListener("keydown", (event) => {
@@ -66,7 +65,7 @@ export interface PointerMoves {
 /** Dragging moves the window. The wheel zooms only with Ctrl, so that it can scroll the page. */
 export function listenToPointer(plot: HTMLElement, { drag, wheel }: PointerMoves): void {
   let last: number | null = null;
-  // Plot's own listeners would otherwise stop the event first.
+  // Use the capture phase, because Plot's own listeners stop the event.
   plot.addEventListener("pointerdown", (event) => {
     if (event.button === 0 && event.pointerType === "mouse") last = event.clientX;
   }, { capture: true });

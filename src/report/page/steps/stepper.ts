@@ -1,8 +1,6 @@
 /**
- * Steps through a run: buttons, a slider and keys move the present moment, and a list tells what
- * happens then, just before and just after.
- *
- * @module
+ * Steps through a run. Buttons, a slider and keys move a cursor, and a list shows the current step
+ * and its neighbours.
  */
 
 import { formatAt, formatCount } from "../../model/formats.ts";
@@ -10,38 +8,40 @@ import { type Step, STEP_KINDS, StepWalk } from "../../model/steps/step.ts";
 import { h } from "../elements.ts";
 import { type Choice, choice } from "../simulated/choice.ts";
 
-/** How long each step stays while the run is played: long enough to read a sentence. */
+/** How long playback shows each step: long enough to read a sentence. */
 const STEP_MS = 1200;
 
-/** How many steps before and after the present one are listed on a screen, and on paper. */
+/** How many steps before and after the current one are listed on screen (`NEAR`) and in print. */
 const NEAR = 2;
 const BEFORE = 8;
 const AFTER = 12;
 
-/** What to step through. */
 export interface StepperParts<S extends Step> {
-  /** The names of the processes to choose from, by the numbers that steps use; null if the picture
-   * itself selects processes, and leads to violations. */
+  /**
+   * The process names for the filter, indexed by the numbers that steps use. Null if the diagram
+   * has its own process filter and violation buttons.
+   */
   readonly names: readonly string[] | null;
-  /** Called when there is another step to mark: null until somebody has begun to step through the run.
-   * `isChosen` is false if something else on the page was chosen. */
-  readonly onStep: (step: S | null, isChosen: boolean) => void;
+  /**
+   * Called when the current step changes. `step` is null until the user has started stepping.
+   * `isUserAction` is false if the stepper only followed a selection elsewhere on the page.
+   */
+  readonly onStep: (step: S | null, isUserAction: boolean) => void;
 }
 
-/** The control. */
 export class Stepper<S extends Step> {
   readonly element: HTMLElement;
   readonly #onStep: StepperParts<S>["onStep"];
-  readonly #slider = h("input", { type: "range", min: 0, "aria-label": "Present moment" });
+  readonly #slider = h("input", { type: "range", min: 0, "aria-label": "Current step" });
   readonly #count = h("span", { class: "muted" });
   readonly #list = h("ol");
-  readonly #said = h("p", { class: "unseen", role: "status" });
+  readonly #announcement = h("p", { class: "unseen", role: "status" });
   readonly #play = h("button", { type: "button" }, "Play");
   readonly #violation = h("button", { type: "button", title: "Go to the next violation" });
   readonly #process: Choice | null;
   readonly #kind: Choice;
-  #walk = new StepWalk<S>([]);
-  /** The timer that plays; null while it stands still. */
+  #cursor = new StepWalk<S>([]);
+  /** The playback timer; null while paused. */
   #playing: number | null = null;
 
   constructor({ names, onStep }: StepperParts<S>) {
@@ -50,16 +50,19 @@ export class Stepper<S extends Step> {
       h("button", { type: "button", title: `Key ${key}`, onclick: () => this.step(by) }, text);
     this.#play.addEventListener("click", () => this.#toggle());
     this.#violation.append(h("span", { class: "alarm" }, "✗"), " Violation");
-    this.#violation.addEventListener("click", () => this.#move((walk) => walk.goToViolation()));
+    this.#violation.addEventListener("click", () => this.#move((cursor) => cursor.goToViolation()));
     this.#slider.addEventListener(
       "input",
-      () => this.#move((walk) => walk.go(this.#slider.valueAsNumber)),
+      () => this.#move((cursor) => cursor.go(this.#slider.valueAsNumber)),
     );
-    const filter = () => this.#move((walk) => walk.filter(this.#filter));
+    const filter = () => this.#move((cursor) => cursor.filter(this.#filter));
     this.#process = names === null || names.length < 2
       ? null
       : choice("Process", "all", names, filter);
-    this.#kind = choice("Show", "everything", ["without routine", "only what went wrong"], filter);
+    this.#kind = choice("Show", "everything", [
+      "without routine steps",
+      "only faults and violations",
+    ], filter);
     this.element = h(
       "div",
       { class: "steps", role: "group", "aria-label": "Step by step" },
@@ -75,7 +78,7 @@ export class Stepper<S extends Step> {
       ),
       h("div", { class: "steps-slider" }, this.#slider, this.#count),
       this.#list,
-      this.#said,
+      this.#announcement,
     );
   }
 
@@ -84,35 +87,36 @@ export class Stepper<S extends Step> {
     return { process: this.#process?.value ?? null, from };
   }
 
-  /** Steps through a run. It begins shortly before the first step that fits or, by default, before the
-   * first violation. */
-  show(steps: readonly S[], leadsTo?: (step: S) => boolean): void {
+  /**
+   * Loads the steps of a run. The cursor starts shortly before the first step that matches
+   * `isTarget` or, by default, before the first violation.
+   */
+  show(steps: readonly S[], isTarget?: (step: S) => boolean): void {
     this.#pause();
-    this.#walk = new StepWalk(steps, this.#filter, leadsTo);
+    this.#cursor = new StepWalk(steps, this.#filter, isTarget);
     this.element.hidden = steps.length === 0;
-    this.#tell(false);
+    this.#render(false);
   }
 
-  /** Steps through other steps of the same run, from the present moment on. */
+  /** Replaces the steps with others of the same run, keeping the cursor's time. */
   replace(steps: readonly S[]): void {
-    const { present } = this.#walk;
+    const { present } = this.#cursor;
     this.show(steps);
-    if (present !== null) this.follow((walk) => walk.goToTime(present.at));
+    if (present !== null) this.follow((cursor) => cursor.goToTime(present.at));
   }
 
-  /** Moves because something else on the page was chosen, which has been told of there. */
-  follow(how: (walk: StepWalk<S>) => void): void {
+  /** Moves the cursor to follow a selection elsewhere on the page, without announcing it again. */
+  follow(action: (cursor: StepWalk<S>) => void): void {
     this.#pause();
-    how(this.#walk);
-    this.#tell(false);
+    action(this.#cursor);
+    this.#render(false);
   }
 
-  /** Moves by some steps. */
   step(by: number): void {
-    this.#move((walk) => walk.go(walk.place + by));
+    this.#move((cursor) => cursor.go(cursor.place + by));
   }
 
-  /** Handles the keys of an element around it: comma and full stop, as in video players. */
+  /** Handles comma and full stop on an enclosing element, as in video players. */
   listenTo(element: HTMLElement): void {
     element.addEventListener("keydown", (event) => {
       const { key, ctrlKey, altKey, metaKey, target } = event;
@@ -123,28 +127,28 @@ export class Stepper<S extends Step> {
     });
   }
 
-  #move(how: (walk: StepWalk<S>) => void): void {
+  #move(action: (cursor: StepWalk<S>) => void): void {
     this.#pause();
-    this.#go(how);
+    this.#apply(action);
   }
 
-  #go(how: (walk: StepWalk<S>) => void): void {
-    how(this.#walk);
+  #apply(action: (cursor: StepWalk<S>) => void): void {
+    action(this.#cursor);
     this.element.classList.add("used");
-    this.#tell(true);
+    this.#render(true);
   }
 
   #toggle(): void {
     if (this.#playing !== null) return this.#pause();
     this.#play.textContent = "Pause";
-    this.#playing = setInterval(() => this.#playOn(), STEP_MS);
-    this.#playOn();
+    this.#playing = setInterval(() => this.#playNext(), STEP_MS);
+    this.#playNext();
   }
 
-  /** The next step; a violation is worth a pause. */
-  #playOn(): void {
-    this.#go((walk) => walk.go(walk.place + 1));
-    const { present, place, length } = this.#walk;
+  /** Advances playback by one step, and pauses at a violation. */
+  #playNext(): void {
+    this.#apply((cursor) => cursor.go(cursor.place + 1));
+    const { present, place, length } = this.#cursor;
     if (present?.kind === "violation" || place >= length - 1) this.#pause();
   }
 
@@ -154,40 +158,46 @@ export class Stepper<S extends Step> {
     this.#play.textContent = "Play";
   }
 
-  #tell(isChosen: boolean): void {
-    const { place, length, present, hasViolation } = this.#walk;
+  #render(isUserAction: boolean): void {
+    const { place, length, present, hasViolation } = this.#cursor;
     const count = length === 0
       ? "no such steps"
       : `${formatCount(place + 1)} of ${formatCount(length)}`;
-    const words = present === null ? count : `${formatAt(present.at)}: ${present.words}`;
+    const text = present === null ? count : `${formatAt(present.at)}: ${present.words}`;
     this.#slider.max = String(Math.max(0, length - 1));
     this.#slider.value = String(place);
-    this.#slider.setAttribute("aria-valuetext", `${count}, ${words}`);
+    this.#slider.setAttribute("aria-valuetext", `${count}, ${text}`);
     this.#count.textContent = count;
     this.#violation.hidden = !hasViolation;
     this.#list.replaceChildren(...this.#rows());
-    // The slider speaks for itself.
-    if (isChosen && document.activeElement !== this.#slider) this.#said.textContent = words;
-    this.#onStep(this.element.classList.contains("used") ? present : null, isChosen);
+    // Screen readers already announce the focused slider's value.
+    if (isUserAction && document.activeElement !== this.#slider) {
+      this.#announcement.textContent = text;
+    }
+    this.#onStep(this.element.classList.contains("used") ? present : null, isUserAction);
   }
 
-  /** The list is as long at both ends of the run. */
+  /** Near either end of the run, the visible part shifts so that the list keeps its length. */
   #rows(): HTMLElement[] {
-    const { place, length } = this.#walk;
+    const { place, length } = this.#cursor;
     const first = Math.max(0, place - BEFORE);
     const near = Math.max(0, Math.min(place - NEAR, length - 1 - 2 * NEAR));
-    return this.#walk.slice(first, place + AFTER + 1).map((step, i) => {
+    return this.#cursor.slice(first, place + AFTER + 1).map((step, i) => {
       const distance = first + i - near;
-      return rowOf(step, first + i === place, distance >= 0 && distance <= 2 * NEAR);
+      return stepRow(step, first + i === place, distance >= 0 && distance <= 2 * NEAR);
     });
   }
 }
 
-function rowOf({ at, words, kind }: Step, isPresent: boolean, isNear: boolean): HTMLElement {
+function stepRow(
+  { at, words: text, kind }: Step,
+  isCurrent: boolean,
+  isNear: boolean,
+): HTMLElement {
   return h(
     "li",
-    { "aria-current": isPresent ? "step" : null, class: isNear ? kind : `${kind} far` },
+    { "aria-current": isCurrent ? "step" : null, class: isNear ? kind : `${kind} far` },
     h("span", { class: "muted" }, formatAt(at)),
-    h("span", {}, words),
+    h("span", {}, text),
   );
 }

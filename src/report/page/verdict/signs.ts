@@ -7,19 +7,19 @@
 import type { ReportedOutcome } from "../../run_event.ts";
 import { h } from "../elements.ts";
 
-const SIGNS: Readonly<Record<ReportedOutcome, string>> = {
+const MARKS: Readonly<Record<ReportedOutcome, string>> = {
   holds: "✓",
   violated: "✗",
   inconclusive: "?",
 };
 
-/** The outcome with its mark; `isPromised` emphasises it. */
+/** Shows an outcome with its mark. `isPromised` emphasises it. */
 export function outcomeMark(outcome: ReportedOutcome, isPromised: boolean): HTMLElement {
   const kind = `outcome ${outcome}${isPromised ? " promised" : ""}`;
   return h(
     "span",
     { class: kind },
-    h("span", { class: "sign", "aria-hidden": "true" }, SIGNS[outcome]),
+    h("span", { class: "sign", "aria-hidden": "true" }, MARKS[outcome]),
     h("span", { class: "word" }, ` ${outcome}`),
   );
 }

@@ -23,30 +23,30 @@ import type { LoadedOrder, PageContext } from "../section.ts";
 import { outcomeMark } from "./signs.ts";
 
 /** The meaning of each property, shown as a tooltip. */
-const MEANINGS: Readonly<Record<string, string>> = {
+const DESCRIPTIONS: Readonly<Record<string, string>> = {
   integrity: "Every message is delivered at most once, and only if it was multicast",
   validity: "Every process delivers its own messages",
   agreement: "If one process delivers a message, all processes do",
   fifo: "Messages from the same sender are delivered in the order in which it multicast them",
   causal: "No message is delivered before one that it may depend on",
   total: "All processes deliver the messages in the same order",
-  views: "Members agree on who they are, and on what was delivered before each change",
+  views: "Members agree on each view's membership, and on what was delivered before each change",
   clock: "Each event has a later logical time than everything that could have caused it",
   liveness: "After the network heals, every process finishes in time",
   pace: "Messages are delivered as soon as their network allows",
-  paxos: "View changes keep the invariants of Paxos",
+  paxos: "View changes preserve the invariants of Paxos",
   defect: "An error inside a process that its log doesn't show",
 };
 
-/** For narrow screens, where signs have no words beside them. */
-function explainSigns(orders: readonly OrderReport[]): string {
+/** Explains the marks on narrow screens, where they have no text beside them. */
+function explainMarks(orders: readonly OrderReport[]): string {
   const isAnyChecked = orders.some(({ verdicts }) =>
     verdicts.some((verdict) => isDemanded(verdict) !== verdict.isPromised)
   );
   return `✓ holds, ✗ violated, ? inconclusive; * ${isAnyChecked ? "checked" : "promised"}.`;
 }
 
-/** The table, in a box that scrolls on narrow screens. */
+/** Creates the table, in a box that scrolls on narrow screens. */
 export function verdictTable(orders: readonly OrderReport[]): HTMLElement {
   const runs = orders.map(({ event }) => event);
   const names = orderNames(orders);
@@ -55,9 +55,9 @@ export function verdictTable(orders: readonly OrderReport[]): HTMLElement {
     { class: "verdicts" },
     h("caption", { class: "unseen" }, "Comparison of the runs"),
     h("thead", {}, row("td", "", names.map((name) => h("th", { scope: "col" }, name)))),
-    h("tbody", {}, ...counts(runs)),
-    h("tbody", {}, ...properties(orders)),
-    h("tbody", {}, ...costs(runs)),
+    h("tbody", {}, ...countRows(runs)),
+    h("tbody", {}, ...propertyRows(orders)),
+    h("tbody", {}, ...costRows(runs)),
   );
   const box = {
     class: "scroll",
@@ -69,12 +69,12 @@ export function verdictTable(orders: readonly OrderReport[]): HTMLElement {
     "div",
     {},
     h("div", box, table),
-    h("p", { class: "muted legend phone-only", "aria-hidden": "true" }, explainSigns(orders)),
+    h("p", { class: "muted legend phone-only", "aria-hidden": "true" }, explainMarks(orders)),
     h("p", { class: "muted legend" }, legend(runs)),
   );
 }
 
-function counts(runs: readonly RunEvent[]): HTMLElement[] {
+function countRows(runs: readonly RunEvent[]): HTMLElement[] {
   return [
     cells("messages", runs, ({ messages }) => formatCount(messages)),
     cells("rounds", runs, ({ rounds }) => formatCount(rounds)),
@@ -87,33 +87,39 @@ function counts(runs: readonly RunEvent[]): HTMLElement[] {
   ];
 }
 
-/** The properties in every report, and others that at least one run was judged by. */
-function properties(orders: readonly OrderReport[]): HTMLElement[] {
-  const judged = orders.flatMap(({ verdicts }) => verdicts.map(({ property }) => property));
-  return [...new Set([...REPORTED_PROPERTIES, ...judged])].map((property) =>
+/**
+ * Returns a row for each standard property, and for any other that at least one run was checked
+ * against.
+ */
+function propertyRows(orders: readonly OrderReport[]): HTMLElement[] {
+  const checked = orders.flatMap(({ verdicts }) => verdicts.map(({ property }) => property));
+  return [...new Set([...REPORTED_PROPERTIES, ...checked])].map((property) =>
     row(
       "th",
-      h("span", { title: MEANINGS[property] ?? property }, property),
+      h("span", { title: DESCRIPTIONS[property] ?? property }, property),
       orders.map(({ verdicts }) =>
-        h("td", {}, standing(verdicts.find((verdict) => verdict.property === property)))
+        h("td", {}, verdictCell(verdicts.find((verdict) => verdict.property === property)))
       ),
     )
   );
 }
 
-/** The outcome, and whether it was promised or checked; a dash if there is no verdict. */
-function standing(verdict: ReportedVerdict | undefined): Child {
+/**
+ * Shows the outcome, and whether the property was promised or checked; a dash if there is no
+ * verdict.
+ */
+function verdictCell(verdict: ReportedVerdict | undefined): Child {
   if (verdict === undefined) return formatCount(null);
-  const counts = isDemanded(verdict);
-  const mark = outcomeMark(verdict.outcome, counts);
-  if (counts || verdict.isPromised) {
+  const isRequired = isDemanded(verdict);
+  const mark = outcomeMark(verdict.outcome, isRequired);
+  if (isRequired || verdict.isPromised) {
     mark.append(h("span", { class: "promise" }, ` ${describeStanding(verdict)}`));
   }
   return mark;
 }
 
-/** The cost of messages; only rows that are known for at least one run. */
-function costs(runs: readonly RunEvent[]): HTMLElement[] {
+/** Returns the cost rows that are known for at least one run. */
+function costRows(runs: readonly RunEvent[]): HTMLElement[] {
   const row = (
     name: string,
     isKnown: (run: RunEvent) => boolean,
@@ -130,12 +136,12 @@ function costs(runs: readonly RunEvent[]): HTMLElement[] {
       ({ ownLatencyMs }) => formatMs(ownLatencyMs?.p50),
     ),
     ...row(
-      "longest standstill",
+      "longest stall",
       ({ views }) => (views?.longestStandstillMs ?? null) !== null,
       ({ views }) => formatMs(views?.longestStandstillMs),
     ),
     ...row(
-      "longest wait for it",
+      "longest wait for a view",
       ({ views }) => (views?.longestWaitMs ?? null) !== null,
       ({ views }) => formatMs(views?.longestWaitMs),
     ),
@@ -190,16 +196,16 @@ function row(kind: "th" | "td", name: Child, rest: readonly HTMLElement[]): HTML
   return h("tr", {}, h(kind, kind === "th" ? { scope: "row" } : {}, name), ...rest);
 }
 
-/** A count that should be 0, unless `mayBe` says that others are fine. */
-function alarm(count: number | null, mayBe = false): Child {
+/** Highlights a non-zero count, unless `isAllowed`. */
+function alarm(count: number | null, isAllowed = false): Child {
   const text = formatCount(count);
-  return count === null || count === 0 || mayBe ? text : h("strong", { class: "alarm" }, text);
+  return count === null || count === 0 || isAllowed ? text : h("strong", { class: "alarm" }, text);
 }
 
 /** Creates the section; null without runs of ordered multicast. */
 export function verdictSection(context: PageContext): HTMLElement | null {
   const { report } = context;
-  // A trial has verdicts of its own.
+  // `mpcomm test` has its own verdict section.
   if (report.orders.length === 0 || report.trial !== undefined) return null;
   return sectionElement(
     "verdict",
@@ -218,19 +224,22 @@ export function verdictSection(context: PageContext): HTMLElement | null {
   );
 }
 
-/** The findings of all runs. */
+/**
+ * Lists the violations of all runs, with links to the diagram, and the properties that couldn't be
+ * checked.
+ */
 function findings(context: PageContext): HTMLElement[] {
   const names = orderNames(context.report.orders);
   return context.orders.flatMap((order, i) => {
-    const items = order.report.verdicts.filter(isTold)
+    const items = order.report.verdicts.filter(isFinding)
       .map((verdict) => finding(context, order, i, verdict));
     if (items.length === 0) return [];
     return [h("h3", {}, names[i]!), h("ul", { class: "findings" }, ...items)];
   });
 }
 
-/** An inconclusive verdict only matters if the run was judged by it, or if it is in the table. */
-function isTold(verdict: ReportedVerdict): boolean {
+/** An inconclusive verdict is shown only if the property was required or is in the table. */
+function isFinding(verdict: ReportedVerdict): boolean {
   const { outcome, property } = verdict;
   const shown: readonly string[] = REPORTED_PROPERTIES;
   return outcome === "violated" ||
@@ -257,19 +266,19 @@ function finding(
   );
 }
 
-/** The description of the violation: a button if the report contains the event. */
+/** Shows the description of a violation, as a button if the report contains the event. */
 function witness(
   { selection }: PageContext,
   order: LoadedOrder,
   number: number,
   verdict: ReportedVerdict,
 ): HTMLElement {
-  const words = sentence(verdict.sentence ?? "Violated");
+  const text = sentence(verdict.sentence ?? "Violated");
   const index = eventIndexOf(order);
   const event = index === null ? NONE : eventOfVerdict(index, verdict);
-  if (event === NONE) return h("span", { class: "witness" }, words);
+  if (event === NONE) return h("span", { class: "witness" }, text);
   const show = () => selection.select({ order: number, event, reveal: true });
-  return h("button", { type: "button", class: "witness link", onclick: show }, words);
+  return h("button", { type: "button", class: "witness link", onclick: show }, text);
 }
 
 function sentence(text: string): string {

@@ -1,8 +1,6 @@
 /**
- * The picture of a token ring: who had the token and the lock when, how fencing numbers grew, and
- * how long requests had to wait.
- *
- * @module
+ * The token ring section of the page: which node held the token and the lock, how fencing numbers
+ * grew, and how long requests waited.
  */
 
 import { ringLanes } from "../model/lanes/ring_lanes.ts";
@@ -20,18 +18,17 @@ import { SIGNS } from "../../../report/page/simulated/signs.ts";
 import { faultTable, timeline } from "../../../report/page/simulated/timeline.ts";
 import { waitsFigure } from "./simulated/waits_figure.ts";
 
-/** How many lock uses and token stays to show at first. */
-const ITEMS_AT_FIRST = 240;
-/** How many to show around a fault. */
+/** How many lock requests and token visits to show initially. */
+const INITIAL_ITEMS = 240;
+/** How many to show around a violation. */
 const ITEMS_AROUND = 40;
 
-/** This page section. */
 export const ringSection: Section = ({ report }) => {
   const { story } = report;
   const ring = report.ring as RingReport | null;
   if (ring === null) return null;
   const others = [fencesFigure(ring), waitsFigure(ring)];
-  const lanes = lanesFigure(ring, others);
+  const lanes = lanesChart(ring, others);
   return sectionElement(
     "ring",
     "Token ring",
@@ -44,11 +41,11 @@ export const ringSection: Section = ({ report }) => {
   );
 };
 
-function lanesFigure(ring: RingReport, others: readonly Figure[]) {
+function lanesChart(ring: RingReport, others: readonly Figure[]) {
   const { durationMs, stays, requests } = ring;
   const items = ringLanes(ring);
   return timeline({
-    title: "Who had the token and the lock",
+    title: "Token and lock holders",
     durationMs,
     items: () => items,
     steps: () => ringSteps(ring),
@@ -57,9 +54,9 @@ function lanesFigure(ring: RingReport, others: readonly Figure[]) {
     description: `${counted(ring.nodes.length, "node")}, one lane each: ` +
       `${counted(stays.items.length, "visit")} of the token and ` +
       `${counted(requests.items.length, "request")} for the lock`,
-    opensWith: firstWindow(ring),
+    opensWith: initialWindow(ring),
     legend: legendOf([
-      { sign: SIGNS.use, text: "uses the lock, with its fencing number" },
+      { sign: SIGNS.use, text: "holds the lock, with its fencing number" },
       { sign: SIGNS.wait, text: "waits for the lock" },
       { sign: SIGNS.token, text: "has the token, until another node gets it" },
       { sign: SIGNS.made, text: "new token, with a new epoch" },
@@ -70,13 +67,16 @@ function lanesFigure(ring: RingReport, others: readonly Figure[]) {
   });
 }
 
-/** Around a fault, or from the first use on; everything, if that is little. */
-function firstWindow({ focusAt, stays, requests, durationMs }: RingReport): TimeSpan | null {
+/**
+ * Returns a window around the first violation, or else from the first grant. Returns null to show
+ * the whole of a short run.
+ */
+function initialWindow({ focusAt, stays, requests, durationMs }: RingReport): TimeSpan | null {
   const count = stays.items.length + requests.items.length;
   const from = Math.min(stays.items[0]?.from ?? 0, requests.items[0]?.askedAt ?? 0);
-  if (count <= ITEMS_AT_FIRST && focusAt === null) return null;
+  if (count <= INITIAL_ITEMS && focusAt === null) return null;
   const last = Math.max(stays.items.at(-1)?.to ?? 0, requests.items.at(-1)?.askedAt ?? 0);
-  const wanted = focusAt === null ? ITEMS_AT_FIRST : ITEMS_AROUND;
+  const wanted = focusAt === null ? INITIAL_ITEMS : ITEMS_AROUND;
   const span = Math.max(1, Math.min(durationMs, (last - from) * wanted / count));
   const granted = requests.items.find(({ grantedAt }) => grantedAt !== null);
   const first = focusAt ?? granted?.grantedAt ?? from;

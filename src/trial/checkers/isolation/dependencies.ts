@@ -1,15 +1,19 @@
 /**
- * Which transactions must come before which, and cycles among them.
+ * The dependency graph of transactions, and cycle detection.
  *
- * Adya 1999, Weak Consistency, sections 3.1 and 3.2; that clients can infer these from what they see
- * is from Kingsbury and Alvaro 2020, Elle.
- *
- * @module
+ * Adya 1999, Weak Consistency, sections 3.1 and 3.2. Inferring the dependencies from what clients
+ * observe is from Kingsbury and Alvaro 2020, Elle.
  */
 
-/** `ww`: the later one overwrites the earlier one. `wr`: it reads what that wrote. `rw`: it overwrites
- * what that read. `time`: it began after that had ended, or replaced what that read because of this.
- * `survival`: its write was still read after that had ended. `forced`: no other order is serial. */
+/**
+ * For a dependency from A to B:
+ * - `ww`: B overwrites A's write.
+ * - `wr`: B reads A's write.
+ * - `rw`: B overwrites the value that A read.
+ * - `time`: B started after A ended, or for that reason overwrote the value that A read.
+ * - `survival`: B's write was still read after A ended.
+ * - `forced`: no other order is serial.
+ */
 export type DependencyKind = "ww" | "wr" | "rw" | "time" | "survival" | "forced";
 
 /** One transaction must come before another. */
@@ -17,18 +21,21 @@ export interface Dependency {
   readonly from: number;
   readonly to: number;
   readonly kind: DependencyKind;
-  /** Says why, given the names of the two; null for a link in the chain of time. */
+  /**
+   * Explains the dependency, given the names of the two transactions; null for a link in the
+   * real-time chain.
+   */
   readonly why: ((from: string, to: string) => string) | null;
 }
 
-/** How many vertices are tried as the beginning of the shortest cycle. */
+/** The maximum number of start vertices to try in the search for the shortest cycle. */
 const STARTS_MAX = 50;
 
 /**
- * Finds a short cycle, in time O(E) for E dependencies; null if there is none.
+ * Finds a short cycle, in time O(E) for E dependencies. Returns null if there is none.
  *
- * @param allowsTwoRw Whether a cycle may have two `rw` in a row. Snapshot isolation allows exactly those
- *   (Cerone and Gotsman 2018, Analysing Snapshot Isolation, theorem 4.1).
+ * @param allowsTwoRw Whether to tolerate cycles with two consecutive `rw` edges. Snapshot isolation
+ * allows exactly those (Cerone and Gotsman 2018, Analysing Snapshot Isolation, theorem 4.1).
  */
 export function findCycle(
   dependencies: readonly Dependency[],
@@ -43,11 +50,11 @@ export function findCycle(
     edges.getOrInsertComputed(2 * from, () => []).push(edge);
     if (allowsTwoRw && !isRw) edges.getOrInsertComputed(2 * from + 1, () => []).push(edge);
   }
-  const knot = findKnot(edges);
+  const component = findComponent(edges);
   let shortest: Dependency[] | null = null;
-  for (const start of [...knot].sort((a, b) => a - b).slice(0, STARTS_MAX)) {
-    const cycle = cycleThrough(start, edges, knot);
-    if (shortest === null || lengthOf(cycle) < lengthOf(shortest)) shortest = cycle;
+  for (const start of [...component].sort((a, b) => a - b).slice(0, STARTS_MAX)) {
+    const cycle = cycleThrough(start, edges, component);
+    if (shortest === null || cycleLength(cycle) < cycleLength(shortest)) shortest = cycle;
   }
   return shortest;
 }
@@ -59,49 +66,51 @@ interface Edge {
 
 type Edges = ReadonlyMap<number, readonly Edge[]>;
 
-function lengthOf(cycle: readonly Dependency[]): number {
-  return cycle.filter(({ why }) => why !== null).length;
+function cycleLength(cycle: readonly Dependency[]): number {
+  return cycle.filter(({ why: explain }) => explain !== null).length;
 }
 
-/** Some vertices that can all reach each other; none if there is no cycle. Tarjan's algorithm, without
- * recursion, up to the first such component. */
-function findKnot(edges: Edges): ReadonlySet<number> {
-  /** The place on the stack; Infinity once a vertex is known to be in no cycle. */
-  const places = new Map<number, number>();
+/**
+ * Returns a strongly connected component with a cycle, or an empty set. This is Tarjan's algorithm,
+ * without recursion, stopping at the first such component.
+ */
+function findComponent(edges: Edges): ReadonlySet<number> {
+  /** By vertex: its index on the stack, or Infinity once it is known to be in no cycle. */
+  const stackIndexes = new Map<number, number>();
   const stack: number[] = [];
   const enter = (vertex: number) => {
-    places.set(vertex, stack.length);
+    stackIndexes.set(vertex, stack.length);
     return { vertex, low: stack.push(vertex) - 1, next: 0 };
   };
   for (const root of edges.keys()) {
-    const path = places.has(root) ? [] : [enter(root)];
+    const path = stackIndexes.has(root) ? [] : [enter(root)];
     for (let top = path.at(-1); top !== undefined; top = path.at(-1)) {
       const edge = edges.get(top.vertex)?.[top.next++];
       if (edge !== undefined) {
-        const place = places.get(edge.to);
-        if (place === undefined) path.push(enter(edge.to));
-        else top.low = Math.min(top.low, place);
+        const stackIndex = stackIndexes.get(edge.to);
+        if (stackIndex === undefined) path.push(enter(edge.to));
+        else top.low = Math.min(top.low, stackIndex);
         continue;
       }
       path.pop();
-      const place = places.get(top.vertex)!;
-      if (top.low < place) path.at(-1)!.low = Math.min(path.at(-1)!.low, top.low);
-      else if (stack.length > place + 1) return new Set(stack.slice(place));
-      else places.set(stack.pop()!, Infinity);
+      const stackIndex = stackIndexes.get(top.vertex)!;
+      if (top.low < stackIndex) path.at(-1)!.low = Math.min(path.at(-1)!.low, top.low);
+      else if (stack.length > stackIndex + 1) return new Set(stack.slice(stackIndex));
+      else stackIndexes.set(stack.pop()!, Infinity);
     }
   }
   return new Set();
 }
 
-/** A breadth-first search, in which the links in the chain of time count for nothing. */
-function cycleThrough(start: number, edges: Edges, knot: ReadonlySet<number>): Dependency[] {
-  const cameBy = new Map<number, readonly [from: number, by: Dependency]>();
-  for (let level = [start]; !cameBy.has(start);) {
+/** Finds the shortest cycle by breadth-first search. Links in the real-time chain have length 0. */
+function cycleThrough(start: number, edges: Edges, component: ReadonlySet<number>): Dependency[] {
+  const parents = new Map<number, readonly [from: number, by: Dependency]>();
+  for (let level = [start]; !parents.has(start);) {
     const next: number[] = [];
-    for (const from of level) { // It grows meanwhile.
+    for (const from of level) { // `level` grows during the iteration.
       for (const { dependency, to } of edges.get(from) ?? []) {
-        if (!knot.has(to) || cameBy.has(to)) continue;
-        cameBy.set(to, [from, dependency]);
+        if (!component.has(to) || parents.has(to)) continue;
+        parents.set(to, [from, dependency]);
         (dependency.why === null ? level : next).push(to);
       }
     }
@@ -109,7 +118,7 @@ function cycleThrough(start: number, edges: Edges, knot: ReadonlySet<number>): D
   }
   const cycle: Dependency[] = [];
   for (let vertex = start; cycle.length === 0 || vertex !== start;) {
-    const [from, by] = cameBy.get(vertex)!;
+    const [from, by] = parents.get(vertex)!;
     cycle.push(by);
     vertex = from;
   }

@@ -1,10 +1,9 @@
 /**
- * Judges `txn-rw-register` and `txn-list-append`: how well are transactions isolated from each other?
+ * Checks the isolation levels of `txn-rw-register` and `txn-list-append`.
  *
- * Each level forbids some anomalies that a transaction or two show, and cycles of some dependencies.
- * A cycle means that no order of the transactions explains what they read.
- *
- * @module
+ * Each level forbids some anomalies that are visible in one or two transactions, and cycles of
+ * certain kinds of dependency. A cycle means that no order of the transactions explains what they
+ * read.
  */
 
 import type { Finding, TrialRecord } from "../../history/trial_history.ts";
@@ -14,7 +13,10 @@ import { inferFromLists } from "./list_versions.ts";
 import { inferFromRegisters } from "./register_versions.ts";
 import { ISOLATION_LEVELS, type IsolationLevel, Transactions } from "./transactions.ts";
 
-/** What a level means, which dependencies may form no cycle, and what such a cycle is called. */
+/**
+ * A level's description, the kinds of dependency that must be acyclic, and the name of such a
+ * cycle.
+ */
 interface Level {
   readonly meaning: string;
   readonly kinds: readonly DependencyKind[];
@@ -23,12 +25,13 @@ interface Level {
 
 const LEVELS: Readonly<Record<IsolationLevel, Level>> = {
   "read-uncommitted": {
-    meaning: "Reads find only what was written, and writes have one order on all keys",
+    meaning:
+      "Reads return only values that were written, and writes have one order across all keys",
     kinds: ["ww"],
     cycle: "A cycle of writes (G0)",
   },
   "read-committed": {
-    meaning: "Reads find only what transactions have committed",
+    meaning: "Reads return only committed values",
     kinds: ["ww", "wr"],
     cycle: "A circular flow of information (G1c)",
   },
@@ -38,67 +41,70 @@ const LEVELS: Readonly<Record<IsolationLevel, Level>> = {
     cycle: "A read skew (G-single, G-nonadjacent)",
   },
   "serializable": {
-    meaning: "Transactions seem to happen one after the other",
+    meaning: "Transactions appear to run one after the other",
     kinds: ["ww", "wr", "rw", "forced"],
     cycle: "A cycle with anti-dependencies (G2), such as a write skew",
   },
   "strict-serializable": {
-    meaning: "They seem to do so between their requests and their answers",
+    meaning:
+      "Transactions appear to run one after the other, each between its request and its answer",
     kinds: ["ww", "wr", "rw", "time", "survival", "forced"],
     cycle: "A stale read or write",
   },
 };
 
-/** Judges all levels; those up to `claimed` are promised. */
+/** Checks all levels. Those up to `claimed` are promised. */
 export function checkIsolation(
   { requests }: TrialRecord,
   of: "registers" | "lists",
   claimed: IsolationLevel,
 ): Finding[] {
-  const all = new Transactions(requests);
-  if (of === "lists") inferFromLists(all);
-  else inferFromRegisters(all);
-  addRealTime(all);
+  const history = new Transactions(requests);
+  if (of === "lists") inferFromLists(history);
+  else inferFromRegisters(history);
+  addRealTime(history);
   let breach: Breach | null = null;
-  return ISOLATION_LEVELS.map((property, place) => {
-    breach ??= all.anomalies.get(property) ?? findCycleAt(property, all);
-    const isPromised = place <= ISOLATION_LEVELS.indexOf(claimed);
+  return ISOLATION_LEVELS.map((property, index) => {
+    breach ??= history.anomalies.get(property) ?? findCycleAt(property, history);
+    const isPromised = index <= ISOLATION_LEVELS.indexOf(claimed);
     return finding({ property, meaning: LEVELS[property].meaning, isPromised }, breach);
   });
 }
 
-/** Puts each transaction before all that began after its end. They are joined by a chain of moments,
- * one for each end, which takes far fewer dependencies than to join each pair. */
-function addRealTime(all: Transactions): void {
-  const { length } = all.requests;
-  const ended = [...all.succeeded()].map(([number]) => number)
-    .sort((a, b) => all.endOf(a) - all.endOf(b));
-  for (const [place, number] of ended.entries()) {
-    all.depend(number, length + place, "time", (a, b) => `${a} had ended before ${b} began`);
-    all.depend(length + place, length + place + 1, "time", null);
+/**
+ * Orders each transaction before all that started after it ended. They are linked through a chain
+ * with one vertex for each end, which takes far fewer edges than linking each pair.
+ */
+function addRealTime(history: Transactions): void {
+  const { length } = history.requests;
+  const ended = [...history.succeeded()].map(([number]) => number)
+    .sort((a, b) => history.endOf(a) - history.endOf(b));
+  for (const [index, number] of ended.entries()) {
+    history.depend(number, length + index, "time", (a, b) => `${a} had ended before ${b} began`);
+    history.depend(length + index, length + index + 1, "time", null);
   }
-  let over = 0;
-  for (const [number, { askedAt }] of all.requests.entries()) {
-    while (over < ended.length && all.endOf(ended[over]!) < askedAt) over++;
-    if (over > 0) all.depend(length + over - 1, number, "time", null);
+  let endedCount = 0;
+  for (const [number, { askedAt }] of history.requests.entries()) {
+    while (endedCount < ended.length && history.endOf(ended[endedCount]!) < askedAt) endedCount++;
+    if (endedCount > 0) history.depend(length + endedCount - 1, number, "time", null);
   }
 }
 
-function findCycleAt(level: IsolationLevel, all: Transactions): Breach | null {
+function findCycleAt(level: IsolationLevel, history: Transactions): Breach | null {
   const { kinds, cycle: name } = LEVELS[level];
-  const dependencies = all.dependencies.filter(({ kind }) => kinds.includes(kind));
-  const any = findCycle(dependencies, level === "snapshot-isolation");
-  if (any === null) return null;
-  // Those are the hardest to follow, and seldom needed.
-  const plain = findCycle(
+  const dependencies = history.dependencies.filter(({ kind }) => kinds.includes(kind));
+  const anyCycle = findCycle(dependencies, level === "snapshot-isolation");
+  if (anyCycle === null) return null;
+  // Prefer a cycle without these kinds, which are the hardest to follow and seldom needed.
+  const simpleCycle = findCycle(
     dependencies.filter(({ kind }) => kind !== "survival" && kind !== "forced"),
     level === "snapshot-isolation",
   );
-  const cycle = (plain ?? any).filter(({ why }) => why !== null);
-  const words = (...names: string[]) =>
+  const cycle = (simpleCycle ?? anyCycle).filter(({ why }) => why !== null);
+  const describe = (...names: string[]) =>
     `no order explains these transactions: ${
       cycle.map(({ why }: Dependency, i) => why!(names[i]!, names[(i + 1) % names.length]!))
         .join("; ")
     }`;
-  return all.breach(cycle.map(({ from }) => from), words, name);
+  return history.breach(cycle.map(({ from }) => from), describe, name);
 }

@@ -1,8 +1,4 @@
-/**
- * The workload `kafka`: clients append to logs, and consume them as a consumer group would.
- *
- * @module
- */
+/** The `kafka` workload: clients append to logs, and consume them like a consumer group. */
 
 import type { Random } from "../../../core/protocol/random.ts";
 import type { Body } from "../messages.ts";
@@ -20,33 +16,35 @@ import {
 const ACTIVE_KEYS = 4;
 const SENDS_PER_KEY = 32;
 
-/** How many logs one of the final polls asks for. */
+/** How many logs each final poll asks for. */
 const FINAL_KEYS = 8;
 
-/** Where a client polls next, by key. */
+/** The next offset that a client polls, by key. */
 type Offsets = Map<string, number>;
 
-/** Makes the workload. */
 export function kafka(random: Random): Workload {
   const keys = new RotatingKeys(random, ACTIVE_KEYS, SENDS_PER_KEY);
   const consumers = new Map<string, Offsets>();
   const finalOffsets = new Map<number, Offsets>();
-  /** The logs that were sent to. Programs may refuse a whole poll that names another one. */
-  const begun = new Set<string>();
+  /** The logs that have been sent to. Programs may reject a whole poll that names any other. */
+  const usedKeys = new Set<string>();
   let sent = 0;
 
   function send(): Errand {
     const active = keys.draw();
     active.written++;
-const key = String(active.key);
-const msg = sent++;
+    const key = String(active.key);
+    const msg = sent++;
     return function* () {
-      begun.add(key);
+      usedKeys.add(key);
       yield { type: "send", key, msg };
     };
   }
 
-  /** Polls, and commits what it got. Now and then a consumer starts afresh, with other logs. */
+  /**
+   * Polls, and commits the offsets that it received. Occasionally the consumer restarts with other
+   * logs.
+   */
   function consume(): Errand {
     const wanted = [...new Set([keys.draw(), keys.draw()])].map(({ key }) => String(key));
     const isFresh = random.chance(1 / 4);
@@ -62,13 +60,13 @@ const msg = sent++;
     };
   }
 
-  /** Reads all logs to their ends, from where the last time has left off. */
+  /** Reads all logs to their ends, continuing from the previous final read. */
   function* final(_client: string, node: number): Steps {
     const offsets = finalOffsets.get(node) ?? new Map<string, number>();
     finalOffsets.set(node, offsets);
-    const all = [...begun];
+    const all = [...usedKeys];
     for (let first = 0; first < all.length; first += FINAL_KEYS) {
-      // No log has more messages than were sent, whatever a node goes on answering.
+      // No log has more messages than were sent, so stop even if a node keeps returning more.
       for (let polls = 0; polls <= FINAL_KEYS * SENDS_PER_KEY; polls++) {
         const polled = yield* poll(offsets, all.slice(first, first + FINAL_KEYS));
         if (polled === UNANSWERED) return;
@@ -102,7 +100,10 @@ function isEntry(entry: unknown): boolean {
 
 const UNANSWERED: ReadonlyMap<string, number> = new Map();
 
-/** Polls some logs and moves on in them; returns the last offset of each that had something new. */
+/**
+ * Polls some logs and advances their offsets. Returns the last offset of each log that had new
+ * messages.
+ */
 function* poll(
   offsets: Offsets,
   keys: readonly string[],

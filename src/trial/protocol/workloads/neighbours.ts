@@ -1,30 +1,28 @@
 /**
- * The neighbours that `broadcast` suggests to each node. All messages get through, whoever follows
- * the suggestion.
+ * The neighbours that `broadcast` suggests to each node. Messages get through whether or not a node
+ * follows the suggestion.
  *
  * ```ts
  * import { neighboursIn } from "./neighbours.ts";
  *
  * console.assert(neighboursIn("line", 3).n1?.join() === "n0,n2");
  * ```
- *
- * @module
  */
 
 import { type Neighbourhood, nodeName } from "../messages.ts";
 
-/** The neighbours of each node, by name. */
+/** Returns the neighbours of each node, by name. */
 export function neighboursIn(kind: Neighbourhood, nodes: number): Record<string, string[]> {
   const all = Array.from({ length: nodes }, (_, node) => node);
   return Object.fromEntries(all.map((node) => [
     nodeName(node),
     all.filter((other) =>
-      other !== node && areJoined(kind, nodes, Math.min(node, other), Math.max(node, other))
+      other !== node && areAdjacent(kind, nodes, Math.min(node, other), Math.max(node, other))
     ).map(nodeName),
   ]));
 }
 
-function areJoined(kind: Neighbourhood, nodes: number, low: number, high: number): boolean {
+function areAdjacent(kind: Neighbourhood, nodes: number, low: number, high: number): boolean {
   switch (kind) {
     case "total":
       return true;

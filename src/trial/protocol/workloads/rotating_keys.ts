@@ -1,20 +1,18 @@
 /**
- * A few keys at a time, each replaced by a new one after some writes. So clients get in each other's
- * way, while the history of each key stays short enough to be judged, and to be read.
- *
- * @module
+ * A small set of keys, each replaced by a new one after some writes. Clients therefore contend,
+ * while each key's history stays short enough to check and to read.
  */
 
 import type { Random } from "../../../core/protocol/random.ts";
 
-/** A key in use. */
 export interface ActiveKey {
   readonly key: number;
-  /** How many values were drawn for it. They count from 1, so each is written only once. */
+  /**
+   * How many values were drawn for the key. Values count up from 1, so each is written only once.
+   */
   written: number;
 }
 
-/** The keys in use. */
 export class RotatingKeys {
   readonly #random: Random;
   readonly #writesMax: number;
@@ -28,12 +26,12 @@ export class RotatingKeys {
     this.#count = active;
   }
 
-  /** Draws one. */
+  /** Returns a random active key. */
   draw(): ActiveKey {
-    const place = this.#random.below(this.#active.length);
-    if (this.#active[place]!.written >= this.#writesMax) {
-      this.#active[place] = { key: this.#count++, written: 0 };
+    const index = this.#random.below(this.#active.length);
+    if (this.#active[index]!.written >= this.#writesMax) {
+      this.#active[index] = { key: this.#count++, written: 0 };
     }
-    return this.#active[place]!;
+    return this.#active[index]!;
   }
 }

@@ -1,8 +1,4 @@
-/**
- * All workloads by their names.
- *
- * @module
- */
+/** Creates workloads by name. */
 
 import { sortedText } from "../../../core/protocol/json_text.ts";
 import type { Random } from "../../../core/protocol/random.ts";
@@ -12,7 +8,6 @@ import { neighboursIn } from "./neighbours.ts";
 import { RotatingKeys } from "./rotating_keys.ts";
 import { anything, asking, list, type Question, whole, type Workload } from "./workload.ts";
 
-/** What a workload depends on, besides random numbers. */
 export interface WorkloadSettings {
   readonly workload: WorkloadName;
   readonly nodes: number;
@@ -23,12 +18,11 @@ const READ = asking({ type: "read" });
 
 /** The largest amount that is added to a counter. */
 const DELTA_MAX = 5;
-/** The most reads and writes in a transaction. */
+/** The maximum number of reads and writes in a transaction. */
 const TRANSACTION_MAX = 4;
 /** How often a key of a store is written. */
 const WRITES_PER_KEY = 16;
 
-/** Makes a workload. */
 export function createWorkload(settings: WorkloadSettings, random: Random): Workload {
   let count = 0;
   const delta = () => 1 + random.below(DELTA_MAX);
@@ -78,16 +72,19 @@ export function createWorkload(settings: WorkloadSettings, random: Random): Work
   }
 }
 
-/** Messages are called as the checkers call them: n2:7 is the seventh of n2. A node's messages have an
- * order only if it is asked for one after the other, since it may handle each in a thread. */
+/**
+ * Messages have the names that the checkers use: n2:7 is the seventh of n2. A node's messages have
+ * a defined order only if its requests are sequential, because it may handle each in a separate
+ * thread.
+ */
 function multicast(): Workload {
   const counts: number[] = [];
-  function* errand(_client: string, node: number) {
+  function* operation(_client: string, node: number) {
     const seq = counts[node] = (counts[node] ?? 0) + 1;
     yield { type: "multicast", message: `${nodeName(node)}:${seq}` };
   }
-  // There is nothing to ask in the end, only to wait for.
-  return { fields: {}, draw: () => errand, final: function* () {}, isInTurn: true };
+  // The final operation is empty, because the tester only has to wait for deliveries.
+  return { fields: {}, draw: () => operation, final: function* () {}, isInTurn: true };
 }
 
 function registers(random: Random): Workload {
@@ -102,7 +99,7 @@ function registers(random: Random): Workload {
       if (random.chance(1 / 2)) return asking({ type: "read", key });
       const value = ++active.written;
       if (random.chance(1 / 2)) return asking({ type: "write", key, value });
-      // One of the latest two values, so that some succeed and some don't.
+      // Expect one of the latest two values, so that some succeed and some fail.
       return asking({ type: "cas", key, from: Math.max(0, written - random.below(2)), to: value });
     },
   };
@@ -114,21 +111,21 @@ function transactions(random: Random, write: "w" | "append"): Workload {
     const active = keys.draw();
     return random.chance(1 / 2) ? ["r", active.key, null] : [write, active.key, ++active.written];
   };
-  const isAnswerTo = (asked: readonly unknown[], step: unknown) => {
+  const isAnswerTo = (requested: readonly unknown[], step: unknown) => {
     if (!Array.isArray(step) || step.length !== 3) return false;
-    if (asked[0] !== "r") return sortedText(step) === sortedText(asked);
+    if (requested[0] !== "r") return sortedText(step) === sortedText(requested);
     const isValue = write === "w" || step[2] === null || Array.isArray(step[2]);
-    return step[0] === "r" && step[1] === asked[1] && isValue;
+    return step[0] === "r" && step[1] === requested[1] && isValue;
   };
   return {
     fields: {
       txn: {
         name: "txn",
         kind: `the same steps, in which each read has its ${write === "w" ? "value" : "list"}`,
-        fits(steps, question) {
-          const asked = question.txn as readonly (readonly unknown[])[];
-          return Array.isArray(steps) && steps.length === asked.length &&
-            asked.every((step, i) => isAnswerTo(step, steps[i]));
+        fits(steps, request) {
+          const requested = request.txn as readonly (readonly unknown[])[];
+          return Array.isArray(steps) && steps.length === requested.length &&
+            requested.every((step, i) => isAnswerTo(step, steps[i]));
         },
       },
     },

@@ -1,8 +1,4 @@
-/**
- * Draws the lanes of a trial's diagram for some of its rows: events, messages between them, and faults.
- *
- * @module
- */
+/** Draws the lanes of a test run's diagram for a range of rows: events, messages and faults. */
 
 import type { FaultSpan } from "../../../core/history/network_trace.ts";
 import { processColor } from "../../../report/model/formats.ts";
@@ -10,15 +6,15 @@ import { h, svgElement } from "../../../report/page/elements.ts";
 import type { TrialEvent } from "../trial_events.ts";
 import type { TrialReport } from "../trial_report.ts";
 
-/** The height of a row; `trial.css` has it, too. */
+/** The height of a row. The style sheet has the same value. */
 export const ROW_PX = 20;
 
-/** All lanes together are about this wide, as far as one stays between the next two. */
+/** The target width of all lanes together, and limits for one lane. */
 const LANES_PX = 360;
 const LANE_MIN_PX = 26;
 const LANE_MAX_PX = 72;
 
-/** A long message takes this height to come to its receiver's side. */
+/** The height over which a long message crosses to its receiver's side. */
 const BEND_PX = 3 * ROW_PX;
 
 const SHAPES: Readonly<Partial<Record<TrialEvent["kind"], string>>> = {
@@ -29,15 +25,14 @@ const SHAPES: Readonly<Partial<Record<TrialEvent["kind"], string>>> = {
   stderr: "m3 -5v10",
 };
 
-/** The drawing. */
 export class LaneDrawing {
   readonly width: number;
-  readonly #trial: TrialReport;
+  readonly #report: TrialReport;
   readonly #lanePx: number;
 
-  constructor(trial: TrialReport) {
-    const { length } = trial.lanes;
-    this.#trial = trial;
+  constructor(report: TrialReport) {
+    const { length } = report.lanes;
+    this.#report = report;
     this.#lanePx = Math.max(
       LANE_MIN_PX,
       Math.min(Math.floor(Math.min(LANES_PX, innerWidth / 3) / length), LANE_MAX_PX),
@@ -45,41 +40,41 @@ export class LaneDrawing {
     this.width = length * this.#lanePx;
   }
 
-  /** The names of the lanes, side by side. */
+  /** Returns the names of the lanes, side by side. */
   names(): HTMLElement {
     return h(
       "span",
       { class: "trial-names" },
-      ...this.#trial.lanes.map((name) => h("b", {}, name)),
+      ...this.#report.lanes.map((name) => h("b", {}, name)),
     );
   }
 
-  /** Draws the rows from `first` to before `end`; `rows` has the place of each row's event. */
+  /** Draws the rows from `first` up to but excluding `end`. `rows` holds each row's event index. */
   draw(rows: readonly number[], first: number, end: number, selected: number | null): SVGElement {
-    const { lanes, events, faults } = this.#trial;
+    const { lanes, events, faults } = this.#report;
     const height = (end - first) * ROW_PX;
-    const yOf = (place: number) => (rowOf(rows, place) - first + 0.5) * ROW_PX;
+    const yOf = (index: number) => (findRow(rows, index) - first + 0.5) * ROW_PX;
     const shown = rows.slice(first, end);
-    const times = shown.map((place) => events[place]!.at);
-    // Each message once, if one of its ends is here.
-    const messages = new Set(shown.flatMap((place) => {
-      const { kind, twin } = events[place]!;
-      return kind === "send" ? place : kind === "arrival" ? twin ?? [] : [];
+    const times = shown.map((index) => events[index]!.at);
+    // Draw each message once, if either of its ends is in range.
+    const messages = new Set(shown.flatMap((index) => {
+      const { kind, twin } = events[index]!;
+      return kind === "send" ? index : kind === "arrival" ? twin ?? [] : [];
     }));
     const svg = svgElement("svg", { width: this.width, height, "aria-hidden": true });
     svg.append(
       ...faults.flatMap((fault) => this.#fault(fault, times)),
       ...lanes.map((_, lane) => path(`M${this.#x(lane)} 0V${height}`, { stroke: "var(--line)" })),
-      ...[...messages].flatMap((place) => this.#message(place, yOf, selected)),
-      ...shown.flatMap((place) => {
-        const { kind, lane } = events[place]!;
+      ...[...messages].flatMap((index) => this.#message(index, yOf, selected)),
+      ...shown.flatMap((index) => {
+        const { kind, lane } = events[index]!;
         const color = processColor(lane);
-        const look = {
+        const style = {
           stroke: color,
           "stroke-width": 1.6,
           fill: kind === "request" ? "var(--bg)" : color,
         };
-        return SHAPES[kind] ? path(`M${this.#x(lane)} ${yOf(place)}${SHAPES[kind]}`, look) : [];
+        return SHAPES[kind] ? path(`M${this.#x(lane)} ${yOf(index)}${SHAPES[kind]}`, style) : [];
       }),
     );
     return svg;
@@ -89,7 +84,7 @@ export class LaneDrawing {
     return (lane + 0.5) * this.#lanePx;
   }
 
-  /** @param times Of the rows that are drawn. */
+  /** @param times The times of the rows that are drawn. */
   #fault({ kind, process, links, at, end }: FaultSpan, times: readonly number[]): SVGElement[] {
     const from = times.findIndex((time) => time >= at);
     const to = times.findLastIndex((time) => time <= (end ?? Infinity));
@@ -108,18 +103,18 @@ export class LaneDrawing {
     );
   }
 
-  #message(place: number, yOf: (place: number) => number, selected: number | null): SVGElement[] {
-    const { lane, other, twin, fate, isDuplicate } = this.#trial.events[place]!;
+  #message(index: number, yOf: (index: number) => number, selected: number | null): SVGElement[] {
+    const { lane, other, twin, fate, isDuplicate } = this.#report.events[index]!;
     const x1 = this.#x(lane);
-    const y1 = yOf(place);
+    const y1 = yOf(index);
     const target = this.#x(other as number);
-    const isChosen = selected === place || selected === twin;
+    const isSelected = selected === index || selected === twin;
     const color = processColor(lane);
-    const look = {
+    const style = {
       stroke: color,
       fill: "none",
-      "stroke-width": isChosen ? 3 : 1.2,
-      opacity: isChosen ? 1 : 0.7,
+      "stroke-width": isSelected ? 3 : 1.2,
+      opacity: isSelected ? 1 : 0.7,
       "stroke-dasharray": isDuplicate ? "5 3" : "none",
     };
     if (twin === undefined) {
@@ -130,18 +125,18 @@ export class LaneDrawing {
         "stroke-width": 2,
       });
       const hasFailed = fate !== "arrived" && fate !== "underway";
-      return [path(`M${x1} ${y1}L${x} ${y}`, look), ...hasFailed ? [cross] : []];
+      return [path(`M${x1} ${y1}L${x} ${y}`, style), ...hasFailed ? [cross] : []];
     }
     const y2 = yOf(twin);
     // A straight line over hundreds of rows would hide behind the lanes, so a long one runs beside them.
     const isLong = y2 - y1 > 2 * BEND_PX || x1 === target;
-    const x = target + (x1 < target ? -1 : 1) * this.#lanePx * (0.2 + place % 5 * 0.06);
+    const x = target + (x1 < target ? -1 : 1) * this.#lanePx * (0.2 + index % 5 * 0.06);
     const bendPx = Math.min(BEND_PX, (y2 - y1) / 2);
     const [lastX, lastY] = isLong ? [x, y2 - bendPx / 3] : [x1, y1];
     const bends = isLong ? `L${x} ${y1 + bendPx}V${lastY}` : "";
     const degrees = Math.atan2(y2 - lastY, target - lastX) * 180 / Math.PI;
     return [
-      path(`M${x1} ${y1}${bends}L${target} ${y2}`, look),
+      path(`M${x1} ${y1}${bends}L${target} ${y2}`, style),
       path("M0 0l-9 -3.5v7z", {
         fill: color,
         transform: `translate(${target} ${y2}) rotate(${degrees})`,
@@ -150,17 +145,17 @@ export class LaneDrawing {
   }
 }
 
-function path(d: string, look: Readonly<Record<string, string | number>>): SVGElement {
-  return svgElement("path", { d, ...look });
+function path(d: string, style: Readonly<Record<string, string | number>>): SVGElement {
+  return svgElement("path", { d, ...style });
 }
 
-/** The row of an event, among ascending places. */
-function rowOf(rows: readonly number[], place: number): number {
+/** Finds the row of an event by binary search. */
+function findRow(rows: readonly number[], index: number): number {
   let low = 0;
   let high = rows.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (rows[middle]! < place) low = middle + 1;
+    if (rows[middle]! < index) low = middle + 1;
     else high = middle;
   }
   return low;

@@ -1,8 +1,6 @@
 /**
- * The space-time diagram of a trial. Time runs downwards, with a row for each event, so that what a
- * message says, and what nodes wrote to stderr, can stand beside it. Only the visible rows exist.
- *
- * @module
+ * The space-time diagram of a test run. Time runs downwards, with a row for each event, so that
+ * message bodies and stderr fit beside the lanes. Only the visible rows are in the DOM.
  */
 
 import { formatAt, formatCount } from "../../../report/model/formats.ts";
@@ -16,19 +14,19 @@ import type { EventKind } from "../trial_events.ts";
 import type { TrialReport } from "../trial_report.ts";
 import { LaneDrawing, ROW_PX } from "./lane_drawing.ts";
 
-/** How many rows are made beyond those in view, on both sides. */
+/** How many extra rows are rendered above and below the view. */
 const SPARE_ROWS = 10;
 
-const HINT = "Click a row, or use the arrow keys, to read all of it.";
+const HINT = "Click a row, or use the arrow keys, to see its full text.";
 
-/** Makes the diagram, with its controls. It opens at the violation. */
-export function messageDiagram(trial: TrialReport): HTMLElement {
-  return new MessageDiagram(trial).element;
+/** Creates the diagram with its controls. It opens at the violation. */
+export function messageDiagram(report: TrialReport): HTMLElement {
+  return new MessageDiagram(report).element;
 }
 
 class MessageDiagram {
   readonly element: HTMLElement;
-  readonly #trial: TrialReport;
+  readonly #report: TrialReport;
   readonly #drawing: LaneDrawing;
   readonly #hidden = new Set<EventKind>();
   readonly #lane;
@@ -37,14 +35,14 @@ class MessageDiagram {
   readonly #sheet = h("div", { class: "trial-sheet" });
   readonly #view: HTMLElement;
   readonly #detail = h("pre", { class: "trial-text", role: "status" }, HINT);
-  /** The places of the events that are shown. */
+  /** The indices of the events that are shown. */
   #rows: readonly number[];
   #selected: number | null = null;
 
-  constructor(trial: TrialReport) {
-    const { lanes, events } = trial;
-    this.#trial = trial;
-    this.#drawing = new LaneDrawing(trial);
+  constructor(report: TrialReport) {
+    const { lanes, events } = report;
+    this.#report = report;
+    this.#drawing = new LaneDrawing(report);
     this.#rows = [...events.keys()];
     this.#lane = choice("Node", "all", lanes, () => this.#filter());
     const hasStderr = events.some(({ kind }) => kind === "stderr");
@@ -79,7 +77,7 @@ class MessageDiagram {
   }
 
   #tools(): HTMLElement {
-    const { events } = this.#trial;
+    const { events } = this.#report;
     const boxes = Object.entries(EVENT_GROUPS).map(([name, kinds]) => {
       const onchange = ({ target }: Event) => {
         for (const kind of kinds) {
@@ -102,19 +100,19 @@ class MessageDiagram {
     );
   }
 
-  /** Stays where it is in time. */
+  /** Applies the filter, keeping the scroll position in time. */
   #filter(): void {
     const middle = Math.floor((this.#view.scrollTop + this.#view.clientHeight / 2) / ROW_PX);
     const anchor = this.#selected ?? this.#rows[Math.min(middle, this.#rows.length - 1)] ?? 0;
     const filter = { hidden: this.#hidden, lane: this.#lane.value, search: this.#search.value };
-    this.#rows = rowsOf(this.#trial, filter);
+    this.#rows = rowsOf(this.#report, filter);
     this.#draw();
-    this.#centre(this.#rows.findLastIndex((place) => place <= anchor));
+    this.#centre(this.#rows.findLastIndex((index) => index <= anchor));
   }
 
   #nextWitness(): void {
-    const witnesses = this.#rows.filter((place) => this.#trial.events[place]!.isWitness);
-    const next = witnesses.find((place) => place > (this.#selected ?? -1)) ?? witnesses[0];
+    const witnesses = this.#rows.filter((index) => this.#report.events[index]!.isWitness);
+    const next = witnesses.find((index) => index > (this.#selected ?? -1)) ?? witnesses[0];
     if (next === undefined) return;
     this.#select(next);
     this.#centre(this.#rows.indexOf(next));
@@ -125,23 +123,23 @@ class MessageDiagram {
     if (step === undefined) return;
     event.preventDefault();
     const top = Math.ceil(this.#view.scrollTop / ROW_PX);
-    const present = this.#rows.indexOf(this.#selected ?? -1);
-    const row = Math.max(0, Math.min(present < 0 ? top : present + step, this.#rows.length - 1));
+    const current = this.#rows.indexOf(this.#selected ?? -1);
+    const row = Math.max(0, Math.min(current < 0 ? top : current + step, this.#rows.length - 1));
     if (this.#rows.length > 0) this.#select(this.#rows[row]!);
     if (row < top || (row + 2) * ROW_PX > this.#view.scrollTop + this.#view.clientHeight) {
       this.#centre(row);
     }
   }
 
-  #select(place: number): void {
-    const { lanes, events } = this.#trial;
-    const event = events[place]!;
+  #select(index: number): void {
+    const { lanes, events } = this.#report;
+    const event = events[index]!;
     const twin = events[event.twin ?? -1];
     const took = twin && ` after ${Math.abs(twin.at - event.at).toFixed(1)} ms`;
-    const way = event.kind === "send" ? `; it arrives${took}` : took;
-    this.#selected = place;
+    const suffix = event.kind === "send" ? `; it arrives${took}` : took;
+    this.#selected = index;
     this.#detail.textContent =
-      `${formatAt(event.at)}: ${headOf(lanes, event)}${twin ? way : ""}\n` +
+      `${formatAt(event.at)}: ${headOf(lanes, event)}${twin ? suffix : ""}\n` +
       textOf(events, event);
     this.#draw();
   }
@@ -160,27 +158,27 @@ class MessageDiagram {
     const part = h(
       "div",
       { class: "trial-part" },
-      ...this.#rows.slice(first, end).map((place) => this.#row(place)),
+      ...this.#rows.slice(first, end).map((index) => this.#row(index)),
       this.#drawing.draw(this.#rows, first, end, this.#selected),
     );
     part.style.top = `${first * ROW_PX}px`;
     this.#sheet.replaceChildren(part);
-    const all = this.#trial.events.length;
+    const all = this.#report.events.length;
     this.#count.textContent = `${length < all ? `${formatCount(length)} of ` : ""}${
       formatCount(all)
     } events`;
   }
 
-  #row(place: number): HTMLElement {
-    const { lanes, events } = this.#trial;
-    const event = events[place]!;
-    const isChosen = place === this.#selected || event.twin === this.#selected;
-    const classes = [event.kind, event.isWitness && "shows-it", isChosen && "chosen"];
+  #row(index: number): HTMLElement {
+    const { lanes, events } = this.#report;
+    const event = events[index]!;
+    const isSelected = index === this.#selected || event.twin === this.#selected;
+    const classes = [event.kind, event.isWitness && "shows-it", isSelected && "chosen"];
     return h(
       "div",
       {
         class: `trial-row ${classes.filter(Boolean).join(" ")}`,
-        onclick: () => this.#select(place),
+        onclick: () => this.#select(index),
       },
       h("span", { class: "muted" }, (Math.round(10 * event.at) / 10_000 + 0).toFixed(4)),
       h(
@@ -196,9 +194,9 @@ class MessageDiagram {
 function legend(): HTMLElement {
   return legendOf([
     { sign: lineSign("var(--fg)", "none"), text: "message, in the colour of its sender" },
-    { sign: lineSign("var(--fg)", "5 3"), text: "the network's copy of one" },
+    { sign: lineSign("var(--fg)", "5 3"), text: "duplicated by the network" },
     { sign: SIGNS.breach, text: "lost, cut off, or sent to a dead node" },
-    { sign: SIGNS.circle, text: "request of a client" },
+    { sign: SIGNS.circle, text: "client request" },
     { sign: SIGNS.dot, text: "answer" },
     { sign: SIGNS.made, text: "delivery" },
     { sign: SIGNS.tick, text: "line of stderr" },

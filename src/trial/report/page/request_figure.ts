@@ -1,8 +1,4 @@
-/**
- * How long each request of a trial took, by when it was asked, in front of the faults.
- *
- * @module
- */
+/** A chart of each request's latency over time, with the faults in the background. */
 
 import * as Plot from "@observablehq/plot";
 import { formatSpan, processColor } from "../../../report/model/formats.ts";
@@ -14,22 +10,22 @@ import type { TrialReport } from "../trial_report.ts";
 
 const ROW_PX = 130;
 
-/** One row for each type of request. */
+/** Creates the chart, with one row for each type of request. */
 export function requestFigure({ requests, faults, summary }: TrialReport): Figure {
   const types = summary.requests.map(({ type }) => type);
-  const [least, most] = logDomain(requests.flatMap(([, , ms]) => ms ? [ms] : []));
-  // Those without an answer are above all others.
+  const [min, max] = logDomain(requests.flatMap(([, , ms]) => ms ? [ms] : []));
+  // Unanswered requests are drawn above all others.
   const dots = requests.map(([type, at, ms, outcome]) => (
-    { type, at: at / 1000, ms: ms === null ? 2 * most : Math.max(ms, least), outcome }
+    { type, at: at / 1000, ms: ms === null ? 2 * max : Math.max(ms, min), outcome }
   ));
   const endS = Math.max(...dots.map(({ at }) => at), 0.001);
   const spans = faults.map(({ kind, at, end }) => (
     { kind, from: Math.min(at / 1000, endS), to: Math.min((end ?? Infinity) / 1000, endS) }
   ));
-  const place = { x: "at", y: "ms", fy: "type" } as const;
+  const channels = { x: "at", y: "ms", fy: "type" } as const;
   return figure({
     title: "How long each request took",
-    description: "A dot for each request, by when it was asked and how long its answer took",
+    description: "A dot for each request, by when it was sent and how long its answer took",
     legend: legendOf([
       { sign: SIGNS.dot, text: "succeeded" },
       { sign: SIGNS.breach, text: "error; at the top: no answer" },
@@ -45,11 +41,11 @@ export function requestFigure({ requests, faults, summary }: TrialReport): Figur
         marginRight: 14,
         marginTop: 20,
         x: { domain: [0, endS], label: null, tickFormat: (s: number) => `${s} s` },
-        y: { type: "log", domain: [least, 2 * most], label: null, axis: null },
+        y: { type: "log", domain: [min, 2 * max], label: null, axis: null },
         fy: { domain: types, axis: null, padding: 0.2 },
         marks: [
           Plot.frame({ stroke: "var(--line)" }),
-          Plot.axisY(powersOfTen(least, 2 * most), { tickFormat: formatSpan }),
+          Plot.axisY(powersOfTen(min, 2 * max), { tickFormat: formatSpan }),
           Plot.rectX(spans, {
             x1: "from",
             x2: "to",
@@ -58,12 +54,12 @@ export function requestFigure({ requests, faults, summary }: TrialReport): Figur
           }),
           Plot.text(types, { fy: String, frameAnchor: "top-left", dy: -14, fontWeight: "bold" }),
           Plot.dot(dots.filter(({ outcome }) => outcome === "ok"), {
-            ...place,
+            ...channels,
             r: 2,
             fill: ({ type }) => processColor(types.indexOf(type)),
           }),
           Plot.dot(dots.filter(({ outcome }) => outcome !== "ok"), {
-            ...place,
+            ...channels,
             r: 3,
             symbol: "times",
             stroke: "var(--bad)",
@@ -73,9 +69,9 @@ export function requestFigure({ requests, faults, summary }: TrialReport): Figur
   });
 }
 
-/** Those from one number to another, which is at least ten times as large. */
-function powersOfTen(least: number, most: number): number[] {
-  const first = Math.ceil(Math.log10(least));
-  const last = Math.floor(Math.log10(most));
+/** Returns the powers of ten in a range that spans at least a factor of ten. */
+function powersOfTen(min: number, max: number): number[] {
+  const first = Math.ceil(Math.log10(min));
+  const last = Math.floor(Math.log10(max));
   return Array.from({ length: last - first + 1 }, (_, i) => 10 ** (first + i));
 }

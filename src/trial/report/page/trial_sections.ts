@@ -1,8 +1,4 @@
-/**
- * The sections of the report of a trial: its verdict, its messages, and what they cost.
- *
- * @module
- */
+/** The sections of a test run's report: its verdict, its messages, and their cost. */
 
 import { capital, formatCount, formatEach } from "../../../report/model/formats.ts";
 import { h, sectionElement } from "../../../report/page/elements.ts";
@@ -14,15 +10,14 @@ import { requestTable } from "../trial_summary.ts";
 import { messageDiagram } from "./message_diagram.ts";
 import { requestFigure } from "./request_figure.ts";
 
-/** From top to bottom. */
 export const TRIAL_SECTIONS: readonly Section[] = [verdictSection, messageSection, costSection]
-  .map((make) => (context) => {
-    const trial = context.report.trial as TrialReport | undefined;
-    return trial === undefined ? null : make(trial, context);
+  .map((create) => (context) => {
+    const testRun = context.report.trial as TrialReport | undefined;
+    return testRun === undefined ? null : create(testRun, context);
   });
 
-function verdictSection(trial: TrialReport, { report }: PageContext): HTMLElement {
-  const { findings, reason, lastWords } = trial;
+function verdictSection(testRun: TrialReport, { report }: PageContext): HTMLElement {
+  const { findings, reason, lastWords } = testRun;
   const advice = findings.find(({ property }) => property === reason)?.advice ?? null;
   const rows = findings.map(({ property, meaning, isPromised, outcome, sentence }) =>
     h(
@@ -68,25 +63,28 @@ function verdictSection(trial: TrialReport, { report }: PageContext): HTMLElemen
   );
 }
 
-function messageSection(trial: TrialReport): HTMLElement {
+function messageSection(testRun: TrialReport): HTMLElement {
   return sectionElement(
     "messages",
     "Messages and stderr",
-    trial.isWhole ? null : h(
+    testRun.isWhole ? null : h(
       "p",
       { class: "legend muted" },
-      "There was too much to keep: from some time on, messages or lines of stderr are missing.",
+      "There was too much output to keep, so later messages or lines of stderr are missing.",
     ),
-    messageDiagram(trial),
+    messageDiagram(testRun),
   );
 }
 
-function costSection(trial: TrialReport): HTMLElement | null {
-  const { summary, numbers, requests } = trial;
+function costSection(testRun: TrialReport): HTMLElement | null {
+  const { summary, numbers, requests } = testRun;
   if (requests.length === 0) return null;
-  const asked = summary.requests.reduce((sum, { asked }) => sum + asked, 0);
+  const requestCount = summary.requests.reduce(
+    (sum, { asked: requestCount }) => sum + requestCount,
+    0,
+  );
   const types = Object.entries(summary.messageTypes)
-    .map(([type, count]) => [type, formatCount(count), formatEach(count, asked)]);
+    .map(([type, count]) => [type, formatCount(count), formatEach(count, requestCount)]);
   const table = (caption: string, header: readonly string[], rows: readonly string[][]) =>
     rows.length === 0
       ? null
@@ -101,6 +99,6 @@ function costSection(trial: TrialReport): HTMLElement | null {
       table("Requests", ...requestTable(summary)),
       table("Messages between nodes", ["type", "sent", "per request"], types),
     ),
-    requestFigure(trial).element,
+    requestFigure(testRun).element,
   );
 }

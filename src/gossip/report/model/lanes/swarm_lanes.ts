@@ -1,8 +1,4 @@
-/**
- * A gossip network as lanes. No DOM here.
- *
- * @module
- */
+/** Lays out a gossip network as timeline lanes. Doesn't use the DOM. */
 
 import { rumorKey } from "../../../history/gossip_history.ts";
 import type { GossipSwarmReport } from "../../gossip_swarm_report.ts";
@@ -12,29 +8,35 @@ import {
   type ShownBreach,
   shownBreaches,
 } from "../../../../report/model/lanes/breaches.ts";
-import { linkFaults, phaseRules, processFaults } from "../../../../report/model/lanes/fault_bars.ts";
+import {
+  linkFaults,
+  phaseRules,
+  processFaults,
+} from "../../../../report/model/lanes/fault_bars.ts";
 import { bar, type LaneItems, type LaneMark } from "../../../../report/model/lanes/lane_items.ts";
 import { formatAt, processColor } from "../../../../report/model/formats.ts";
 
-/** The most nodes drawn. */
+/** The maximum number of nodes that get a lane. */
 export const LANES_MAX = 60;
 
-/** All drawn items.
+/**
+ * Returns everything that the timeline draws.
  *
- * @param chosen The selected rumor; null for none. */
-export function swarmLanes(swarm: GossipSwarmReport, chosen: number | null): LaneItems {
+ * @param selected The index of the selected rumor, or null.
+ */
+export function swarmLanes(swarm: GossipSwarmReport, selected: number | null): LaneItems {
   const { nodes, faults, durationMs, lives, healedAt, settledAt } = swarm;
   const links = linkFaults(faults, nodes, durationMs);
   const laneOf = (node: number) => node + links.lanes.length;
-  const isSeen = (node: number | null) => node === null || node < LANES_MAX;
+  const isVisible = (node: number | null) => node === null || node < LANES_MAX;
   const breaches = swarmBreaches(swarm);
-  const seen = faults.filter(({ process }) => isSeen(process));
+  const visibleFaults = faults.filter(({ process }) => isVisible(process));
   return {
     lanes: [...links.lanes, ...nodes.slice(0, LANES_MAX)],
     bars: [
-      ...processFaults(seen, nodes, laneOf, durationMs),
+      ...processFaults(visibleFaults, nodes, laneOf, durationMs),
       ...links.bars,
-      ...lives.filter(({ node }) => isSeen(node)).map(({ node, from, to }) =>
+      ...lives.filter(({ node }) => isVisible(node)).map(({ node, from, to }) =>
         bar({
           kind: "up",
           lane: laneOf(node),
@@ -48,8 +50,8 @@ export function swarmLanes(swarm: GossipSwarmReport, chosen: number | null): Lan
         })
       ),
     ],
-    marks: [...marksOf(swarm, chosen), ...breachMarks(breaches, (node) => node)]
-      .filter(({ lane }) => isSeen(lane))
+    marks: [...rumorMarks(swarm, selected), ...breachMarks(breaches, (node) => node)]
+      .filter(({ lane }) => isVisible(lane))
       .map((mark) => ({ ...mark, lane: laneOf(mark.lane) })),
     lines: [],
     rules: [
@@ -59,7 +61,7 @@ export function swarmLanes(swarm: GossipSwarmReport, chosen: number | null): Lan
   };
 }
 
-/** The breaches that have a place. */
+/** Returns the violations that can be located on the timeline. */
 export function swarmBreaches({ run, rumors }: GossipSwarmReport): ShownBreach[] {
   return shownBreaches(
     run,
@@ -71,10 +73,12 @@ export function swarmBreaches({ run, rumors }: GossipSwarmReport): ShownBreach[]
   );
 }
 
-/** Who says rumors, and who hears the selected one. Lanes are nodes here. */
-function marksOf({ nodes, rumors }: GossipSwarmReport, chosen: number | null): LaneMark[] {
-  const rumor = chosen === null ? undefined : rumors[chosen];
-  const said = rumors.filter((one) => rumor === undefined || one === rumor).map(
+/**
+ * Marks where rumors start and where the selected one is heard. `lane` is still a node number here.
+ */
+function rumorMarks({ nodes, rumors }: GossipSwarmReport, selected: number | null): LaneMark[] {
+  const rumor = selected === null ? undefined : rumors[selected];
+  const started = rumors.filter((candidate) => rumor === undefined || candidate === rumor).map(
     ({ node, seq, saidAt }): LaneMark => ({
       lane: node,
       at: saidAt,
@@ -82,7 +86,7 @@ function marksOf({ nodes, rumors }: GossipSwarmReport, chosen: number | null): L
       symbol: "tick",
       isFilled: true,
       color: "var(--fg)",
-      tip: `${nodes[node]} said its rumor ${seq}\n${formatAt(saidAt)}`,
+      tip: `${nodes[node]} started its rumor ${seq}\n${formatAt(saidAt)}`,
     }),
   );
   const heard = (rumor?.hearings ?? []).map(([node, at]): LaneMark => ({
@@ -94,5 +98,5 @@ function marksOf({ nodes, rumors }: GossipSwarmReport, chosen: number | null): L
     color: "var(--fg)",
     tip: `${nodes[node]} heard it\n${formatAt(at)}`,
   }));
-  return [...said, ...heard];
+  return [...started, ...heard];
 }

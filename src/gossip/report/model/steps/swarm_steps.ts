@@ -1,8 +1,4 @@
-/**
- * A gossip network, step by step. No DOM here.
- *
- * @module
- */
+/** Lists the steps of a gossip run for the stepper. Doesn't use the DOM. */
 
 import { formatSpan } from "../../../../report/model/formats.ts";
 import { worldSteps } from "../../../../report/model/steps/fault_steps.ts";
@@ -10,27 +6,29 @@ import type { Step } from "../../../../report/model/steps/step.ts";
 import type { Belief, GossipSwarmReport, RumorReach } from "../../gossip_swarm_report.ts";
 import { swarmBreaches } from "../lanes/swarm_lanes.ts";
 
-/** All steps, in order.
+/**
+ * Returns the steps in time order.
  *
- * @param chosen The selected rumor; null for all. */
-export function swarmSteps(swarm: GossipSwarmReport, chosen: number | null): Step[] {
+ * @param selected The index of the selected rumor, or null for all rumors.
+ */
+export function swarmSteps(swarm: GossipSwarmReport, selected: number | null): Step[] {
   const { nodes, rumors, beliefs } = swarm;
-  const shown = chosen === null ? rumors : rumors.slice(chosen, chosen + 1);
-  const own = [
+  const shown = selected === null ? rumors : rumors.slice(selected, selected + 1);
+  const protocolSteps = [
     ...shown.flatMap((rumor) => rumorSteps(rumor, nodes)),
-    ...(chosen === null ? beliefs.map((belief) => beliefStep(belief, nodes)) : []),
+    ...(selected === null ? beliefs.map((update) => peerUpdateStep(update, nodes)) : []),
   ];
-  return worldSteps(swarm, own, swarmBreaches(swarm), nodes);
+  return worldSteps(swarm, protocolSteps, swarmBreaches(swarm), nodes);
 }
 
 function rumorSteps(rumor: RumorReach, nodes: readonly string[]): Step[] {
   const { node: origin, seq, text, saidAt, hearings, halfAt, allAt } = rumor;
   const name = `${nodes[origin]}'s rumor ${seq}`;
-  const said: Step = {
+  const started: Step = {
     at: saidAt,
     processes: [origin],
     kind: "usual",
-    words: `${nodes[origin]} said its rumor ${seq}${text === "" ? "" : `: ${text}`}`,
+    words: `${nodes[origin]} started its rumor ${seq}${text === "" ? "" : `: ${text}`}`,
   };
   const reached = (at: number) =>
     at === allAt
@@ -38,10 +36,10 @@ function rumorSteps(rumor: RumorReach, nodes: readonly string[]): Step[] {
       : at === halfAt
       ? "; now half of the live nodes have"
       : "";
-  // Its origin hears it when it says it.
+  // Skip the origin's own hearing, which coincides with the start.
   const others = hearings.filter(([node, at]) => node !== origin || at > saidAt);
   return [
-    said,
+    started,
     ...others.map(([node, at, isSupplied]): Step => ({
       at,
       processes: [node, origin],
@@ -53,12 +51,12 @@ function rumorSteps(rumor: RumorReach, nodes: readonly string[]): Step[] {
   ];
 }
 
-/** That a node is taken for down matters more, whether it is true or not. */
-function beliefStep([at, node, other, isUp]: Belief, nodes: readonly string[]): Step {
+/** Marking a node as down ranks higher than marking it as up, whether or not it is correct. */
+function peerUpdateStep([at, node, other, isUp]: Belief, nodes: readonly string[]): Step {
   return {
     at,
     processes: [node, other],
     kind: isUp ? "routine" : "usual",
-    words: `${nodes[node]} took ${nodes[other]} for ${isUp ? "up" : "down"}`,
+    words: `${nodes[node]} marked ${nodes[other]} as ${isUp ? "up" : "down"}`,
   };
 }

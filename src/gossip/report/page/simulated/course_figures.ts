@@ -1,8 +1,4 @@
-/**
- * How epidemics develop, by cycle: a curve for each k.
- *
- * @module
- */
+/** Charts of an epidemic's progress by cycle, with one curve for each k. */
 
 import * as Plot from "@observablehq/plot";
 import { logPlace } from "../../../../report/model/lanes/lane_items.ts";
@@ -20,22 +16,22 @@ import { legendOf } from "../../../../report/page/simulated/legend.ts";
 import { lineSign } from "../../../../report/page/simulated/signs.ts";
 import type { EpidemicRow, EpidemicTable } from "../../gossip_report.ts";
 
-/** The most curves per picture: one for each colour. */
+/** The maximum number of curves in a chart: one per colour. */
 const CURVES_MAX = 8;
-/** More names would overlap. */
+/** More labels would overlap. */
 const LABELS_MAX = 5;
 
-/** One aspect of the course of epidemics. */
-interface Course {
+/** The quantity that one chart plots. */
+interface ChartSpec {
   readonly title: string;
   readonly about: string;
   readonly take: (row: EpidemicRow, cycle: number) => number;
-  /** Bounds with 5 % of the trials on each side; null if unknown. */
+  /** Returns the 5th and 95th percentiles over the trials; null if the chart has no band. */
   readonly band: ((row: EpidemicRow, cycle: number) => readonly [low: number, high: number]) | null;
   readonly isLog: boolean;
 }
 
-const COURSES: readonly Course[] = [
+const CHARTS: readonly ChartSpec[] = [
   {
     title: "Nodes that have heard it",
     about: "mean of the trials; the shaded band contains 90 % of them",
@@ -59,13 +55,11 @@ const COURSES: readonly Course[] = [
   },
 ];
 
-/** A figure for each course. */
 export function courseFigures(table: EpidemicTable): HTMLElement[] {
-  return COURSES.map((course) => picture(table, course));
+  return CHARTS.map((spec) => epidemicChart(table, spec));
 }
 
-/** A point of a curve. */
-interface CoursePoint {
+interface CurvePoint {
   readonly k: number;
   readonly cycle: number;
   readonly share: number;
@@ -73,13 +67,16 @@ interface CoursePoint {
   readonly high: number;
 }
 
-/** The smallest share drawn on a scale without zero: one node in ten million. */
+/** The smallest share on the logarithmic scale: one node in ten million. */
 const SHARE_MIN = 1e-7;
 
-function pointsOf({ rows }: EpidemicTable, { take, band, isLog }: Course): CoursePoint[] {
+function curvePoints(
+  { rows }: EpidemicTable,
+  { take: valueAt, band, isLog }: ChartSpec,
+): CurvePoint[] {
   return rows.flatMap((row) =>
     row.curve.heard.flatMap((_, cycle) => {
-      const share = take(row, cycle);
+      const share = valueAt(row, cycle);
       if (isLog && share < SHARE_MIN) return [];
       const [low, high] = band?.(row, cycle) ?? [share, share];
       return [{ k: row.k, cycle, share, low, high }];
@@ -87,16 +84,16 @@ function pointsOf({ rows }: EpidemicTable, { take, band, isLog }: Course): Cours
   );
 }
 
-/** Says which trials the curves show, if not all are kept. */
-function firstTrials(rows: readonly EpidemicRow[]): string {
+/** Returns a note if the curves cover only some of the trials. */
+function partialTrialsNote(rows: readonly EpidemicRow[]): string {
   const partial = rows.find(({ curve, trials }) => curve.trials < trials);
   return partial === undefined
     ? ""
     : ` Only the first ${formatCount(partial.curve.trials)} trials are shown.`;
 }
 
-/** At most `max` items, evenly spaced, including the first and the last. */
-function evenly<T>(items: readonly T[], max: number): T[] {
+/** Returns at most `max` evenly spaced items, including the first and the last. */
+function sampleEvenly<T>(items: readonly T[], max: number): T[] {
   if (items.length <= max) return [...items];
   return Array.from(
     { length: max },
@@ -104,13 +101,13 @@ function evenly<T>(items: readonly T[], max: number): T[] {
   );
 }
 
-/** Whether the curve reaches zero, as far as the report's six digits tell. */
+/** Whether the curve reaches zero, to the report's precision of six digits. */
 function leavesScale({ curve }: EpidemicRow): boolean {
   return 1 - curve.heard.at(-1)! < SHARE_MIN;
 }
 
-/** Explains curves that don't end at the residue. */
-function withoutEnd(rows: readonly EpidemicRow[]): string {
+/** Returns a note about curves that drop off the logarithmic scale. */
+function offScaleNote(rows: readonly EpidemicRow[]): string {
   const ks = rows.filter(leavesScale).map(({ k }) => k);
   return ks.length === 0
     ? ""
@@ -120,54 +117,55 @@ function withoutEnd(rows: readonly EpidemicRow[]): string {
       "or all but 0.0001 %";
 }
 
-/** A curve's labelled end; curves that end together share one. */
-interface CourseEnd extends CoursePoint {
+/** A label at the end of a curve. Curves that end close together share one. */
+interface EndLabel extends CurvePoint {
   readonly name: string;
 }
 
-/** The room a name needs, in pixels. */
-const NAME = { width: 60, height: 14 } as const;
+/** The size of a label, in pixels. */
+const LABEL_SIZE = { width: 60, height: 14 } as const;
 
-/** The ends of the curves, merged if close. */
-function ends(
-  points: readonly CoursePoint[],
+/** Labels the ends of the curves, merging labels that would overlap. */
+function endLabels(
+  points: readonly CurvePoint[],
   rows: readonly EpidemicRow[],
-  placeOf: (point: CoursePoint) => { readonly x: number; readonly y: number },
-): CourseEnd[] {
-  const named: CourseEnd[] = [];
+  toPixels: (point: CurvePoint) => { readonly x: number; readonly y: number },
+): EndLabel[] {
+  const labels: EndLabel[] = [];
   for (const point of new Map(points.map((point) => [point.k, point])).values()) {
     const mark = rows.some((row) => row.k === point.k && leavesScale(row)) ? " ↓" : "";
-    const { x, y } = placeOf(point);
-    const near = named.findIndex((other) => {
-      const place = placeOf(other);
-      return Math.abs(place.x - x) < NAME.width && Math.abs(place.y - y) < NAME.height;
+    const { x, y } = toPixels(point);
+    const near = labels.findIndex((other) => {
+      const position = toPixels(other);
+      return Math.abs(position.x - x) < LABEL_SIZE.width &&
+        Math.abs(position.y - y) < LABEL_SIZE.height;
     });
-    if (near < 0) named.push({ ...point, name: `k = ${point.k}${mark}` });
-    else named[near] = { ...named[near]!, name: `${named[near]!.name}, ${point.k}${mark}` };
+    if (near < 0) labels.push({ ...point, name: `k = ${point.k}${mark}` });
+    else labels[near] = { ...labels[near]!, name: `${labels[near]!.name}, ${point.k}${mark}` };
   }
-  return named;
+  return labels;
 }
 
 const HEIGHT = 260;
 const MARGIN = { left: 64, right: 56, top: 14, bottom: 44 } as const;
 
-function picture(whole: EpidemicTable, course: Course): HTMLElement {
-  const table = { ...whole, rows: evenly(whole.rows, CURVES_MAX) };
-  const points = pointsOf(table, course);
+function epidemicChart(fullTable: EpidemicTable, spec: ChartSpec): HTMLElement {
+  const table = { ...fullTable, rows: sampleEvenly(fullTable.rows, CURVES_MAX) };
+  const points = curvePoints(table, spec);
   const cycles = Math.max(1, ...points.map(({ cycle }) => cycle));
   const ks = table.rows.map(({ k }) => k);
-  const { isLog } = course;
-  // Leaves room for a name at the lowest end.
-  const least = Math.min(0.1, ...points.map(({ share }) => share)) / 1.6;
-  const domain: [number, number] = [least, 1];
-  const placeIn = (width: number) => ({ cycle, share }: CoursePoint) => ({
+  const { isLog } = spec;
+  // Leave room for a label at the lowest end.
+  const min = Math.min(0.1, ...points.map(({ share }) => share)) / 1.6;
+  const domain: [number, number] = [min, 1];
+  const pixelScale = (width: number) => ({ cycle, share }: CurvePoint) => ({
     x: cycle * (width - MARGIN.left - MARGIN.right) / cycles,
     y: logPlace(share, domain, HEIGHT - MARGIN.top - MARGIN.bottom),
   });
-  const about = `${course.about}${isLog ? withoutEnd(table.rows) : ""}`;
-  const made = figure({
-    title: course.title,
-    description: `${table.title}: a curve for each k from ${ks[0]} to ${ks.at(-1)}; ${about}`,
+  const caption = `${spec.about}${isLog ? offScaleNote(table.rows) : ""}`;
+  const chart = figure({
+    title: spec.title,
+    description: `${table.title}: a curve for each k from ${ks[0]} to ${ks.at(-1)}; ${caption}`,
     draw: (width) =>
       Plot.plot({
         width,
@@ -182,9 +180,11 @@ function picture(whole: EpidemicTable, course: Course): HTMLElement {
           ? { type: "log", domain, label: null, grid: true, ticks: 5, tickFormat: formatShare }
           : { label: null, grid: true, ticks: 5, tickFormat: formatShare },
         marks: [
-          ...ks.flatMap((k, i) => curve(points.filter((point) => point.k === k), i, course)),
+          ...ks.flatMap((k, i) => curve(points.filter((point) => point.k === k), i, spec)),
           Plot.text(
-            isLog && ks.length <= LABELS_MAX ? ends(points, table.rows, placeIn(width)) : [],
+            isLog && ks.length <= LABELS_MAX
+              ? endLabels(points, table.rows, pixelScale(width))
+              : [],
             {
               x: "cycle",
               y: "share",
@@ -193,7 +193,7 @@ function picture(whole: EpidemicTable, course: Course): HTMLElement {
               lineAnchor: "middle",
               stroke: "var(--bg)",
               strokeWidth: 3,
-              // A line's colour is too light for text.
+              // The curve's colour is too light for text.
               text: "name",
               fill: "var(--fg)",
             },
@@ -219,23 +219,23 @@ function picture(whole: EpidemicTable, course: Course): HTMLElement {
           text: `k = ${k}`,
         })),
       ),
-      leftBehind(whole.rows.length - ks.length, "curves"),
-      h("p", { class: "legend muted" }, `${capital(about)}.${firstTrials(whole.rows)}`),
+      leftBehind(fullTable.rows.length - ks.length, "curves"),
+      h("p", { class: "legend muted" }, `${capital(caption)}.${partialTrialsNote(fullTable.rows)}`),
     ),
     table: () =>
-      dataTable(course.title, ["cycle", ...ks.map((k) => `k = ${k}`)], [
+      dataTable(spec.title, ["cycle", ...ks.map((k) => `k = ${k}`)], [
         ...Array.from({ length: cycles + 1 }, (_, cycle) => [
           String(cycle),
           ...table.rows.map((row) =>
-            cycle < row.curve.heard.length ? formatShare(course.take(row, cycle)) : "–"
+            cycle < row.curve.heard.length ? formatShare(spec.take(row, cycle)) : "–"
           ),
         ]),
       ]),
   });
-  return made.element;
+  return chart.element;
 }
 
-function curve(points: readonly CoursePoint[], i: number, { band }: Course): Plot.Markish[] {
+function curve(points: readonly CurvePoint[], i: number, { band }: ChartSpec): Plot.Markish[] {
   const stroke = processColor(i);
   return [
     ...(band === null ? [] : [

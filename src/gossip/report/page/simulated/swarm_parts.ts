@@ -1,8 +1,4 @@
-/**
- * A gossip network of whole nodes: who was up, what went wrong, and how rumors spread.
- *
- * @module
- */
+/** The page content for a simulated gossip network: uptime, faults and the spread of rumors. */
 
 import * as Plot from "@observablehq/plot";
 import type { GossipSwarmReport, RumorReach } from "../../gossip_swarm_report.ts";
@@ -34,42 +30,40 @@ import { processLegend } from "../../../../report/page/simulated/process_shapes.
 import { SIGNS } from "../../../../report/page/simulated/signs.ts";
 import { faultTable, timeline } from "../../../../report/page/simulated/timeline.ts";
 
-/** The parts of the page, from top to bottom. */
-export function swarmParts(swarm: GossipSwarmReport, story: readonly string[]): Child[] {
+export function swarmParts(swarm: GossipSwarmReport, summary: readonly string[]): Child[] {
   const { rumors, rumorsLeft, nodes } = swarm;
-  const chosen = choice(
+  const selector = choice(
     "Rumor",
     "all",
-    rumors.map((rumor) => `${nameOf(rumor, nodes)}, at ${formatAt(rumor.saidAt)}`),
+    rumors.map((rumor) => `${rumorName(rumor, nodes)}, at ${formatAt(rumor.saidAt)}`),
     () => {
-      reach.redraw();
+      spread.redraw();
       lanes.redraw();
-      const rumor = rumors[chosen.value ?? -1];
+      const rumor = rumors[selector.value ?? -1];
       if (rumor !== undefined) lanes.show(rumor.saidAt);
-      told.textContent = rumor === undefined ? "" : describe(rumor, nodes);
+      details.textContent = rumor === undefined ? "" : describeSpread(rumor, nodes);
     },
   );
-  const told = h("output", { class: "chosen" });
-  const reach = reachFigure(swarm, chosen);
-  const speed = speedFigure(swarm);
-  const lanes = lanesFigure(swarm, chosen, [reach, speed]);
+  const details = h("output", { class: "chosen" });
+  const spread = spreadChart(swarm, selector);
+  const speed = speedChart(swarm);
+  const lanes = lanesChart(swarm, selector, [spread, speed]);
   return [
-    ...runVerdict(swarm.run, story, breachLinks(swarmBreaches(swarm), chosen, lanes)),
+    ...runVerdict(swarm.run, summary, breachLinks(swarmBreaches(swarm), selector, lanes)),
     nodes.length > LANES_MAX ? leftBehind(nodes.length - LANES_MAX, "nodes") : null,
     leftBehind(rumorsLeft, "rumors"),
-    rumors.length === 0 ? null : h("p", {}, chosen.element, " ", told),
-    rumors.length === 0 ? null : reach.element,
+    rumors.length === 0 ? null : h("p", {}, selector.element, " ", details),
+    rumors.length === 0 ? null : spread.element,
     rumors.length === 0 ? null : speed.element,
     lanes.element,
   ];
 }
 
-function nameOf({ node, seq, text }: RumorReach, nodes: readonly string[]): string {
+function rumorName({ node, seq, text }: RumorReach, nodes: readonly string[]): string {
   return `${nodes[node]}'s rumor ${seq}${text === "" ? "" : ` (${text.slice(0, 24)})`}`;
 }
 
-/** Describes a rumor's spread in words. */
-function describe(
+function describeSpread(
   { hearings, saidAt, halfAt, allAt }: RumorReach,
   nodes: readonly string[],
 ): string {
@@ -83,23 +77,22 @@ function describe(
   }: ${half}, ${all}.`;
 }
 
-/** A point of a rumor's curve. */
-interface ReachPoint {
+interface SpreadPoint {
   readonly rumor: number;
   readonly at: number;
   readonly share: number;
 }
 
-function reachFigure(swarm: GossipSwarmReport, chosen: Choice): Figure {
+function spreadChart(swarm: GossipSwarmReport, selector: Choice): Figure {
   const { rumors, nodes, durationMs, healedAt } = swarm;
-  const points: ReachPoint[] = rumors.flatMap(({ steps }, rumor) => {
-    const own = steps.map(([at, heard, up]) => ({ rumor, at, share: up === 0 ? 0 : heard / up }));
-    const last = own.at(-1);
-    return last === undefined ? [] : [...own, { ...last, at: durationMs }];
+  const points: SpreadPoint[] = rumors.flatMap(({ steps }, rumor) => {
+    const curve = steps.map(([at, heard, up]) => ({ rumor, at, share: up === 0 ? 0 : heard / up }));
+    const last = curve.at(-1);
+    return last === undefined ? [] : [...curve, { ...last, at: durationMs }];
   });
   const draw = (width: number) => {
-    const { value } = chosen;
-    const isChosen = ({ rumor }: ReachPoint) => rumor === value;
+    const { value } = selector;
+    const isSelected = ({ rumor }: SpreadPoint) => rumor === value;
     return Plot.plot({
       width,
       height: 280,
@@ -134,7 +127,7 @@ function reachFigure(swarm: GossipSwarmReport, chosen: Choice): Figure {
           strokeOpacity: value === null ? 0.5 : 0.15,
           strokeWidth: 1.3,
         }),
-        Plot.line(points.filter(isChosen), {
+        Plot.line(points.filter(isSelected), {
           x: ({ at }) => at / 1000,
           y: "share",
           curve: "step-after",
@@ -149,7 +142,7 @@ function reachFigure(swarm: GossipSwarmReport, chosen: Choice): Figure {
             fill: "var(--panel)",
             stroke: "var(--line)",
             title: ({ rumor, at, share }) =>
-              `${nameOf(rumors[rumor]!, nodes)}\n${formatAt(at)}: ${Math.round(100 * share)} %`,
+              `${rumorName(rumors[rumor]!, nodes)}\n${formatAt(at)}: ${Math.round(100 * share)} %`,
           }),
         ),
       ],
@@ -166,7 +159,7 @@ function reachFigure(swarm: GossipSwarmReport, chosen: Choice): Figure {
         "Rumors",
         ["rumor", "said", "heard by", "half after", "all after"],
         rumors.map((rumor) => [
-          nameOf(rumor, nodes),
+          rumorName(rumor, nodes),
           formatAt(rumor.saidAt),
           String(new Set(rumor.hearings.map(([node]) => node)).size),
           ...[rumor.halfAt, rumor.allAt].map((at) =>
@@ -177,52 +170,52 @@ function reachFigure(swarm: GossipSwarmReport, chosen: Choice): Figure {
   });
 }
 
-function speedFigure({ rumors, nodes, durationMs, healedAt }: GossipSwarmReport): Figure {
+function speedChart({ rumors, nodes, durationMs, healedAt }: GossipSwarmReport): Figure {
   const all = rumors.filter(({ allAt }) => allAt !== null).length;
   return durationsFigure({
     title: "How fast each rumor spread",
     durationMs,
     markedAt: healedAt,
-    xLabel: "said at, in seconds",
+    xLabel: "started at, in seconds",
     yLabel: "heard after, in milliseconds",
     description:
       `For each of ${counted(rumors.length, "rumor")}, how long it took until half of the ` +
       `live nodes had heard it, and until all had; ${all} got that far`,
-    durations: rumors.flatMap((rumor) => reachTimes(rumor, nodes)),
+    durations: rumors.flatMap((rumor) => spreadDurations(rumor, nodes)),
     legend: processLegend(["half of the live nodes had heard it", "all live nodes had heard it"]),
   });
 }
 
-/** How long until half and until all had heard a rumor, as far as they did. */
-function reachTimes(rumor: RumorReach, nodes: readonly string[]): Duration[] {
+/** Returns how long the rumor took to reach half and all of the nodes, where it did. */
+function spreadDurations(rumor: RumorReach, nodes: readonly string[]): Duration[] {
   const { saidAt, halfAt, allAt } = rumor;
-  const durationOf = (until: number | null, share: "half" | "all"): Duration[] =>
+  const toDuration = (until: number | null, share: "half" | "all"): Duration[] =>
     until === null ? [] : [{
       at: saidAt,
       tookMs: until - saidAt,
       shape: share === "half" ? 0 : 1,
       isFilled: true,
-      tip: `${nameOf(rumor, nodes)}: ${share} after ${formatSpan(until - saidAt)}`,
+      tip: `${rumorName(rumor, nodes)}: ${share} after ${formatSpan(until - saidAt)}`,
     }];
-  return [...durationOf(halfAt, "half"), ...durationOf(allAt, "all")];
+  return [...toDuration(halfAt, "half"), ...toDuration(allAt, "all")];
 }
 
-function lanesFigure(swarm: GossipSwarmReport, chosen: Choice, others: readonly Figure[]) {
+function lanesChart(swarm: GossipSwarmReport, selector: Choice, others: readonly Figure[]) {
   const { durationMs, nodes, faults, lives } = swarm;
   return timeline({
-    title: "Who was up, and what went wrong",
+    title: "Uptime and faults",
     durationMs,
     opensWith: null,
-    items: () => swarmLanes(swarm, chosen.value),
-    steps: () => swarmSteps(swarm, chosen.value),
+    items: () => swarmLanes(swarm, selector.value),
+    steps: () => swarmSteps(swarm, selector.value),
     names: nodes,
     others,
     description:
-      `${counted(nodes.length, "node")}, one lane each: when it was up, what went wrong, and ` +
-      "when its user said a rumor",
+      `${counted(nodes.length, "node")}, one lane each: uptime, faults, and when the node ` +
+      "started a rumor",
     legend: legendOf([
       { sign: SIGNS.life, text: "up" },
-      { sign: SIGNS.tick, text: "says a rumor" },
+      { sign: SIGNS.tick, text: "starts a rumor" },
       { sign: SIGNS.dot, text: "hears the selected rumor" },
       ...FAULT_LEGEND,
       ...breachLegend(swarmBreaches(swarm)),

@@ -1,7 +1,6 @@
 /**
- * A persistent multicast as lanes: the coordinator first, then the participants. No DOM here.
- *
- * @module
+ * Lays out a persistent multicast run as timeline lanes: the coordinator first, then the
+ * participants. Doesn't use the DOM.
  */
 
 import type { MemberStay, MulticastMessage, PersistentReport } from "../../persistent_report.ts";
@@ -11,7 +10,11 @@ import {
   type ShownBreach,
   shownBreaches,
 } from "../../../../report/model/lanes/breaches.ts";
-import { otherFaults, phaseRules, processFaults } from "../../../../report/model/lanes/fault_bars.ts";
+import {
+  otherFaults,
+  phaseRules,
+  processFaults,
+} from "../../../../report/model/lanes/fault_bars.ts";
 import {
   bar,
   type LaneBar,
@@ -24,37 +27,39 @@ import { formatAt, formatSpan, processColor } from "../../../../report/model/for
 /** The name of the top lane. */
 export const COORDINATOR = "coordinator";
 
-/** Everything to draw.
+/**
+ * Returns everything that the timeline draws.
  *
- * @param chosen The index of the selected message; null for none. */
+ * @param selected The index of the selected message, or null.
+ */
 export function persistentLanes(
   report: PersistentReport,
-  chosen: number | null,
-  onChoose: (message: number) => void,
+  selected: number | null,
+  onSelect: (message: number) => void,
 ): LaneItems {
   const { members, faults, durationMs, stays, messages, healedAt } = report;
   const breaches = persistentBreaches(report);
-  const named = messagesNamed(breaches.filter(({ message }) => message === chosen));
-  const isSeen = (message: number) =>
-    chosen === null || chosen === message || named.has(messages[message]!.seq);
+  const named = messagesNamed(breaches.filter(({ message }) => message === selected));
+  const isHighlighted = (message: number) =>
+    selected === null || selected === message || named.has(messages[message]!.seq);
   return {
     lanes: [COORDINATOR, ...members],
     bars: [
       ...otherFaults(faults, COORDINATOR, 0, durationMs),
       ...processFaults(faults, members, (member) => member + 1, durationMs),
-      ...stays.flatMap((stay) => stayBars(stay, report)),
+      ...stays.flatMap((period) => periodBars(period, report)),
     ],
     marks: [
       ...messages.flatMap((message, i) =>
-        messageMarks(message, report, isSeen(i)).map((mark) => ({
+        messageMarks(message, report, isHighlighted(i)).map((mark) => ({
           ...mark,
-          onChoose: () => onChoose(i),
-          rank: rankOf(mark, chosen === i),
+          onChoose: () => onSelect(i),
+          rank: paintOrder(mark, selected === i),
         }))
-      ).sort((one, other) => one.rank - other.rank),
+      ).sort((a, b) => a.rank - b.rank),
       ...breachMarks(breaches, (member) => member + 1),
     ],
-    lines: linesOf(messages[chosen ?? -1]),
+    lines: deliveryLines(messages[selected ?? -1]),
     rules: [
       ...phaseRules(healedAt),
       ...faults.filter(({ kind }) => kind === "restore" || kind === "deletion")
@@ -64,7 +69,7 @@ export function persistentLanes(
   };
 }
 
-/** The violations that have a place. */
+/** Returns the violations that can be located on the timeline. */
 export function persistentBreaches({ run, messages }: PersistentReport): ShownBreach[] {
   return shownBreaches(
     run,
@@ -85,22 +90,27 @@ function messagesNamed(breaches: readonly ShownBreach[]): ReadonlySet<number> {
   );
 }
 
-/** Later items are painted on top: the selection above the rest, and in both, late deliveries above
- * immediate ones, which are more numerous. */
-function rankOf({ symbol }: LaneMark, isChosen: boolean): number {
-  return (isChosen ? 2 : 0) + (symbol === "diamond" ? 1 : 0);
+/**
+ * Returns the paint order. The selected message is painted on top. Late deliveries are painted
+ * above immediate ones, which are more numerous.
+ */
+function paintOrder({ symbol }: LaneMark, isSelected: boolean): number {
+  return (isSelected ? 2 : 0) + (symbol === "diamond" ? 1 : 0);
 }
 
-/** Online, or offline: first the part whose messages it never gets, then the part it gets. */
-function stayBars(stay: MemberStay, { members }: PersistentReport): LaneBar[] {
-  const { member, state, from, to, missesUntil } = stay;
+/**
+ * Returns the bars for one period. An offline period has up to two: the part whose messages the
+ * member never gets, then the part whose messages it gets later.
+ */
+function periodBars(period: MemberStay, { members }: PersistentReport): LaneBar[] {
+  const { member, state, from, to, missesUntil } = period;
   const lane = member + 1;
   const tip = `${members[member]} was ${state} for ${formatSpan(to - from)}\n` +
     `${formatAt(from)} to ${formatAt(to)}`;
   const color = processColor(member);
   if (state === "online") {
-    const place = { top: 0.26, bottom: 0.74 };
-    return [bar({ kind: state, lane, from, to, ...place, fill: color, opacity: 0.42, tip })];
+    const extent = { top: 0.26, bottom: 0.74 };
+    return [bar({ kind: state, lane, from, to, ...extent, fill: color, opacity: 0.42, tip })];
   }
   const until = missesUntil ?? from;
   const missed = bar({
@@ -129,42 +139,44 @@ function stayBars(stay: MemberStay, { members }: PersistentReport): LaneBar[] {
   return [...(from < until ? [missed] : []), ...(until < to ? [kept] : [])];
 }
 
-/** Where it was stored, and where it was delivered. */
+/** Marks when the message was stored and when each member delivered it. */
 function messageMarks(
   { seq, sender, text, storedAt, deliveries }: MulticastMessage,
   { members, momentMs }: PersistentReport,
-  isSeen: boolean,
+  isHighlighted: boolean,
 ): LaneMark[] {
-  const what = `message ${seq} of ${members[sender]}${text === "" ? "" : `: ${text.slice(0, 40)}`}`;
-  const color = (member: number) => isSeen ? processColor(member) : "var(--line)";
+  const label = `message ${seq} of ${members[sender]}${
+    text === "" ? "" : `: ${text.slice(0, 40)}`
+  }`;
+  const color = (member: number) => isHighlighted ? processColor(member) : "var(--line)";
   return [
     {
       lane: 0,
       at: storedAt,
-      // From the first participant at the top to the last at the bottom, as in the lanes below.
+      // The vertical position shows the sender, in the same order as the lanes below.
       place: 0.16 + 0.68 * (sender + 0.5) / members.length,
       symbol: "tick",
       isFilled: true,
       color: color(sender),
-      tip: `${what}\nstored at ${formatAt(storedAt)}`,
+      tip: `${label}\nstored at ${formatAt(storedAt)}`,
     },
     ...deliveries.map(([member, at]): LaneMark => {
-      const isAtOnce = at - storedAt <= momentMs;
+      const isImmediate = at - storedAt <= momentMs;
       return {
         lane: member + 1,
         at,
         place: 0.5,
-        symbol: isAtOnce ? "circle" : "diamond",
-        isFilled: isAtOnce,
-        color: isSeen ? "var(--fg)" : "var(--line)",
-        tip: `${members[member]} got ${what}\n${formatAt(at)}, after ${formatSpan(at - storedAt)}`,
+        symbol: isImmediate ? "circle" : "diamond",
+        isFilled: isImmediate,
+        color: isHighlighted ? "var(--fg)" : "var(--line)",
+        tip: `${members[member]} got ${label}\n${formatAt(at)}, after ${formatSpan(at - storedAt)}`,
       };
     }),
   ];
 }
 
-/** From the coordinator to all who got it. */
-function linesOf(message: MulticastMessage | undefined): LaneLine[] {
+/** Returns a line from the coordinator to each member that delivered the message. */
+function deliveryLines(message: MulticastMessage | undefined): LaneLine[] {
   if (message === undefined) return [];
   return message.deliveries.map(([member, at]) => ({
     fromLane: 0,

@@ -1,8 +1,6 @@
 /**
- * A persistent multicast, step by step. Steps number the processes as the lanes do: the coordinator
- * is 0. No DOM here.
- *
- * @module
+ * Lists the steps of a persistent multicast run for the stepper. Processes are numbered like the
+ * lanes, so the coordinator is 0. Doesn't use the DOM.
  */
 
 import { formatSpan } from "../../../../report/model/formats.ts";
@@ -11,43 +9,47 @@ import type { Step } from "../../../../report/model/steps/step.ts";
 import type { MemberStay, MulticastMessage, PersistentReport } from "../../persistent_report.ts";
 import { COORDINATOR, persistentBreaches } from "../lanes/persistent_lanes.ts";
 
-/** The most characters of a message. */
+/** The maximum number of message characters to show. */
 const TEXT_MAX = 40;
 
-/** How a membership can end. */
+/** The step text for each way in which a membership can end. */
 const ENDINGS = {
   request: "deregistered",
-  restore: "is no member in the restored store",
+  restore: "is not a member in the restored store",
   removal: "was removed again after the restore",
 } as const;
 
 const laneOf = (member: number | null) => member === null ? 0 : member + 1;
 
-/** All steps, in order.
+/**
+ * Returns the steps in time order.
  *
- * @param chosen The selected message; null for all. */
-export function persistentSteps(report: PersistentReport, chosen: number | null): Step[] {
+ * @param selected The index of the selected message, or null for all messages.
+ */
+export function persistentSteps(report: PersistentReport, selected: number | null): Step[] {
   const { members, messages, acknowledged, stays, durationMs } = report;
-  const shown = chosen === null ? messages : messages.slice(chosen, chosen + 1);
+  const shown = selected === null ? messages : messages.slice(selected, selected + 1);
   const own = [
     ...[...Map.groupBy(stays, ({ member }) => member)].flatMap(([member, own]) =>
       membershipSteps(own, members[member]!, durationMs)
     ),
     ...shown.flatMap((message) => messageSteps(message, members)),
-    ...acknowledged.filter((told) => chosen === null || messageOf(told, messages) === shown[0])
+    ...acknowledged.filter((ack) =>
+      selected === null || findAcknowledged(ack, messages) === shown[0]
+    )
       .map(([at, member, seq]): Step => ({
         at,
         processes: [laneOf(member), 0],
         kind: "routine",
-        words: `${members[member]} was told that its message ${seq} is stored`,
+        words: `${members[member]} received the acknowledgement that its message ${seq} is stored`,
       })),
   ];
   const names = [`the ${COORDINATOR}`, ...members];
   return worldSteps(report, own, persistentBreaches(report), names, laneOf);
 }
 
-/** The message that an acknowledgement is about. After a restore, several have its number. */
-function messageOf(
+/** Finds the acknowledged message. After a restore, several messages can have the same number. */
+function findAcknowledged(
   [at, member, seq]: PersistentReport["acknowledged"][number],
   messages: readonly MulticastMessage[],
 ): MulticastMessage | undefined {
@@ -79,27 +81,27 @@ function messageSteps(
   ];
 }
 
-/** How a member came and went, stay by stay. */
+/** Returns the steps for one member's state changes. */
 function membershipSteps(
-  stays: readonly MemberStay[],
+  periods: readonly MemberStay[],
   name: string,
   durationMs: number,
 ): Step[] {
-  const step = ({ member }: MemberStay, at: number, what: string): Step => ({
+  const step = ({ member }: MemberStay, at: number, action: string): Step => ({
     at,
     processes: [laneOf(member), 0],
     kind: "usual",
-    words: `${name} ${what}`,
+    words: `${name} ${action}`,
   });
-  return stays.flatMap((stay, i) => {
-    const { from, to, endedBy = "request" } = stay;
-    const began = step(stay, from, describeBeginning(stay, stays[i - 1]?.to === from));
-    const isGone = to < durationMs && stays[i + 1]?.from !== to;
-    return isGone ? [began, step(stay, to, ENDINGS[endedBy])] : [began];
+  return periods.flatMap((period, i) => {
+    const { from, to, endedBy = "request" } = period;
+    const start = step(period, from, describeStart(period, periods[i - 1]?.to === from));
+    const hasLeft = to < durationMs && periods[i + 1]?.from !== to;
+    return hasLeft ? [start, step(period, to, ENDINGS[endedBy])] : [start];
   });
 }
 
-function describeBeginning({ state, begunBy }: MemberStay, isBack: boolean): string {
+function describeStart({ state, begunBy }: MemberStay, isBack: boolean): string {
   if (begunBy === "restore") return `is ${state} in the restored store`;
   if (begunBy === "readmission") return "was readmitted after the restore";
   return state === "offline" ? "went offline" : isBack ? "came back online" : "registered";

@@ -1,12 +1,15 @@
 /**
- * A token ring as lanes: the lock above, the token below, and faults behind both. No DOM here.
- *
- * @module
+ * Lays out a token ring as timeline lanes: the lock above, the token below, and faults behind both.
+ * Doesn't use the DOM.
  */
 
 import type { LockUse, RingReport, TokenStay } from "../../ring_report.ts";
 import { grouped } from "../../../../report/model/event_words.ts";
-import { linkFaults, phaseRules, processFaults } from "../../../../report/model/lanes/fault_bars.ts";
+import {
+  linkFaults,
+  phaseRules,
+  processFaults,
+} from "../../../../report/model/lanes/fault_bars.ts";
 import {
   bar,
   type LaneBar,
@@ -20,7 +23,7 @@ const USE = { top: 0.1, bottom: 0.58 } as const;
 const WAIT = { top: 0.26, bottom: 0.42 } as const;
 const TOKEN = { top: 0.64, bottom: 0.96 } as const;
 
-/** All that is drawn. */
+/** Returns everything that the timeline draws. */
 export function ringLanes(ring: RingReport): LaneItems {
   const { nodes, faults, durationMs, stays, requests, healedAt, settledAt, focusAt } = ring;
   const links = linkFaults(faults, nodes, durationMs);
@@ -31,8 +34,8 @@ export function ringLanes(ring: RingReport): LaneItems {
       ...processFaults(faults, nodes, laneOf, durationMs),
       ...links.bars,
       ...requests.items.flatMap((use) => lockBars(use, laneOf(use.node), ring)),
-      ...stays.items.map((stay, i) =>
-        tokenBar(stay, laneOf(stay.node), nodes, stays.items[i - 1]?.epoch !== stay.epoch)
+      ...stays.items.map((visit, i) =>
+        tokenBar(visit, laneOf(visit.node), nodes, stays.items[i - 1]?.epoch !== visit.epoch)
       ),
     ],
     marks: tokenMarks(stays.items, laneOf, nodes),
@@ -44,7 +47,10 @@ export function ringLanes(ring: RingReport): LaneItems {
   };
 }
 
-/** The wait and the use. Several at one node overlap, and are translucent. */
+/**
+ * Returns the bars for waiting for the lock and for holding it. Waits at one node can overlap, so
+ * they are translucent.
+ */
 function lockBars(use: LockUse, lane: number, { nodes, durationMs }: RingReport): LaneBar[] {
   const { node, askedAt, grantedAt, endedAt, fence, isWrong } = use;
   const color = processColor(node);
@@ -74,20 +80,20 @@ function lockBars(use: LockUse, lane: number, { nodes, durationMs }: RingReport)
       fill: color,
       stroke: isWrong ? "var(--bad)" : "none",
       label: `${isWrong ? "✗ " : ""}${number}`,
-      tip: `${nodes[node]} used the lock, fencing number ${number}${
-        isWrong ? ": it should not have been granted" : ""
-      }\n${formatAt(grantedAt)} to ${formatAt(to)}`,
+      tip: `${nodes[node]} held the lock, fencing number ` +
+        `${number}${isWrong ? ": it should not have been granted" : ""}\n${formatAt(grantedAt)} ` +
+        `to ${formatAt(to)}`,
     }),
   ];
 }
 
 function tokenBar(
-  stay: TokenStay,
+  visit: TokenStay,
   lane: number,
   nodes: readonly string[],
-  isNamed: boolean,
+  isLabelled: boolean,
 ): LaneBar {
-  const { node, from, to, epoch, sequence } = stay;
+  const { node, from, to, epoch, sequence } = visit;
   return bar({
     kind: `token ${epoch}`,
     lane,
@@ -96,26 +102,26 @@ function tokenBar(
     ...TOKEN,
     fill: "var(--fg)",
     opacity: 0.65,
-    label: isNamed ? `epoch ${epoch}` : "",
+    label: isLabelled ? `epoch ${epoch}` : "",
     ink: "var(--bg)",
     tip: `${nodes[node]} had the token: epoch ${epoch}, hop ${sequence}\n` +
       `${formatAt(from)} to ${formatAt(to)}`,
   });
 }
 
-/** Where tokens were made, and where they were last seen. */
+/** Marks where each token was created, and where it was last seen. */
 function tokenMarks(
-  stays: readonly TokenStay[],
+  visits: readonly TokenStay[],
   laneOf: (node: number) => number,
   nodes: readonly string[],
 ): LaneMark[] {
   const place = (TOKEN.top + TOKEN.bottom) / 2;
-  const known = new Set<number>();
-  return stays.flatMap(({ node, from, to, epoch, isLast }) => {
+  const seenEpochs = new Set<number>();
+  return visits.flatMap(({ node, from, to, epoch, isLast }) => {
     const lane = laneOf(node);
-    const isFirst = !known.has(epoch);
-    known.add(epoch);
-    const made: LaneMark = {
+    const isFirst = !seenEpochs.has(epoch);
+    seenEpochs.add(epoch);
+    const created: LaneMark = {
       lane,
       at: from,
       place,
@@ -133,6 +139,6 @@ function tokenMarks(
       color: "var(--fg)",
       tip: `the token of epoch ${epoch} was last seen at ${nodes[node]}\nuntil ${formatAt(to)}`,
     };
-    return [...(isFirst ? [made] : []), ...(isLast ? [last] : [])];
+    return [...(isFirst ? [created] : []), ...(isLast ? [last] : [])];
   });
 }

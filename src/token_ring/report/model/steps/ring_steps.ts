@@ -1,8 +1,4 @@
-/**
- * A token ring, step by step. No DOM here.
- *
- * @module
- */
+/** Lists the steps of a token ring run for the stepper. Doesn't use the DOM. */
 
 import { grouped } from "../../../../report/model/event_words.ts";
 import { formatSpan } from "../../../../report/model/formats.ts";
@@ -11,67 +7,70 @@ import { worldSteps } from "../../../../report/model/steps/fault_steps.ts";
 import type { Step } from "../../../../report/model/steps/step.ts";
 import type { LockUse, RingReport, TokenStay } from "../../ring_report.ts";
 
-/** All steps, in order. */
+/** Returns the steps in time order. */
 export function ringSteps(ring: RingReport): Step[] {
   const { nodes, stays, requests } = ring;
-  const own = [
+  const protocolSteps = [
     ...tokenSteps(stays.items, stays.first > 0, nodes),
     ...requests.items.flatMap((use) => lockSteps(use, nodes)),
   ];
-  return worldSteps(ring, own, ringBreaches(ring), nodes);
+  return worldSteps(ring, protocolSteps, ringBreaches(ring), nodes);
 }
 
-/** The violations that have a place. */
+/** Returns the violations that can be located on the timeline. */
 export function ringBreaches({ run }: RingReport): ShownBreach[] {
   return shownBreaches(run, []);
 }
 
-/** Who got the token, and from whom.
+/**
+ * Returns a step for each arrival of the token.
  *
- * @param isPart Whether there were stays before these. */
+ * @param isPart Whether earlier visits were omitted.
+ */
 function tokenSteps(
-  stays: readonly TokenStay[],
+  visits: readonly TokenStay[],
   isPart: boolean,
   nodes: readonly string[],
 ): Step[] {
   const last = new Map<number, TokenStay>();
-  return stays.map((stay) => {
-    const { node, from: at, epoch, sequence } = stay;
+  return visits.map((visit) => {
+    const { node, from: at, epoch, sequence } = visit;
     const before = last.get(epoch);
-    last.set(epoch, stay);
-    if (before === undefined && !(isPart && stay === stays[0])) {
-      const words = `${nodes[node]} had a new token, of epoch ${epoch}`;
-      return { at, processes: [node], kind: "usual", words };
+    last.set(epoch, visit);
+    if (before === undefined && !(isPart && visit === visits[0])) {
+      const text = `${nodes[node]} had a new token, of epoch ${epoch}`;
+      return { at, processes: [node], kind: "usual", words: text };
     }
-    // Otherwise it is a second token, or one that has been elsewhere in between.
-    const giver = before?.sequence === sequence - 1 ? before.node : node;
-    const from = giver === node ? "" : ` from ${nodes[giver]}`;
-    const words = `${nodes[node]} got the token${from} (epoch ${epoch}, hop ${grouped(sequence)})`;
-    return { at, processes: [node, giver], kind: "routine", words };
+    // If the hops aren't consecutive, this is a duplicate token, or one that was elsewhere in
+    // between.
+    const sender = before?.sequence === sequence - 1 ? before.node : node;
+    const from = sender === node ? "" : ` from ${nodes[sender]}`;
+    const text = `${nodes[node]} got the token${from} (epoch ${epoch}, hop ${grouped(sequence)})`;
+    return { at, processes: [node, sender], kind: "routine", words: text };
   });
 }
 
-/** Who asked for the lock, and what came of it. */
+/** Returns the steps of one lock request. */
 function lockSteps(
   { node, askedAt, grantedAt, endedAt, fence }: LockUse,
   nodes: readonly string[],
 ): Step[] {
   const name = nodes[node]!;
-  const step = (at: number | null, words: string): Step[] =>
-    at === null ? [] : [{ at, processes: [node], kind: "usual", words }];
+  const step = (at: number | null, text: string): Step[] =>
+    at === null ? [] : [{ at, processes: [node], kind: "usual", words: text }];
   if (grantedAt === null) {
     return [
-      ...step(askedAt, `${name} asked for the lock`),
-      ...step(endedAt, `${name} no longer waited for the lock`),
+      ...step(askedAt, `${name} requested the lock`),
+      ...step(endedAt, `${name} stopped waiting for the lock`),
     ];
   }
   const number = `fencing number ${grouped(fence ?? 0)}`;
   return [
-    ...step(askedAt, `${name} asked for the lock`),
+    ...step(askedAt, `${name} requested the lock`),
     ...step(
       grantedAt,
       `${name} got the lock after ${formatSpan(grantedAt - askedAt)}, with ${number}`,
     ),
-    ...step(endedAt, `${name} no longer used the lock (${number})`),
+    ...step(endedAt, `${name} stopped using the lock (${number})`),
   ];
 }

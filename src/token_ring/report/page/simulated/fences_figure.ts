@@ -1,8 +1,4 @@
-/**
- * How fencing numbers grew over the epochs of a ring.
- *
- * @module
- */
+/** A chart of how fencing numbers grew over the epochs of a ring. */
 
 import * as Plot from "@observablehq/plot";
 import {
@@ -22,26 +18,27 @@ import { processLegend, processSymbol } from "../../../../report/page/simulated/
 const HEIGHT = 240;
 const MARGIN = { left: 100, right: 14 } as const;
 
-/** The most epochs with lines. */
+/** The maximum number of epochs to mark. */
 const EPOCHS_MAX = 16;
-/** The minimum distance of their names, in pixels. */
+/** The minimum distance between epoch labels. */
 const EPOCH_NAME_PX = 14;
 
-/** How far a token's fencing numbers are above the previous epoch's. */
+/** The distance between the fencing numbers of consecutive epochs. */
 const EPOCH_STEP = 1_000_000_000;
 
 /** A granted request. */
 interface Grant extends LockUse {
   readonly grantedAt: number;
   readonly fence: number;
-  /** Its rank among all numbers, from 0: those of other epochs are a billion away, and only their
-   * order matters. */
+  /**
+   * The rank among all fencing numbers, from 0. Epochs are a billion apart, so the chart shows only
+   * the order.
+   */
   readonly rank: number;
 }
 
-/** The figure. */
 export function fencesFigure(ring: RingReport): Figure {
-  const { fences, grants } = grantsOf(ring);
+  const { fences, grants } = collectGrants(ring);
   return figure({
     title: "Fencing numbers",
     description:
@@ -75,32 +72,35 @@ export function fencesFigure(ring: RingReport): Figure {
   });
 }
 
-/** How the numbers are composed, with an example. A mistake may have made others. */
-function explanation(fences: readonly number[], isAnyWrong: boolean): string {
-  const known = fences.findLast((fence) => fence > EPOCH_STEP);
-  const example = known === undefined
+/**
+ * Explains how fencing numbers are composed, with an example. A planted bug may produce other
+ * numbers.
+ */
+function explanation(fences: readonly number[], hasViolation: boolean): string {
+  const sample = fences.findLast((fence) => fence > EPOCH_STEP);
+  const example = sample === undefined
     ? "; the numbers of this run are different"
-    : `: ${formatCount(known)} is grant ${formatCount(known % EPOCH_STEP)} of epoch ${
-      Math.floor(known / EPOCH_STEP)
+    : `: ${formatCount(sample)} is grant ${formatCount(sample % EPOCH_STEP)} of epoch ${
+      Math.floor(sample / EPOCH_STEP)
     }`;
   return `A fencing number is the epoch times ${formatCount(EPOCH_STEP)}, plus the number of the ` +
     `grant in that epoch${example}. Each grant must have a higher number than all earlier ones. ` +
     `The axis spaces the numbers evenly.${
-      isAnyWrong ? " Hollow: should not have been granted." : ""
+      hasViolation ? " Hollow: should not have been granted." : ""
     }`;
 }
 
-/** All grants in chronological order, and all fencing numbers in ascending. */
-function grantsOf({ requests }: RingReport): { fences: readonly number[]; grants: Grant[] } {
+/** Returns the grants in time order, and the distinct fencing numbers in ascending order. */
+function collectGrants({ requests }: RingReport): { fences: readonly number[]; grants: Grant[] } {
   const granted = requests.items.flatMap((use) =>
     use.grantedAt === null || use.fence === null
       ? []
       : [{ ...use, grantedAt: use.grantedAt, fence: use.fence }]
   );
-  const fences = [...new Set(granted.map(({ fence }) => fence))].sort((one, other) => one - other);
+  const fences = [...new Set(granted.map(({ fence }) => fence))].sort((a, b) => a - b);
   const ranks = new Map(fences.map((fence, rank) => [fence, rank]));
   const grants = granted.map((use) => ({ ...use, rank: ranks.get(use.fence)! }))
-    .sort((one, other) => one.grantedAt - other.grantedAt);
+    .sort((a, b) => a.grantedAt - b.grantedAt);
   return { fences, grants };
 }
 
@@ -112,19 +112,19 @@ function grantMarks(
 ): Plot.Markish[] {
   const x = ({ grantedAt }: Grant) => grantedAt / 1000;
   const color = ({ node, isWrong }: Grant) => isWrong ? "var(--bad)" : processColor(node);
-  const seen = thinOut(grants, (grant) => ({
+  const visible = thinOut(grants, (grant) => ({
     x: grant.grantedAt * width / durationMs,
     y: grant.rank * HEIGHT / count,
     look: `${grant.node} ${grant.isWrong}`,
   }));
   return [
     Plot.line(grants, { x, y: "rank", stroke: "var(--line)", curve: "step-after" }),
-    Plot.dot(seen, {
+    Plot.dot(visible, {
       x,
       y: "rank",
       r: 3.5,
       tip: true,
-      // A grant that breaks a rule is hollow, and larger for its thick line.
+      // A violating grant is hollow, and its thick outline makes it larger.
       fill: (grant: Grant) => grant.isWrong ? "var(--bg)" : color(grant),
       stroke: color,
       strokeWidth: ({ isWrong }: Grant) => isWrong ? 2.5 : 1,
@@ -135,7 +135,7 @@ function grantMarks(
   ];
 }
 
-/** When the token of each epoch was first seen. */
+/** Marks when the token of each epoch was first seen. */
 function epochMarks({ stays: { items }, durationMs }: RingReport, width: number): Plot.Markish[] {
   const first = new Map<number, number>();
   for (const { epoch, from } of items) if (!first.has(epoch)) first.set(epoch, from);
@@ -143,14 +143,14 @@ function epochMarks({ stays: { items }, durationMs }: RingReport, width: number)
   const x = ({ from }: { readonly from: number }) => from / 1000;
   const namePxMs = EPOCH_NAME_PX * durationMs / (width - MARGIN.left - MARGIN.right);
   let nextFrom = -Infinity;
-  const named = epochs.filter(({ from }) => {
+  const labelled = epochs.filter(({ from }) => {
     if (from < nextFrom) return false;
     nextFrom = from + namePxMs;
     return true;
   });
   return [
     Plot.ruleX(epochs, { x, stroke: "var(--line)", strokeDasharray: "4 3" }),
-    Plot.text(named, {
+    Plot.text(labelled, {
       x,
       text: ({ epoch }) => `epoch ${epoch}`,
       frameAnchor: "top",

@@ -1,8 +1,4 @@
-/**
- * How long requests for the lock had to wait.
- *
- * @module
- */
+/** A chart of how long lock requests waited. */
 
 import { counted, formatAt, formatSpan } from "../../../../report/model/formats.ts";
 import type { LockUse, RingReport } from "../../ring_report.ts";
@@ -16,46 +12,46 @@ import { legendOf } from "../../../../report/page/simulated/legend.ts";
 import { processLegend } from "../../../../report/page/simulated/process_shapes.ts";
 import { SIGNS } from "../../../../report/page/simulated/signs.ts";
 
-/** A request, and how long it waited, whatever the outcome. */
+/** A request and its waiting time, whatever the outcome. */
 interface Wait extends LockUse {
   readonly waitedMs: number;
 }
 
-/** The figure. */
 export function waitsFigure({ nodes, requests, durationMs }: RingReport): Figure {
   const waits = requests.items.map((use) => ({
     ...use,
     waitedMs: (use.grantedAt ?? use.endedAt ?? durationMs) - use.askedAt,
   }));
-  const got = waits.filter(({ grantedAt }) => grantedAt !== null);
-  const half = formatSpan(median(got.map(({ waitedMs }) => waitedMs)));
+  const granted = waits.filter(({ grantedAt }) => grantedAt !== null);
+  const medianWait = formatSpan(median(granted.map(({ waitedMs }) => waitedMs)));
   return durationsFigure({
     title: "Waiting time for the lock",
     durationMs,
     xLabel: "requested at, in seconds",
     yLabel: "waited, in milliseconds",
-    description: `${counted(got.length, "request")} granted, ${waits.length - got.length} not; ` +
-      `median waiting time ${half}`,
-    durations: waits.map((wait) => durationOf(wait, nodes)),
+    description:
+      `${counted(granted.length, "request")} granted, ${waits.length - granted.length} not; ` +
+      `median waiting time ${medianWait}`,
+    durations: waits.map((wait) => toDuration(wait, nodes)),
     legend: h(
       "div",
       {},
       processLegend(nodes),
       legendOf([
         { sign: SIGNS.dot, text: "filled: got the lock" },
-        { sign: SIGNS.circle, text: "hollow: gave up, or was still waiting at the end" },
+        { sign: SIGNS.circle, text: "hollow: cancelled, or still waiting at the end" },
       ]),
     ),
     table: () =>
       dataTable(
         "Waiting times",
         ["node", "requests", "granted", "longest wait", "median wait"],
-        nodes.map((name, node) => [name, ...rowOf(waits.filter((wait) => wait.node === node))]),
+        nodes.map((name, node) => [name, ...statsRow(waits.filter((wait) => wait.node === node))]),
       ),
   });
 }
 
-function durationOf(
+function toDuration(
   { node, askedAt, grantedAt, waitedMs }: Wait,
   nodes: readonly string[],
 ): Duration {
@@ -70,15 +66,15 @@ function durationOf(
   };
 }
 
-function rowOf(waits: readonly Wait[]): string[] {
-  const got = waits.filter(({ grantedAt }) => grantedAt !== null)
+function statsRow(waits: readonly Wait[]): string[] {
+  const granted = waits.filter(({ grantedAt }) => grantedAt !== null)
     .map(({ waitedMs }) => waitedMs);
-  const counts = [String(waits.length), String(got.length)];
-  if (got.length === 0) return [...counts, "–", "–"];
-  const most = got.reduce((one, other) => Math.max(one, other));
-  return [...counts, formatSpan(most), formatSpan(median(got))];
+  const counts = [String(waits.length), String(granted.length)];
+  if (granted.length === 0) return [...counts, "–", "–"];
+  const longest = granted.reduce((a, b) => Math.max(a, b));
+  return [...counts, formatSpan(longest), formatSpan(median(granted))];
 }
 
 function median(values: readonly number[]): number {
-  return [...values].sort((one, other) => one - other)[Math.floor(values.length / 2)] ?? 0;
+  return [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0;
 }
