@@ -4,6 +4,7 @@
  * @module
  */
 
+import { sumBy } from "../core/protocol/sum.ts";
 import type { JournalColumns } from "../core/history/journal.ts";
 import { MessageNumbers } from "../core/history/message_numbers.ts";
 import type { Run } from "../core/history/run.ts";
@@ -65,7 +66,7 @@ export class JournalMerge {
 
   /** Returns the process of each event, in order. */
   merge(): Uint32Array {
-    const total = this.#sources.reduce((sum, { columns }) => sum + columns.kind.length, 0);
+    const total = sumBy(this.#sources, ({ columns }) => columns.kind.length);
     const processes = new Uint32Array(total);
     for (const source of this.#sources) this.#enqueue(source);
     for (let position = 0; position < total; position++) {

@@ -3,8 +3,10 @@
  * bottleneck.
  */
 
+import { sum } from "../core/protocol/sum.ts";
+import { formatInteger } from "../core/protocol/plural.ts";
 import { BUSY_RATE, type PathLimit, type RunPath } from "../core/protocol/path_state.ts";
-import { grouped, milliseconds } from "./model/event_words.ts";
+import { milliseconds } from "./model/event_words.ts";
 import { formatShare } from "./model/formats.ts";
 import { type RunEvent, runTitle } from "./run_event.ts";
 
@@ -19,7 +21,7 @@ export function pathCells(path: RunPath): string[] {
     formatRate(bytesPerSecond),
     roundTripMs === null ? "–" : milliseconds(roundTripMs),
     formatShare(Math.round(1000 * lostRate) / 1000),
-    `${grouped(datagramBytes)} B`,
+    `${formatInteger(datagramBytes)} B`,
   ];
 }
 
@@ -28,7 +30,7 @@ export function formatRate(bytesPerSecond: number): string {
   const [value, unit] = bytesPerSecond < 1e6
     ? [bytesPerSecond / 1e3, "kB/s"]
     : [bytesPerSecond / 1e6, "MB/s"];
-  return `${value < 100 ? value.toFixed(1) : grouped(Math.round(value))} ${unit}`;
+  return `${value < 100 ? value.toFixed(1) : formatInteger(Math.round(value))} ${unit}`;
 }
 
 /** Describes the bottleneck of a run whose processes multicast at full speed. */
@@ -62,7 +64,7 @@ function describeLimits({ paths = [], busyRates = [] }: RunEvent): string {
   if (limits.length > 0) return limits.join(", and ");
   if (count("start") > 0) return "the run ended before the network's capacity was known";
   const known = busyRates.filter((rate) => rate !== null);
-  const busy = known.reduce((sum, rate) => sum + rate, 0) / Math.max(1, known.length);
+  const busy = sum(known) / Math.max(1, known.length);
   return busy >= BUSY_RATE
     ? `the processors were the limit: the processes were busy for ${formatShare(busy)} of the time`
     : "the senders were the limit, and not their paths";

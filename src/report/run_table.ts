@@ -4,6 +4,7 @@
  * @module
  */
 
+import { formatInteger } from "../core/protocol/plural.ts";
 import { PATH_COLUMNS, pathCells, tellLimit } from "./path_words.ts";
 import {
   lostForGood,
@@ -42,11 +43,11 @@ export function formatRuns(
     runs.some((run) => run.properties[property] !== undefined)
   );
   const rows = [
-    row("rounds", (run) => grouped(run.rounds)),
+    row("rounds", (run) => formatInteger(run.rounds)),
     row("rounds out of order", (run) => alarm(run.roundsOutOfOrder, styles, mayStillAgree(run))),
     row("lost", (run) => alarm(lostForGood(run), styles, mayStillCome(run))),
     ...(runs.some(({ undelivered }) => undelivered !== undefined)
-      ? [row("still undelivered", ({ undelivered = 0 }) => grouped(undelivered))]
+      ? [row("still undelivered", ({ undelivered = 0 }) => formatInteger(undelivered))]
       : []),
     row("duplicated", (run) => alarm(run.duplicated, styles)),
     ...properties.map((property) =>
@@ -137,7 +138,7 @@ function describeLatency(runs: readonly RunEvent[]): string {
 export function tellOverflow(run: RunEvent): string[] {
   const { order, overflowed } = run;
   if (order !== "none" || overflowed === undefined || lostForGood(run) === 0) return [];
-  const dropped = overflowed === 1 ? "1 datagram was" : `${grouped(overflowed)} datagrams were`;
+  const dropped = overflowed === 1 ? "1 datagram was" : `${formatInteger(overflowed)} datagrams were`;
   return [
     `${runTitle(run)}: the machine was too busy: ${dropped} lost not on the network, but by ` +
     "arriving faster than the processes could read. Use fewer processes, or a longer --interval.",
@@ -148,7 +149,7 @@ export function tellOverflow(run: RunEvent): string[] {
 export function tellClockJump(run: RunEvent): string[] {
   const { clockJumpMs } = run;
   if (clockJumpMs === undefined) return [];
-  const by = clockJumpMs < 1000 ? "less than 1 s" : `${grouped(Math.round(clockJumpMs / 1000))} s`;
+  const by = clockJumpMs < 1000 ? "less than 1 s" : `${formatInteger(Math.round(clockJumpMs / 1000))} s`;
   return [
     `${
       runTitle(run)
@@ -162,7 +163,7 @@ function describeUncounted(runs: readonly RunEvent[]): string {
   const parts = runs.flatMap((run) => {
     const { latencyMessages, messages } = run;
     if (latencyMessages === undefined || messages === null) return [];
-    return [`${grouped(latencyMessages)} of ${grouped(messages)} with ${runTitle(run)}`];
+    return [`${formatInteger(latencyMessages)} of ${formatInteger(messages)} with ${runTitle(run)}`];
   });
   return parts.length === 0
     ? ""
@@ -172,12 +173,7 @@ function describeUncounted(runs: readonly RunEvent[]): string {
 /** Highlights a non-zero count, unless `isAllowed`. Returns a dash if the count is unknown. */
 function alarm(count: number | null, styles: TableStyles, isAllowed = false): string {
   if (count === null) return "-";
-  return count === 0 || isAllowed ? grouped(count) : styles.red(grouped(count));
-}
-
-/** Formats a count with thousands separators. */
-function grouped(count: number): string {
-  return count.toLocaleString("en-US");
+  return count === 0 || isAllowed ? formatInteger(count) : styles.red(formatInteger(count));
 }
 
 function milliseconds(ms: number | undefined): string {
@@ -197,5 +193,5 @@ function perMessage(total: number | null, { messages }: RunEvent, digits: number
 }
 
 function perSecond(rate: number | null | undefined): string {
-  return rate === undefined || rate === null ? "-" : grouped(Math.round(rate));
+  return rate === undefined || rate === null ? "-" : formatInteger(Math.round(rate));
 }

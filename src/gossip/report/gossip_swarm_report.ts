@@ -1,5 +1,6 @@
 /** Builds the report data for a simulated gossip network from its history. */
 
+import { sumBy } from "../../core/protocol/sum.ts";
 import {
   GOSSIP_MEANINGS,
   type GossipEvent,
@@ -186,7 +187,7 @@ function recordStep(rumor: MutableSpread, at: Millis, up: number): void {
 /** Keeps every Nth rumor, with N as small as `SPREAD_STEPS_MAX` allows. */
 function sampleToFit(rumors: readonly RumorReach[]): RumorReach[] {
   const cost = (sample: readonly RumorReach[]) =>
-    sample.reduce((sum, { steps, hearings }) => sum + steps.length + hearings.length, 0);
+    sumBy(sample, ({ steps, hearings }) => steps.length + hearings.length);
   for (let stride = Math.max(1, Math.ceil(cost(rumors) / REACH_STEPS_MAX));; stride++) {
     const sample = rumors.filter((_, i) => i % stride === 0);
     if (cost(sample) <= REACH_STEPS_MAX) return sample;

@@ -12,6 +12,7 @@ import { Timelines } from "../history/timelines.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import {
   beginningOf,
+  type FoundViolation,
   inMicros,
   type SimulatedRunParts,
   type SimulatedWorld,
@@ -34,6 +35,8 @@ export interface PersistentReport extends SimulatedWorld {
   readonly messagesLeft: number;
   /** When senders received acknowledgements; at most the first `MESSAGES_MAX`. */
   readonly acknowledged: readonly (readonly [at: Millis, member: MemberNumber, seq: number])[];
+  /** By violated property: the second message that its violation involves, if any. */
+  readonly otherSeqs: Readonly<Record<string, number>>;
   /** The numbers of immediate and later deliveries, including those of omitted messages. */
   readonly atOnce: number;
   readonly later: number;
@@ -98,6 +101,7 @@ export const TERM_MEANINGS: Readonly<Record<string, string>> = {
 
 export interface PersistentReportParts extends SimulatedRunParts {
   readonly history: PersistentHistory;
+  readonly violations: readonly (FoundViolation & { readonly otherSeq?: number })[];
   /** When each event of the history happened, on the observer's clock. */
   readonly seenAt: readonly Millis[];
   readonly endAt: Millis;
@@ -122,6 +126,9 @@ export function persistentReport(input: PersistentReportParts): PersistentReport
     messages,
     messagesLeft: all.length - messages.length,
     acknowledged: acknowledgements(input),
+    otherSeqs: Object.fromEntries(
+input.violations.flatMap(({ property, otherSeq }) => otherSeq === undefined ? [] : [[property, otherSeq]]),
+),
     atOnce: immediate,
     later: delays.length - immediate,
   };

@@ -1,9 +1,9 @@
 /** Describes views and view changes in English. */
 
+import { plural } from "../../core/protocol/plural.ts";
 import type { Departure } from "../../core/history/journal.ts";
 import type { ReportedView, ViewStart } from "../report_data.ts";
 import { milliseconds } from "./event_words.ts";
-import { counted } from "./formats.ts";
 
 /** The verb for each reason for leaving, in the singular and the plural. */
 const DEPARTURES: Readonly<Record<Departure, readonly [singular: string, plural: string]>> = {
@@ -20,15 +20,15 @@ export function changesOf(
 ): string[] {
   const isRejoining = (process: number) =>
     views.some((view) => view.number < number && view.members.includes(process));
-  const list = (processes: readonly number[], [singular, plural]: readonly [string, string]) =>
+  const list = (processes: readonly number[], [one, several]: readonly [string, string]) =>
     `${joinWithAnd(processes.map((process) => processName(names, process)))} ${
-      processes.length === 1 ? singular : plural
+      processes.length === 1 ? one : several
     }`;
   return [
     ...Map.groupBy(left, ({ why }) => why).entries()
       .map(([why, all]) => list(all.map(({ process }) => process), DEPARTURES[why])),
     ...Map.groupBy(came, isRejoining).entries()
-      .map(([rejoined, all]) => list(all, rejoined ? ["rejoined", "rejoined"] : ["came", "came"])),
+      .map(([rejoined, all]) => list(all, rejoined ? ["rejoined", "rejoined"] : ["joined", "joined"])),
   ];
 }
 
@@ -74,13 +74,13 @@ export function describeStart(
   if (isNew) {
     const state = restored === 0
       ? "had missed nothing"
-      : `recovered ${counted(restored, "missed delivery", "missed deliveries")} by state transfer`;
+      : `recovered ${plural(restored, "missed delivery", "missed deliveries")} by state transfer`;
     return `${name} joined in view ${view.number}, and ${state}`;
   }
   const changes = changesOf(view, views, names);
   const waited = waiting === 0
     ? "no message waited for it"
-    : `${counted(waiting, "message")} waited for it, for up to ${milliseconds(longestMs)}`;
+    : `${plural(waiting, "message")} waited for it, for up to ${milliseconds(longestMs)}`;
   return `${name} stalled for ${milliseconds(at - since)} before view ` +
     `${view.number}${changes.length === 0 ? "" : `, because ${changes.join(" and ")}`}; ${waited}`;
 }

@@ -1,11 +1,14 @@
 /** Describes events in English: what happened, when, and how long it took. */
 
+import { formatInteger } from "../../core/protocol/plural.ts";
 import { DELIVER, MULTICAST, RECEIVE } from "../event_columns.ts";
 import type { CausalCones } from "./causal_cones.ts";
 import { FUTURE, PAST } from "./causal_cones.ts";
 import { CONCURRENT } from "./causal_cones.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 import type { GroupHistory } from "./group_history.ts";
+
+export { formatInteger as grouped };
 
 /** Whether the events are a whole run, a part of one, or those of a run in progress. */
 export type RunExtent = "whole" | "part" | "growing";
@@ -71,12 +74,7 @@ export function describeCones(
 }
 
 function formatEventCount(count: number): string {
-  return count === 1 ? "1 event" : `${grouped(count)} events`;
-}
-
-/** Formats an integer with thousands separators: "18,000". */
-export function grouped(value: number): string {
-  return String(value).replace(/\B(?=(\d{3})+$)/g, ",");
+  return count === 1 ? "1 event" : `${formatInteger(count)} events`;
 }
 
 const DAY_MS = 86_400_000;
@@ -85,11 +83,11 @@ const IN_TENTHS = { minimumFractionDigits: 1, maximumFractionDigits: 1 };
 /** Formats a duration with a suitable unit and precision. */
 export function milliseconds(ms: number): string {
   // Durations this long come from incorrect clocks.
-  if (Math.abs(ms) >= 2 * DAY_MS) return `${grouped(Math.round(ms / DAY_MS))} days`;
+  if (Math.abs(ms) >= 2 * DAY_MS) return `${formatInteger(Math.round(ms / DAY_MS))} days`;
   if (Math.abs(ms) >= 10_000) return `${(ms / 1000).toLocaleString("en-US", IN_TENTHS)} s`;
   return Math.abs(ms) < 100
     ? `${ms.toFixed(Math.abs(ms) < 1 ? 2 : 1)} ms`
-    : `${grouped(Math.round(ms))} ms`;
+    : `${formatInteger(Math.round(ms))} ms`;
 }
 
 function describeMulticast(context: Speaker, event: number): string[] {
@@ -133,7 +131,7 @@ function describeDelivery(context: Speaker, event: number): string[] {
   const { index } = context;
   const { at, kind } = index.columns;
   const arrival = index.arrivalOf[event]!;
-  const round = `round ${grouped(index.positionOf[event]! + 1)}`;
+  const round = `round ${formatInteger(index.positionOf[event]! + 1)}`;
   if (isRestored(context, event)) return [round, "missed, and recovered by state transfer"];
   const remarks = [
     round,

@@ -1,7 +1,10 @@
 /** Formats numbers, percentages, times and process names for the page. */
 
+import { formatInteger, plural } from "../../core/protocol/plural.ts";
 import type { ReportedProcess } from "../report_data.ts";
-import { grouped, milliseconds } from "./event_words.ts";
+import { milliseconds } from "./event_words.ts";
+
+export { plural as counted };
 
 const UNKNOWN = "–";
 
@@ -12,7 +15,7 @@ export function formatMs(ms: number | null | undefined): string {
 
 /** Formats a count with thousands separators; a dash if unknown. */
 export function formatCount(count: number | null): string {
-  return count === null ? UNKNOWN : grouped(count);
+  return count === null ? UNKNOWN : formatInteger(count);
 }
 
 /** Formats an average, such as bytes per message; a dash if unknown. */
@@ -21,12 +24,7 @@ export function formatEach(total: number | null, count: number | null): string {
   const average = total / count;
   if (average === 0) return "0";
   if (average < 1) return average.toPrecision(2);
-  return average < 100 ? average.toFixed(1) : grouped(Math.round(average));
-}
-
-/** Formats a count with its noun: `1 round`, `2 rounds`. */
-export function counted(count: number, singular: string, plural = `${singular}s`): string {
-  return `${grouped(count)} ${count === 1 ? singular : plural}`;
+  return average < 100 ? average.toFixed(1) : formatInteger(Math.round(average));
 }
 
 /**
@@ -40,8 +38,8 @@ export function describeSize(
   messagesEach: number,
   senders: number | null,
 ): string {
-  const all = processes === null ? "Processes" : counted(processes, "process", "processes");
-  const messages = `${all}, ${counted(messagesEach, "message")}`;
+  const all = processes === null ? "Processes" : plural(processes, "process", "processes");
+  const messages = `${all}, ${plural(messagesEach, "message")}`;
   if (processes === 1) return messages;
   if (senders === null || senders >= (processes ?? Infinity)) return `${messages} each`;
   return senders === 1

@@ -8,6 +8,6 @@ export function summarySection({ report }: PageContext): HTMLElement | null {
   const { orders, ring, gossip, persistent, trial = null, story } = report;
   const hasOwnSection = orders.length > 0 || (ring ?? gossip ?? persistent ?? trial) !== null;
   if (hasOwnSection || story.length === 0) return null;
-  const sentences = story.map((sentence) => h("p", { class: "story" }, sentence));
+  const sentences = story.map((sentence) => h("p", { class: "prose" }, sentence));
   return sectionElement("verdict", "Verdict", ...sentences);
 }

@@ -3,10 +3,11 @@
  * program failed to survive them, so the advice is phrased as questions.
  */
 
+import { plural } from "../../core/protocol/plural.ts";
 import { separates } from "../../core/protocol/fault_plan.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { goneIn, type TrialRecord } from "../history/trial_history.ts";
-import { at, counted, seconds } from "./finding.ts";
+import { at, seconds } from "./finding.ts";
 
 /** A message sent this long before a cut may still be in flight when the cut starts. */
 const IN_FLIGHT_MS = 200;
@@ -33,11 +34,11 @@ export function whyMissing(record: TrialRecord, from: number, to: number, since:
     const end = seconds(cut.untilMs);
     const alsoLost = traffic.lost === 0
       ? ""
-      : `, and the network lost ${counted(traffic.lost, "message")}`;
+      : `, and the network lost ${plural(traffic.lost, "message")}`;
     return `n${from} and n${to} were cut off from each other from ${start} to ${end}${alsoLost}: ${retransmitHint}`;
   }
   const dropped = traffic.lost + traffic.cut;
-  if (dropped > 0) return `The network dropped ${counted(dropped, "message")}: ${retransmitHint}`;
+  if (dropped > 0) return `The network dropped ${plural(dropped, "message")}: ${retransmitHint}`;
   if (traffic.messages === 0) return "The nodes never sent each other a message";
   return "No message was lost: does each node forward what it receives? If it just needs more time, " +
     "raise --settle";
@@ -61,6 +62,6 @@ export function whyForgotten(
 export function whyTwice({ traffic: { duplicated } }: TrialRecord): string {
   const cause = duplicated === 0
     ? "A message may be retransmitted, or arrive by two routes"
-    : `The network duplicated ${counted(duplicated, "message")}`;
+    : `The network duplicated ${plural(duplicated, "message")}`;
   return `${cause}: does a node detect duplicates?`;
 }

@@ -3,10 +3,12 @@
  * adds plus some subset of the indeterminate ones.
  */
 
+import { sumBy } from "../../core/protocol/sum.ts";
+import { plural } from "../../core/protocol/plural.ts";
 import type { Finding, Request, TrialRecord } from "../history/trial_history.ts";
 import { whyMissing, whyTwice } from "./circumstances.ts";
 import { finalAnswers, inTheEnd, owedIn } from "./eventual.ts";
-import { at, type Breach, counted, finding, first, ofType, succeeded } from "./finding.ts";
+import { at, type Breach, finding, first, ofType, succeeded } from "./finding.ts";
 
 const INTEGRITY = {
   property: "integrity",
@@ -47,7 +49,7 @@ function* findOutOfRange(record: TrialRecord, adds: readonly Request[]): Generat
     const bound = value > max ? `at most ${max}` : `at least ${min}`;
     yield {
       sentence: `n${read.node} showed ${value} ${at(read.answeredAt)}, but the ${
-        counted(next, "add")
+        plural(next, "add")
       } until then can come to ${bound}, unless one is counted twice`,
       advice: whyTwice(record),
       requests: [read],
@@ -62,7 +64,7 @@ function* findWrongSums(
   finalReads: readonly Request[],
 ): Generator<Breach> {
   const required = adds.filter(isRequired);
-  const sum = required.reduce((total, add) => total + deltaOf(add), 0);
+  const sum = sumBy(required, deltaOf);
   const indeterminate = adds.filter((add) => !isRequired(add)).map(deltaOf);
   const isPossible = subsetSums(indeterminate);
   for (const read of finalReads) {
@@ -72,7 +74,7 @@ function* findWrongSums(
       : `, and the difference isn't among the ${indeterminate.length} that may have happened`;
     yield {
       sentence: `${inTheEnd(record)}, n${read.node} shows ${valueOf(read)}, but the ${
-        counted(required.length, "acknowledged add")
+        plural(required.length, "acknowledged add")
       } come${required.length === 1 ? "s" : ""} to ${sum}${detail}`,
       advice: explainWrongSum(record, adds, read, valueOf(read) > sum),
       requests: [read],
@@ -106,7 +108,7 @@ function explainWrongSum(
  * make up any count.
  */
 function subsetSums(numbers: readonly number[]): (sum: number) => boolean {
-  const lowest = numbers.reduce((sum, number) => sum + Math.min(0, number), 0);
+  const lowest = sumBy(numbers, (number) => Math.min(0, number));
   let sums = 1n;
   // Omitting a negative number is the same as adding its magnitude to the lowest sum.
   for (const [amount, { length }] of Map.groupBy(numbers, Math.abs)) {

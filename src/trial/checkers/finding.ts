@@ -65,11 +65,6 @@ export function seconds(ms: Millis, digits = 3): string {
   return `${(ms / 1000).toFixed(digits)} s`;
 }
 
-/** "1 message", "1,200 messages". */
-export function counted(count: number, noun: string): string {
-  return `${count.toLocaleString("en-US")} ${noun}${count === 1 ? "" : "s"}`;
-}
-
 export function ofType(requests: readonly Request[], type: string): Request[] {
   return requests.filter(({ body }) => body.type === type);
 }

@@ -3,6 +3,7 @@
  * its answers were correct.
  */
 
+import { plural } from "../../core/protocol/plural.ts";
 import { briefText, sortedText } from "../../core/protocol/json_text.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import {
@@ -16,7 +17,7 @@ import {
 import { whyForgotten } from "./circumstances.ts";
 import { checkCounter } from "./counters.ts";
 import { isStillMoving } from "./eventual.ts";
-import { at, type Breach, counted, doubt, finding, succeeded } from "./finding.ts";
+import { at, type Breach, doubt, finding, succeeded } from "./finding.ts";
 import { checkIsolation } from "./isolation/isolation.ts";
 import type { IsolationLevel } from "./isolation/transactions.ts";
 import { checkLogs } from "./logs.ts";
@@ -185,7 +186,7 @@ function checkAvailability(record: TrialRecord, { availability, timeoutMs }: Cla
   );
   if (asked.length - unsuccessful.length < availability * asked.length - 1e-9) {
     const sentence = `${unsuccessful.length.toLocaleString("en-US")} of ${
-      counted(asked.length, "request")
+      plural(asked.length, "request")
     } didn't succeed in time, and ${share} must; the first: ${describeOutcome(unsuccessful[0]!)}`;
     return finding(property, { sentence, requests: [unsuccessful[0]!] });
   }
@@ -204,7 +205,7 @@ function checkAvailability(record: TrialRecord, { availability, timeoutMs }: Cla
   }
   const successes = asked.filter(({ outcome }) => outcome === "ok").length;
   if (successes < SUCCESS_MIN * asked.length) {
-    const share = `only ${successes} of ${counted(asked.length, "request")} succeeded`;
+    const share = `only ${successes} of ${plural(asked.length, "request")} succeeded`;
     return doubt(
       property,
       `${share}; the last that didn't: ${describeOutcome(unsuccessful.at(-1)!)}`,

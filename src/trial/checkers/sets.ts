@@ -4,12 +4,13 @@
  * The time taken is linear in the total size of all reads.
  */
 
+import { plural } from "../../core/protocol/plural.ts";
 import { briefText } from "../../core/protocol/json_text.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Finding, Request, TrialRecord } from "../history/trial_history.ts";
 import { whyMissing, whyTwice } from "./circumstances.ts";
 import { finalAnswers, inTheEnd, owedIn } from "./eventual.ts";
-import { at, type Breach, counted, finding, first, ofType, succeeded } from "./finding.ts";
+import { at, type Breach, finding, first, ofType, succeeded } from "./finding.ts";
 
 /** The request types and field names of a set workload. */
 export interface SetWords {
@@ -117,7 +118,7 @@ function* findMissing(
     const missing = [...required].filter(([element]) => !has.has(element));
     if (missing.length === 0) continue;
     const [element, { node, answeredAt }] = missing[0]!;
-    const others = missing.length === 1 ? "" : ` and ${counted(missing.length - 1, "other")}`;
+    const others = missing.length === 1 ? "" : ` and ${plural(missing.length - 1, "other")}`;
     const origin = set.adds.get(element)!;
     yield {
       sentence:

@@ -7,6 +7,7 @@
 
 import { rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { plural } from "../../core/protocol/plural.ts";
 import { EXIT_FAILURE, inputError } from "../../core/cli/exit_codes.ts";
 import { printable } from "../../core/cli/quote.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
@@ -15,7 +16,6 @@ import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { fileReason } from "../../core/host/files.ts";
 import { BUILT_IN_TOPOLOGIES } from "../../core/host/links/topologies.ts";
 import { makeOutputFolder, refuseUnwritableFile } from "../../report/cli/write_report.ts";
-import { counted } from "../../report/model/formats.ts";
 import { formatTable } from "../../report/table.ts";
 import type { Verdict } from "../checkers/judge_trial.ts";
 import { type Assignment, loadClass } from "./class_file.ts";
@@ -66,7 +66,7 @@ export async function runGrade(
   for (const page of pages.values()) await refuseUnwritableFile(page);
   using signals = catchSignals({ terminal });
   terminal.say(
-    `Grading ${counted(assignments.length, "test")}, ${jobs} at a time, all from seed ${seed}.`,
+    `Grading ${plural(assignments.length, "test")}, ${jobs} at a time, all from seed ${seed}.`,
   );
   const grades = new Map<Assignment, Grade>();
   const showProgress = () =>

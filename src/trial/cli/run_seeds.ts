@@ -1,5 +1,7 @@
 /** Runs `mpcomm test` for one program: tries seeds until one fails, then shrinks that run. */
 
+import { sum } from "../../core/protocol/sum.ts";
+import { plural } from "../../core/protocol/plural.ts";
 import {
   EXIT_FAILURE,
   EXIT_SUCCESS,
@@ -15,7 +17,7 @@ import { formatDuration } from "../../core/host/parse_quantity.ts";
 import { pause } from "../../core/host/pause.ts";
 import { commandLine } from "../../core/host/shell_quote.ts";
 import { refuseUnwritableFile, writeReport } from "../../report/cli/write_report.ts";
-import { capital, counted } from "../../report/model/formats.ts";
+import { capital } from "../../report/model/formats.ts";
 import type { Verdict } from "../checkers/judge_trial.ts";
 import type { Phase, TrialRecord } from "../host/run_trial.ts";
 import { findInParallel, type JudgedRun, type Runner, runnerFor } from "./judged_run.ts";
@@ -171,9 +173,9 @@ async function trySeeds(
   });
   terminal.progress("");
   if (runs > 1 && tally.shown !== null) {
-    const done = Object.values(tally.counts).reduce((sum, count) => sum + count);
+    const done = sum(Object.values(tally.counts));
     terminal.say(
-      `After ${counted(done, "run")}, this is the one of seed ${tally.shown.test.seed}:`,
+      `After ${plural(done, "run")}, this is the one of seed ${tally.shown.test.seed}:`,
     );
   }
   return tally;
@@ -191,7 +193,7 @@ function describeClaim(test: Test): string {
 
 function describePhase(phase: Phase, { requests, endedAt, healedAt }: TrialRecord): string {
   const seconds = (ms: number) => `${Math.floor(ms / 1000)} s`;
-  if (phase === "load") return `${seconds(endedAt)}: ${counted(requests.length, "request")}`;
+  if (phase === "load") return `${seconds(endedAt)}: ${plural(requests.length, "request")}`;
   if (phase === "drain") return "Waiting for the last answers";
   if (phase === "settle") return `Waiting for the nodes to agree: ${seconds(endedAt - healedAt)}`;
   return endedAt < 2000
@@ -207,7 +209,7 @@ function describeInterruption(
   const reason = isTimedOut
     ? `its time limit of ${formatDuration(maxTimeMs!)} was reached`
     : "it was interrupted";
-  return `${reason} after ${done} of ${counted(runs, "run")}.`;
+  return `${reason} after ${done} of ${plural(runs, "run")}.`;
 }
 
 /** Returns the lines that follow the verdict word. */
@@ -215,7 +217,7 @@ function describeVerdict(shown: JudgedRun, { right, inconclusive }: Tally["count
   if (shown.verdict !== "right") return explanationOf(shown);
   const held = shown.findings.filter(({ isPromised }) => isPromised).map(({ property }) => property)
     .filter((property) => property !== "protocol" && property !== "availability");
-  const runs = right + inconclusive === 1 ? "this run" : counted(right, "run");
+  const runs = right + inconclusive === 1 ? "this run" : plural(right, "run");
   const others = inconclusive === 0
     ? ""
     : `; ${inconclusive} more ${inconclusive === 1 ? "was" : "were"} inconclusive`;
@@ -241,7 +243,7 @@ async function shrinkAndPrint(
     jobs,
     stop,
     onProgress: (test, runs) =>
-      terminal.progress(`${counted(runs, "run")}; the smallest so far: ${describeSize(test)}`),
+      terminal.progress(`${plural(runs, "run")}; the smallest so far: ${describeSize(test)}`),
   });
   terminal.progress("");
   if (shrunk === null) {
@@ -252,8 +254,8 @@ async function shrinkAndPrint(
   const requestCount = smallest.record.requests.filter(({ isFinal }) => !isFinal).length;
   const [first, ...more] = explanationOf(smallest);
   terminal.result([
-    `The smallest of ${counted(runs, "run")} has ${counted(smallest.record.nodes, "node")} and ` +
-    `${counted(requestCount, "request")}: ${first}`,
+    `The smallest of ${plural(runs, "run")} has ${plural(smallest.record.nodes, "node")} and ` +
+    `${plural(requestCount, "request")}: ${first}`,
     ...more,
     repeats === 0
       ? "It may not fail each time:"

@@ -4,12 +4,12 @@
  * Everything that comes from the program under test is sanitized for the terminal here.
  */
 
+import { plural } from "../../core/protocol/plural.ts";
 import { printable } from "../../core/cli/quote.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { formatDuration } from "../../core/host/parse_quantity.ts";
 import { commandLine } from "../../core/host/shell_quote.ts";
 import { briefText, shortened } from "../../core/protocol/json_text.ts";
-import { counted } from "../../report/model/formats.ts";
 import { formatTable } from "../../report/table.ts";
 import type { Verdict } from "../checkers/judge_trial.ts";
 import { lastDeliveryTimes } from "../checkers/multicast.ts";
@@ -37,7 +37,7 @@ export function commandOf(test: Test, ...extra: readonly string[]): string {
 /** Formats a size such as "5 nodes, 100 requests a second for 5s". */
 export function describeSize(test: Test): string {
   const { nodes, rate, timeMs } = sizeOf(test);
-  return `${counted(nodes, "node")}, ${counted(rate, "request")} a second for ${
+  return `${plural(nodes, "node")}, ${plural(rate, "request")} a second for ${
     formatDuration(timeMs)
   }`;
 }

@@ -69,7 +69,7 @@ export class Warden implements AsyncDisposable {
   /** @param onList Called after the process trees have been updated. */
   constructor(onList: () => void) {
     this.folder = makeTemporaryFolder("mpcomm-nodes-");
-    const args = ["-c", SCRIPT, "mpcomm-warden", this.folder, this.#id];
+    const args = ["-c", SCRIPT, "mpcomm-reaper", this.folder, this.#id];
     this.#shell = startNodeChild(() =>
       spawn("/bin/sh", args, { detached: true, stdio: ["pipe", "pipe", "ignore"] })
     );

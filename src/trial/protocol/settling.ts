@@ -8,6 +8,7 @@
  * too, so that late data isn't reported as missing.
  */
 
+import { Backoff } from "../../core/protocol/backoff.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 
 /** `unsettled` means that there is a violation that may still resolve. */
@@ -38,7 +39,7 @@ const FIRST_WAIT_DELAYS = 10;
 
 export class Settling {
   readonly #options: SettlingParts;
-  #pauseMs = PAUSE_MIN_MS;
+  readonly #backoff = new Backoff(PAUSE_MIN_MS, PAUSE_MAX_MS);
   /** When the next round starts; Infinity during a round. */
   #nextAt: Millis;
   #isFirst = true;
@@ -69,11 +70,11 @@ export class Settling {
     const isDefinite = verdict !== "unsettled";
     if (this.#isLast || isDefinite && verdict === this.#lastVerdict) return true;
     this.#lastVerdict = verdict;
+    const pauseMs = this.#backoff.next();
     this.#nextAt = Math.min(
       endsAt,
-      now + (isDefinite ? PAUSE_MIN_MS + 2 * delayMs : this.#pauseMs),
+      now + (isDefinite ? PAUSE_MIN_MS + 2 * delayMs : pauseMs),
     );
-    this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MAX_MS);
     return false;
   }
 }

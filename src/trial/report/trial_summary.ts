@@ -1,5 +1,6 @@
 /** The statistics of a test run: requests, their latencies, and their cost in messages. */
 
+import { sum, sumBy } from "../../core/protocol/sum.ts";
 import { percentiles } from "../../multicast/history/latencies.ts";
 import { formatCount, formatEach, formatMs } from "../../report/model/formats.ts";
 import type { Request, TrialRecord } from "../history/trial_history.ts";
@@ -86,10 +87,10 @@ function roundedPercentiles(values: readonly number[]): Spread | null {
 
 /** Computes percentiles from a histogram in tenths of a millisecond, rounding up. */
 function latenessPercentiles(counts: Uint32Array): Spread | null {
-  const total = counts.reduce((sum, count) => sum + count, 0);
+  const total = sum(counts);
   const atRank = (fraction: number) => {
-    let sum = 0;
-    return (1 + counts.findIndex((count) => (sum += count) >= fraction * total)) / 10;
+    let seen = 0;
+    return (1 + counts.findIndex((count) => (seen += count) >= fraction * total)) / 10;
   };
   return total === 0 ? null : { p50: atRank(0.5), p99: atRank(0.99), max: atRank(1) };
 }
@@ -117,7 +118,7 @@ const LATE_MS = 20;
 export function tellSummary(summary: TrialSummary, isFull: boolean): string[] {
   const { requests, skipped, messages, lost, cut, duplicated, staleMs, deliveredMs, lateMs } =
     summary;
-  const asked = requests.reduce((sum, { asked }) => sum + asked, 0);
+  const asked = sumBy(requests, ({ asked }) => asked);
   const perRequest = asked === 0 || messages === 0
     ? ""
     : `, ${formatEach(messages, asked)} per request`;

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
+import { formatInteger } from "../../../src/core/protocol/plural.ts";
 import { causalCones } from "../../../src/report/model/causal_cones.ts";
 import { EventIndex } from "../../../src/report/model/event_index.ts";
 import {
   describeCones,
   describeEvent,
-  grouped,
   milliseconds,
   type Speaker,
 } from "../../../src/report/model/event_words.ts";
@@ -104,8 +104,8 @@ Deno.test("cones are told in numbers", () => {
 });
 
 Deno.test("numbers are written for people", () => {
-  assert.equal(grouped(18000), "18,000");
-  assert.equal(grouped(999), "999");
+  assert.equal(formatInteger(18000), "18,000");
+  assert.equal(formatInteger(999), "999");
   assert.deepEqual([0.25, 5, 84.21, 123.4, 12345, -2e6, 1e15].map(milliseconds), [
     ...["0.25 ms", "5.0 ms", "84.2 ms", "123 ms", "12.3 s", "-2,000.0 s", "11,574,074 days"],
   ]);

@@ -27,20 +27,20 @@ browserTest(
     const page = await browser.openReport(report);
     assert.match(await page.locator('[data-property="validity"]').innerText(), /violated/);
     assert.match(await page.locator("#verdict").innerText(), /were cut off from each other/);
-    const chosen = page.locator(".trial-row.chosen");
+    const chosen = page.locator(".tester-row.chosen");
     assert.match(await chosen.innerText(), /✗ c\d asks n\d \{"type":"broadcast"/);
     const [view, row] = [
-      await page.locator(".trial-view").boundingBox(),
+      await page.locator(".tester-view").boundingBox(),
       await chosen.boundingBox(),
     ];
     assert.ok(row!.y > view!.y && row!.y < view!.y + view!.height);
-    assert.match(await page.locator(".trial-sheet").innerText(), /sends to n0 \(cut off\)/);
-    const remark = page.locator(".trial-row.stderr .trial-words");
+    assert.match(await page.locator(".tester-sheet").innerText(), /sends to n0 \(cut off\)/);
+    const remark = page.locator(".tester-row.stderr .tester-event");
     assert.equal(await remark.innerText(), `n1: ${REMARK}`);
     assert.ok(
-      (await remark.boundingBox())!.x > (await chosen.locator(".trial-words").boundingBox())!.x,
+      (await remark.boundingBox())!.x > (await chosen.locator(".tester-event").boundingBox())!.x,
     );
-    assert.ok(await page.locator(".trial-row").count() < 100, "only those in view exist");
+    assert.ok(await page.locator(".tester-row").count() < 100, "only those in view exist");
     assert.ok(await page.locator("#cost svg circle").count() > 50);
   },
 );
@@ -49,18 +49,18 @@ browserTest(
   "a trial's diagram leads through the violation, and can be narrowed",
   async (browser) => {
     const page = await browser.openReport(report, { width: 400 });
-    const detail = page.locator("#messages .trial-text");
+    const detail = page.locator("#messages .tester-text");
     for (let i = 0; i < 3; i++) await page.getByRole("button", { name: /Next step/ }).click();
     assert.match(await detail.innerText(), /n0 answers c0\n.*"messages":\[/);
     await page.getByLabel("Containing").fill('"message":1');
     await page.getByLabel("requests and answers").uncheck();
-    await page.locator(".trial-row.send").first().click();
+    await page.locator(".tester-row.send").first().click();
     assert.match(
       await detail.innerText(),
       /it arrives after 5\.0 ms\n\{"type":"once","message":1\}/,
     );
-    await page.locator(".trial-view").press("ArrowDown");
-    await page.locator(".trial-view").press("ArrowDown");
+    await page.locator(".tester-view").press("ArrowDown");
+    await page.locator(".tester-view").press("ArrowDown");
     assert.match(await detail.innerText(), /gets from n\d after 5\.0 ms/);
     assert.equal(await page.evaluate("document.documentElement.scrollWidth > innerWidth"), false);
   },

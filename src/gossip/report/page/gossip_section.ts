@@ -20,13 +20,13 @@ export function epidemicParts({ nodes, tables, summary }: EpidemicReport): Child
   return [
     h(
       "p",
-      { class: "story" },
+      { class: "prose" },
       `One rumor among ${formatCount(nodes)} nodes, in synchronous cycles. The higher k, the ` +
         "longer a node keeps spreading it. Residue: the share of nodes that never hear it. " +
         "Traffic: how often it is sent, per node. Last and average cycle: when the last node and " +
         "the average node hear it.",
     ),
-    summary === null ? null : h("p", { class: "story" }, h("strong", {}, summary)),
+    summary === null ? null : h("p", { class: "prose" }, h("strong", {}, summary)),
     ...tables.flatMap((table) => [
       h("h3", {}, tables.length > 1 ? table.title : `Results: ${table.title}`),
       h("div", { class: "scroll table-box" }, resultsTable(table)),

@@ -3,7 +3,8 @@
  * were immediate or delayed.
  */
 
-import { counted, formatAt, formatCount, formatSpan } from "../../../report/model/formats.ts";
+import { plural } from "../../../core/protocol/plural.ts";
+import { formatAt, formatCount, formatSpan } from "../../../report/model/formats.ts";
 import { h, sectionElement } from "../../../report/page/elements.ts";
 import { dataTable, type Figure } from "../../../report/page/figure.ts";
 import type { Section } from "../../../report/page/section.ts";
@@ -53,7 +54,7 @@ export const persistentSection: Section = ({ report }) => {
       story,
       breachLinks(persistentBreaches(persistent), selector, lanes),
     ),
-    h("p", { class: "story" }, summarizeDeliveries(persistent)),
+    h("p", { class: "prose" }, summarizeDeliveries(persistent)),
     leftBehind(persistent.messagesLeft, "messages"),
     messages.length === 0 ? null : h("p", {}, selector.element),
     details,
@@ -112,7 +113,7 @@ function lanesChart(report: PersistentReport, selector: Choice, others: readonly
     names: [COORDINATOR, ...members],
     others,
     description:
-      `The coordinator and ${counted(members.length, "participant")}, one lane each: online ` +
+      `The coordinator and ${plural(members.length, "participant")}, one lane each: online ` +
       "periods, when messages were stored and delivered, and faults",
     legend: legendOf([
       { sign: SIGNS.life, text: "online, according to the coordinator" },
@@ -156,7 +157,7 @@ function delayChart(report: PersistentReport): Figure {
     markedMs: momentMs,
     xLabel: "stored at, in seconds",
     yLabel: "delivered after, in milliseconds",
-    description: `${counted(durations.length, "delivery", "deliveries")}: the time from when the ` +
+    description: `${plural(durations.length, "delivery", "deliveries")}: the time from when the ` +
       `coordinator had a message until it was in a participant's log; the line is at ${momentMs} ms`,
     legend: h(
       "div",

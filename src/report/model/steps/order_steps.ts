@@ -136,7 +136,7 @@ function eventSteps(scene: Scene): OrderStep[] {
     const step: OrderStep = {
       ...moment,
       events: isDelivered ? [event, delivery] : [event],
-      kind: index.columns.kind[event] === RECEIVE && !isDelivered ? "routine" : "usual",
+      kind: index.columns.kind[event] === RECEIVE && !isDelivered ? "routine" : "normal",
       words: eventText(scene, event, isDelivered),
     };
     return [step, ...violations];
@@ -225,7 +225,7 @@ function viewSteps(
     const viewStep: ViewStep = {
       ...first,
       processes: [],
-      kind: isFault ? "fault" : "usual",
+      kind: isFault ? "fault" : "normal",
       words: describeView(view, views, names),
     };
     return [viewStep, ...installs];

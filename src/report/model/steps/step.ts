@@ -4,7 +4,7 @@
  * The kinds of step, by increasing importance: protocol chatter, events that users see, faults, and
  * violations of promised properties.
  */
-export const STEP_KINDS = ["routine", "usual", "fault", "violation"] as const;
+export const STEP_KINDS = ["routine", "normal", "fault", "violation"] as const;
 
 export type StepKind = typeof STEP_KINDS[number];
 

@@ -3,16 +3,12 @@
  * of faults.
  */
 
+import { sumBy } from "../../../core/protocol/sum.ts";
+import { formatInteger } from "../../../core/protocol/plural.ts";
 import { isDemanded } from "../../judged_properties.ts";
 import { DELIVER, MULTICAST } from "../../event_columns.ts";
 import type { CausalCones } from "../../model/causal_cones.ts";
-import {
-  describeCones,
-  describeEvent,
-  grouped,
-  milliseconds,
-  WITHIN,
-} from "../../model/event_words.ts";
+import { describeCones, describeEvent, milliseconds, WITHIN } from "../../model/event_words.ts";
 import { describeFault } from "../../model/fault_bands.ts";
 import type { Scene } from "../../model/scene.ts";
 import { h } from "../elements.ts";
@@ -36,8 +32,7 @@ export function detailsOf(scene: Scene, cones: CausalCones | null): string {
 /** Returns the diagram's label for screen readers. */
 export function labelOf({ index, report, names, extent }: Scene, shown: readonly number[]): string {
   const { kind } = index.columns;
-  const count = (wanted: number) =>
-    grouped(kind.reduce((sum, each) => sum + (each === wanted ? 1 : 0), 0));
+  const count = (wanted: number) => formatInteger(sumBy(kind, (each) => each === wanted ? 1 : 0));
   const lanes = shown.map((process) => names[process]).join(", ");
   const deliveries = `${count(DELIVER)} deliveries${WITHIN[extent]}`;
   return `Space-time diagram of the run with ${report.event.order}: ${shown.length} lanes (${lanes}), ` +

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { sumBy } from "../../../core/protocol/sum.ts";
 import { NONE } from "../../model/event_index.ts";
 import {
   endOf,
@@ -57,7 +58,7 @@ export function visibleLines(frame: Picture): PaintedLines {
     ...flightsInWindow(frame),
     ...inTransitLines(frame),
   ];
-  const costPx = lines.reduce((sum, line) => sum + paintCost(line), 0);
+  const costPx = sumBy(lines, paintCost);
   const stride = Math.ceil(costPx / (frame.isMoving ? MOVING_PX_MAX : RESTING_PX_MAX));
   if (stride <= 1) return { lines, oneOf: 1 };
   const isKept = (line: MessageLine) =>

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { grouped } from "../../model/event_words.ts";
+import { formatInteger } from "../../../core/protocol/plural.ts";
 import { FONT_SIZE, type Picture, scaleOf } from "./picture.ts";
 
 /** The minimum distance between ticks, in pixels. */
@@ -32,7 +32,7 @@ export function paintAxis(context: CanvasRenderingContext2D, frame: Picture): vo
   for (let tick = Math.ceil(start / step) * step; tick <= end; tick += step) {
     if (tick < 0 || tick > axis.end) continue;
     const label = axis.kind === "order"
-      ? `step ${grouped(Math.round(tick))}`
+      ? `step ${formatInteger(Math.round(tick))}`
       : formatTick(tick, step);
     if (x(tick) + 4 + context.measureText(label).width <= width) {
       context.fillText(label, x(tick) + 4, 9);
@@ -64,7 +64,7 @@ function niceStep(min: number, floor: number): number {
 }
 
 function formatTick(tick: number, step: number): string {
-  if (step >= 1000) return `${grouped(Math.round(tick / 1000))} s`;
-  if (step >= 1) return `${grouped(Math.round(tick))} ms`;
+  if (step >= 1000) return `${formatInteger(Math.round(tick / 1000))} s`;
+  if (step >= 1) return `${formatInteger(Math.round(tick))} ms`;
   return `${tick.toFixed(Math.ceil(-Math.log10(step) - 1e-9))} ms`;
 }

@@ -3,9 +3,10 @@
  * then whatever the user selects.
  */
 
+import { sumBy } from "../../../core/protocol/sum.ts";
+import { formatInteger } from "../../../core/protocol/plural.ts";
 import { MULTICAST } from "../../event_columns.ts";
 import { NONE } from "../../model/event_index.ts";
-import { grouped } from "../../model/event_words.ts";
 import { type Excerpt, excerptAround } from "../../model/excerpt.ts";
 import { rowsOf } from "../../model/fault_bands.ts";
 import { laneOrder } from "../../model/formats.ts";
@@ -43,10 +44,10 @@ class ExcerptNote {
 function describeExcerpt({ index, report }: Scene, { hidden, messages, place }: Excerpt): string {
   const all = index.processes;
   const sent = report.event.messages ??
-    index.columns.kind.reduce((sum, kind) => sum + (kind === MULTICAST ? 1 : 0), 0);
+    sumBy(index.columns.kind, (kind) => kind === MULTICAST ? 1 : 0);
   const parts = [
     ...(hidden.size === 0 ? [] : [`${all - hidden.size} of ${all} processes`]),
-    `${messages.length} of ${grouped(sent)} messages`,
+    `${messages.length} of ${formatInteger(sent)} messages`,
   ];
   return `This is an excerpt: ${parts.join(" and ")}, ${place}.`;
 }

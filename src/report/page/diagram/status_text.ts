@@ -1,6 +1,7 @@
 /** Describes what the diagram shows and what it omits. */
 
-import { grouped, WITHIN } from "../../model/event_words.ts";
+import { formatInteger } from "../../../core/protocol/plural.ts";
+import { WITHIN } from "../../model/event_words.ts";
 import type { MessageFilter } from "../../model/message_filter.ts";
 import { isDense, type VisibleEvents } from "./paint_marks.ts";
 import type { PaintedLines } from "./message_lines.ts";
@@ -50,19 +51,21 @@ function describeEvents(
   const total = report.log?.total ?? index.length;
   const before = report.log?.first ?? 0;
   const { inWindow, first, last } = visible;
-  if (isExcerpt) return `${grouped(visible.events.length)} of ${grouped(total)} events shown.`;
-  if (inWindow === 0) return `None of the ${grouped(total)} events is in this window.`;
-  if (inWindow !== last - first + 1) {
-    return `${grouped(inWindow)} of ${grouped(total)} events shown.`;
+  if (isExcerpt) {
+    return `${formatInteger(visible.events.length)} of ${formatInteger(total)} events shown.`;
   }
-  return `Events ${grouped(before + first + 1)} to ${grouped(before + last + 1)} of ` +
-    `${grouped(total)} shown.`;
+  if (inWindow === 0) return `None of the ${formatInteger(total)} events is in this window.`;
+  if (inWindow !== last - first + 1) {
+    return `${formatInteger(inWindow)} of ${formatInteger(total)} events shown.`;
+  }
+  return `Events ${formatInteger(before + first + 1)} to ${formatInteger(before + last + 1)} of ` +
+    `${formatInteger(total)} shown.`;
 }
 
 function describeLog({ scene: { index, report: { log } } }: Picture): string {
   if (log === null || index.length >= log.total) return "";
-  return `The report contains events ${grouped(log.first + 1)} to ` +
-    `${grouped(log.first + index.length)}; the others are only in the logs.`;
+  return `The report contains events ${formatInteger(log.first + 1)} to ` +
+    `${formatInteger(log.first + index.length)}; the others are only in the logs.`;
 }
 
 function describeFilter(
@@ -77,7 +80,7 @@ function describeFilter(
   ];
   if (reasons.length === 0) return "";
   return `The filter shows ${reasons.join(" and ")}, and hides ` +
-    `${grouped(inWindow - events.length)} of these events.`;
+    `${formatInteger(inWindow - events.length)} of these events.`;
 }
 
 function describeQueues(frame: Picture): string {
@@ -86,10 +89,10 @@ function describeQueues(frame: Picture): string {
   const { oneOf: stride } = frame.bars;
   if (maxRows === 0 || stride === 1) return "";
   return `Only one in ${stride} held-back messages has a bar. The shading shows the queue length: up ` +
-    `to ${grouped(maxRows)}${WITHIN[extent]}. Filter by message to see all bars.`;
+    `to ${formatInteger(maxRows)}${WITHIN[extent]}. Filter by message to see all bars.`;
 }
 
 function describeTrace({ scene: { report: { trace } } }: Picture): string {
   if (trace === null || trace.left === 0) return "";
-  return `${grouped(trace.left)} copies that the network carried are not shown.`;
+  return `${formatInteger(trace.left)} copies that the network carried are not shown.`;
 }

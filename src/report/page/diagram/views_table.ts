@@ -1,7 +1,7 @@
 /** A table of the group's views: their members, who joined or left, and the cost of each change. */
 
+import { plural } from "../../../core/protocol/plural.ts";
 import { milliseconds } from "../../model/event_words.ts";
-import { counted } from "../../model/formats.ts";
 import type { Scene } from "../../model/scene.ts";
 import { changesOf, costOf, memberNames } from "../../model/change_words.ts";
 import type { ReportedView } from "../../report_data.ts";
@@ -36,7 +36,7 @@ export function viewsTable({ report, names }: Scene, goTo: (ms: number) => void)
         {},
         cost === null || cost.waiting === 0
           ? "–"
-          : `${counted(cost.waiting, "message")}, up to ${milliseconds(cost.longestMs)}`,
+          : `${plural(cost.waiting, "message")}, up to ${milliseconds(cost.longestMs)}`,
       ),
     );
   };

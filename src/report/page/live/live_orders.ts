@@ -4,6 +4,7 @@
  * @module
  */
 
+import { sum } from "../../../core/protocol/sum.ts";
 import type { LiveOrder, LiveProgress, LiveVerdict } from "../../live_message.ts";
 import { promisesOf, REPORTED_PROPERTIES, type RunEvent } from "../../run_event.ts";
 import { h } from "../elements.ts";
@@ -62,7 +63,7 @@ export class LiveOrders {
     const row = this.#rows[this.#current];
     if (row === undefined) return;
     const { state, deliveries } = row;
-    const count = delivered.reduce((total, each) => total + each, 0);
+    const count = sum(delivered);
     const text = `${formatCount(count)} of ${formatCount(deliveries)} delivered`;
     const bar = h("progress", { max: Math.max(1, deliveries), value: count });
     state.replaceChildren(h("label", {}, `${text} `, bar));

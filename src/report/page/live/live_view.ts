@@ -4,10 +4,11 @@
  * @module
  */
 
+import { plural } from "../../../core/protocol/plural.ts";
 import type { LiveBegin, LiveMessage, LiveProgress } from "../../live_message.ts";
 import { LiveRun } from "../../live_run.ts";
 import { h, sectionElement } from "../elements.ts";
-import { counted, describeSize } from "../../model/formats.ts";
+import { describeSize } from "../../model/formats.ts";
 import { themeButton } from "../theme.ts";
 import { LiveDiagram } from "./live_diagram.ts";
 import { LiveOrders } from "./live_orders.ts";
@@ -189,5 +190,5 @@ function describeLimit({ order, maxEventsEach }: LiveRun): string {
   // Each process multicasts or receives each message once, and delivers it once.
   if (2 * messages * processes.length <= maxEvents) return "";
   return "This run has too many events to show them all live. Events are shown, and received " +
-    `messages counted, only up to the first ${counted(maxEventsEach, "event")} of each process.`;
+    `messages counted, only up to the first ${plural(maxEventsEach, "event")} of each process.`;
 }

@@ -1,7 +1,8 @@
 /** The legend of the delivery matrix, and its text descriptions. */
 
+import { plural } from "../../../core/protocol/plural.ts";
 import type { DeliveryMatrix } from "../../model/delivery_matrix.ts";
-import { counted, formatCount, processLabels } from "../../model/formats.ts";
+import { formatCount, processLabels } from "../../model/formats.ts";
 import type { ReportedProcess } from "../../report_data.ts";
 import { h } from "../elements.ts";
 import { type Cell, dashOf, dashSteps, ROW_MAX } from "./matrix_geometry.ts";
@@ -53,7 +54,7 @@ export class MatrixLegend {
 /** Describes how many rounds are out of order. */
 export function describeMatrix(matrix: DeliveryMatrix): string {
   const outOfOrder = matrix.countOutOfOrder();
-  const rounds = counted(
+  const rounds = plural(
     matrix.columns,
     matrix.columns < matrix.total ? "displayed round" : "round",
   );

@@ -3,7 +3,8 @@
  * violations and event counts.
  */
 
-import { capital, counted, formatCount } from "../../model/formats.ts";
+import { plural } from "../../../core/protocol/plural.ts";
+import { capital, formatCount } from "../../model/formats.ts";
 import type { Excerpt, JudgedProperty, ShownRun } from "../../simulated_run.ts";
 import { h } from "../elements.ts";
 import { outcomeMark } from "../verdict/signs.ts";
@@ -19,8 +20,8 @@ export function runVerdict(
 ): HTMLElement[] {
   const violated = run.properties.filter(({ sentence }) => sentence !== null);
   return [
-    ...summary.map((sentence) => h("p", { class: "story" }, sentence)),
-    h("p", { class: "story" }, h("strong", {}, countViolations(violated))),
+    ...summary.map((sentence) => h("p", { class: "prose" }, sentence)),
+    h("p", { class: "prose" }, h("strong", {}, countViolations(violated))),
     h("div", { class: "scroll" }, propertyTable(run.properties, links)),
     countList(run.counts),
   ];
@@ -31,9 +32,9 @@ function countViolations(violated: readonly JudgedProperty[]): string {
   const others = violated.length - promised;
   if (violated.length === 0) return "No violations.";
   const parts = [
-    ...(promised === 0 ? [] : [counted(promised, "violation")]),
+    ...(promised === 0 ? [] : [plural(promised, "violation")]),
     ...(others === 0 ? [] : [
-      counted(others, "violation of an unpromised property", "violations of unpromised properties"),
+      plural(others, "violation of an unpromised property", "violations of unpromised properties"),
     ]),
   ];
   return `${parts.join(", and ")}:`;

@@ -217,7 +217,7 @@ export function verdictSection(context: PageContext): HTMLElement | null {
       h(
         "div",
         {},
-        ...report.story.map((sentence) => h("p", { class: "story" }, sentence)),
+        ...report.story.map((sentence) => h("p", { class: "prose" }, sentence)),
         ...findings(context),
       ),
     ),

@@ -3,13 +3,13 @@
  * grew, and how long requests waited.
  */
 
+import { plural } from "../../../core/protocol/plural.ts";
 import { ringLanes } from "../model/lanes/ring_lanes.ts";
 import { ringBreaches, ringSteps } from "../model/steps/ring_steps.ts";
 import type { TimeSpan } from "../../../report/model/lanes/window_frame.ts";
 import type { RingReport } from "../ring_report.ts";
 import { sectionElement } from "../../../report/page/elements.ts";
 import type { Figure } from "../../../report/page/figure.ts";
-import { counted } from "../../../report/model/formats.ts";
 import type { Section } from "../../../report/page/section.ts";
 import { fencesFigure } from "./simulated/fences_figure.ts";
 import { leftOut, runVerdict } from "../../../report/page/simulated/run_verdict.ts";
@@ -51,9 +51,9 @@ function lanesChart(ring: RingReport, others: readonly Figure[]) {
     steps: () => ringSteps(ring),
     names: ring.nodes,
     others,
-    description: `${counted(ring.nodes.length, "node")}, one lane each: ` +
-      `${counted(stays.items.length, "visit")} of the token and ` +
-      `${counted(requests.items.length, "request")} for the lock`,
+    description: `${plural(ring.nodes.length, "node")}, one lane each: ` +
+      `${plural(stays.items.length, "visit")} of the token and ` +
+      `${plural(requests.items.length, "request")} for the lock`,
     opensWith: initialWindow(ring),
     legend: legendOf([
       { sign: SIGNS.use, text: "holds the lock, with its fencing number" },

@@ -44,7 +44,7 @@ export class LaneDrawing {
   names(): HTMLElement {
     return h(
       "span",
-      { class: "trial-names" },
+      { class: "tester-names" },
       ...this.#report.lanes.map((name) => h("b", {}, name)),
     );
   }

@@ -32,9 +32,9 @@ class MessageDiagram {
   readonly #lane;
   readonly #search = h("input", { type: "search", size: 12, oninput: () => this.#filter() });
   readonly #count = h("output", { class: "muted" });
-  readonly #sheet = h("div", { class: "trial-sheet" });
+  readonly #sheet = h("div", { class: "tester-sheet" });
   readonly #view: HTMLElement;
-  readonly #detail = h("pre", { class: "trial-text", role: "status" }, HINT);
+  readonly #detail = h("pre", { class: "tester-text", role: "status" }, HINT);
   /** The indices of the events that are shown. */
   #rows: readonly number[];
   #selected: number | null = null;
@@ -49,7 +49,7 @@ class MessageDiagram {
     this.#view = h(
       "div",
       {
-        class: `trial-view${hasStderr ? " with-stderr" : ""}`,
+        class: `tester-view${hasStderr ? " with-stderr" : ""}`,
         tabindex: 0,
         role: "group",
         "aria-label": "All events, from the first to the last. Arrow keys go from one to the next",
@@ -58,7 +58,7 @@ class MessageDiagram {
       },
       h(
         "div",
-        { class: "trial-row trial-head" },
+        { class: "tester-row tester-head" },
         h("span", {}, "time"),
         this.#drawing.names(),
         h("span", {}, "what happened"),
@@ -157,7 +157,7 @@ class MessageDiagram {
     const end = Math.min(length, Math.ceil((scrollTop + clientHeight) / ROW_PX) + SPARE_ROWS);
     const part = h(
       "div",
-      { class: "trial-part" },
+      { class: "tester-part" },
       ...this.#rows.slice(first, end).map((index) => this.#row(index)),
       this.#drawing.draw(this.#rows, first, end, this.#selected),
     );
@@ -173,17 +173,17 @@ class MessageDiagram {
     const { lanes, events } = this.#report;
     const event = events[index]!;
     const isSelected = index === this.#selected || event.twin === this.#selected;
-    const classes = [event.kind, event.isWitness && "shows-it", isSelected && "chosen"];
+    const classes = [event.kind, event.isWitness && "witness-row", isSelected && "chosen"];
     return h(
       "div",
       {
-        class: `trial-row ${classes.filter(Boolean).join(" ")}`,
+        class: `tester-row ${classes.filter(Boolean).join(" ")}`,
         onclick: () => this.#select(index),
       },
       h("span", { class: "muted" }, (Math.round(10 * event.at) / 10_000 + 0).toFixed(4)),
       h(
         "span",
-        { class: "trial-words" },
+        { class: "tester-event" },
         h("b", {}, `${event.isWitness && event.lane >= 0 ? "✗ " : ""}${headOf(lanes, event)} `),
         textOf(events, event),
       ),

@@ -44,11 +44,11 @@ function verdictSection(testRun: TrialReport, { report }: PageContext): HTMLElem
   return sectionElement(
     "verdict",
     "Verdict",
-    ...report.story.map((sentence) => h("p", { class: "story" }, h("strong", {}, sentence))),
+    ...report.story.map((sentence) => h("p", { class: "prose" }, h("strong", {}, sentence))),
     advice === null
       ? null
-      : h("p", { class: "story" }, advice.endsWith("?") ? advice : `${advice}.`),
-    lastWords.length === 0 ? null : h("pre", { class: "trial-text" }, lastWords.join("\n")),
+      : h("p", { class: "prose" }, advice.endsWith("?") ? advice : `${advice}.`),
+    lastWords.length === 0 ? null : h("pre", { class: "tester-text" }, lastWords.join("\n")),
     h(
       "div",
       { class: "scroll" },
@@ -92,10 +92,10 @@ function costSection(testRun: TrialReport): HTMLElement | null {
   return sectionElement(
     "cost",
     "Latency and cost",
-    ...numbers.map((sentence) => h("p", { class: "story" }, sentence)),
+    ...numbers.map((sentence) => h("p", { class: "prose" }, sentence)),
     h(
       "div",
-      { class: "trial-tables" },
+      { class: "tester-tables" },
       table("Requests", ...requestTable(summary)),
       table("Messages between nodes", ["type", "sent", "per request"], types),
     ),

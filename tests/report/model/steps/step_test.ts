@@ -3,7 +3,7 @@ import type { Step } from "../../../../src/report/model/steps/step.ts";
 import { inOrder, NO_FILTER, StepWalk } from "../../../../src/report/model/steps/step.ts";
 
 function step(at: number, change: Partial<Step> = {}): Step {
-  return { at, processes: [0], kind: "usual", words: `${at}`, ...change };
+  return { at, processes: [0], kind: "normal", words: `${at}`, ...change };
 }
 
 const plain = Array.from({ length: 20 }, (_, at) => step(at));
@@ -46,7 +46,7 @@ Deno.test("a filter keeps the place in time", () => {
   walk.go(2);
   walk.filter({ process: 0, from: "routine" });
   assert.deepEqual([shown(), walk.present!.at], [[0, 1, 3, 4], 1]);
-  walk.filter({ process: null, from: "usual" });
+  walk.filter({ process: null, from: "normal" });
   assert.deepEqual([shown(), walk.present!.at], [[1, 2, 4], 1]);
   walk.filter({ process: 7, from: "fault" });
   assert.deepEqual([shown(), walk.present!.at], [[4], 4], "what is about all concerns everybody");

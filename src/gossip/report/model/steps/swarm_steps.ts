@@ -27,7 +27,7 @@ function rumorSteps(rumor: RumorReach, nodes: readonly string[]): Step[] {
   const started: Step = {
     at: saidAt,
     processes: [origin],
-    kind: "usual",
+    kind: "normal",
     words: `${nodes[origin]} started its rumor ${seq}${text === "" ? "" : `: ${text}`}`,
   };
   const reached = (at: number) =>
@@ -56,7 +56,7 @@ function peerUpdateStep([at, node, other, isUp]: Belief, nodes: readonly string[
   return {
     at,
     processes: [node, other],
-    kind: isUp ? "routine" : "usual",
+    kind: isUp ? "routine" : "normal",
     words: `${nodes[node]} marked ${nodes[other]} as ${isUp ? "up" : "down"}`,
   };
 }

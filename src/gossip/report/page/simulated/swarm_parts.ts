@@ -1,11 +1,11 @@
 /** The page content for a simulated gossip network: uptime, faults and the spread of rumors. */
 
 import * as Plot from "@observablehq/plot";
+import { plural } from "../../../../core/protocol/plural.ts";
 import type { GossipSwarmReport, RumorReach } from "../../gossip_swarm_report.ts";
 import { LANES_MAX, swarmBreaches, swarmLanes } from "../../model/lanes/swarm_lanes.ts";
 import { swarmSteps } from "../../model/steps/swarm_steps.ts";
 import {
-  counted,
   formatAt,
   formatMaybe,
   formatShare,
@@ -73,7 +73,7 @@ function describeSpread(
     : `by half of the live nodes after ${formatSpan(halfAt - saidAt)}`;
   const all = allAt === null ? "never by all" : `by all after ${formatSpan(allAt - saidAt)}`;
   return `Heard by ${Math.max(0, byOthers)} of ${
-    counted(nodes.length - 1, "other node")
+    plural(nodes.length - 1, "other node")
   }: ${half}, ${all}.`;
 }
 
@@ -151,7 +151,7 @@ function spreadChart(swarm: GossipSwarmReport, selector: Choice): Figure {
   return figure({
     title: "How far each rumor spread: share of the live nodes",
     description:
-      `${counted(rumors.length, "rumor")}, one curve each: the share of the live nodes that ` +
+      `${plural(rumors.length, "rumor")}, one curve each: the share of the live nodes that ` +
       "had heard it; a restarted node has heard nothing",
     draw,
     table: () =>
@@ -179,7 +179,7 @@ function speedChart({ rumors, nodes, durationMs, healedAt }: GossipSwarmReport):
     xLabel: "started at, in seconds",
     yLabel: "heard after, in milliseconds",
     description:
-      `For each of ${counted(rumors.length, "rumor")}, how long it took until half of the ` +
+      `For each of ${plural(rumors.length, "rumor")}, how long it took until half of the ` +
       `live nodes had heard it, and until all had; ${all} got that far`,
     durations: rumors.flatMap((rumor) => spreadDurations(rumor, nodes)),
     legend: processLegend(["half of the live nodes had heard it", "all live nodes had heard it"]),
@@ -211,7 +211,7 @@ function lanesChart(swarm: GossipSwarmReport, selector: Choice, others: readonly
     names: nodes,
     others,
     description:
-      `${counted(nodes.length, "node")}, one lane each: uptime, faults, and when the node ` +
+      `${plural(nodes.length, "node")}, one lane each: uptime, faults, and when the node ` +
       "started a rumor",
     legend: legendOf([
       { sign: SIGNS.life, text: "up" },

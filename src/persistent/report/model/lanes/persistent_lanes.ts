@@ -39,9 +39,11 @@ export function persistentLanes(
 ): LaneItems {
   const { members, faults, durationMs, stays, messages, healedAt } = report;
   const breaches = persistentBreaches(report);
-  const named = messagesNamed(breaches.filter(({ message }) => message === selected));
+  const related = new Set(
+breaches.filter(({ message }) => message === selected).map(({ property }) => report.otherSeqs[property]),
+);
   const isHighlighted = (message: number) =>
-    selected === null || selected === message || named.has(messages[message]!.seq);
+    selected === null || selected === message || related.has(messages[message]!.seq);
   return {
     lanes: [COORDINATOR, ...members],
     bars: [
@@ -78,15 +80,6 @@ export function persistentBreaches({ run, messages }: PersistentReport): ShownBr
       sentAt: storedAt,
       arrivals: deliveries,
     })),
-  );
-}
-
-/** The messages that the descriptions of violations name: "C got message 3 after message 5". */
-function messagesNamed(breaches: readonly ShownBreach[]): ReadonlySet<number> {
-  return new Set(
-    breaches.flatMap(({ sentence }) =>
-      Array.from(sentence.matchAll(/\bmessage (\d+)/g), ([, seq]) => Number(seq))
-    ),
   );
 }
 

@@ -67,7 +67,7 @@ function messageSteps(
     {
       at: storedAt,
       processes: [0, laneOf(sender)],
-      kind: "usual",
+      kind: "normal",
       words: `the ${COORDINATOR} stored ${name}${
         text === "" ? "" : `: ${text.slice(0, TEXT_MAX)}`
       }`,
@@ -75,7 +75,7 @@ function messageSteps(
     ...deliveries.map(([member, at]): Step => ({
       at,
       processes: [laneOf(member), laneOf(sender)],
-      kind: "usual",
+      kind: "normal",
       words: `${members[member]} logged ${name}, ${formatSpan(at - storedAt)} later`,
     })),
   ];
@@ -90,7 +90,7 @@ function membershipSteps(
   const step = ({ member }: MemberStay, at: number, action: string): Step => ({
     at,
     processes: [laneOf(member), 0],
-    kind: "usual",
+    kind: "normal",
     words: `${name} ${action}`,
   });
   return periods.flatMap((period, i) => {

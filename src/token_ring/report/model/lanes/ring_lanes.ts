@@ -3,8 +3,8 @@
  * Doesn't use the DOM.
  */
 
+import { formatInteger } from "../../../../core/protocol/plural.ts";
 import type { LockUse, RingReport, TokenStay } from "../../ring_report.ts";
-import { grouped } from "../../../../report/model/event_words.ts";
 import {
   linkFaults,
   phaseRules,
@@ -68,7 +68,7 @@ function lockBars(use: LockUse, lane: number, { nodes, durationMs }: RingReport)
   });
   if (grantedAt === null) return [wait];
   const to = endedAt ?? durationMs;
-  const number = grouped(fence ?? 0);
+  const number = formatInteger(fence ?? 0);
   return [
     wait,
     bar({

@@ -1,6 +1,6 @@
 /** Lists the steps of a token ring run for the stepper. Doesn't use the DOM. */
 
-import { grouped } from "../../../../report/model/event_words.ts";
+import { formatInteger } from "../../../../core/protocol/plural.ts";
 import { formatSpan } from "../../../../report/model/formats.ts";
 import { type ShownBreach, shownBreaches } from "../../../../report/model/lanes/breaches.ts";
 import { worldSteps } from "../../../../report/model/steps/fault_steps.ts";
@@ -39,13 +39,13 @@ function tokenSteps(
     last.set(epoch, visit);
     if (before === undefined && !(isPart && visit === visits[0])) {
       const text = `${nodes[node]} had a new token, of epoch ${epoch}`;
-      return { at, processes: [node], kind: "usual", words: text };
+      return { at, processes: [node], kind: "normal", words: text };
     }
     // If the hops aren't consecutive, this is a duplicate token, or one that was elsewhere in
     // between.
     const sender = before?.sequence === sequence - 1 ? before.node : node;
     const from = sender === node ? "" : ` from ${nodes[sender]}`;
-    const text = `${nodes[node]} got the token${from} (epoch ${epoch}, hop ${grouped(sequence)})`;
+    const text = `${nodes[node]} got the token${from} (epoch ${epoch}, hop ${formatInteger(sequence)})`;
     return { at, processes: [node, sender], kind: "routine", words: text };
   });
 }
@@ -57,14 +57,14 @@ function lockSteps(
 ): Step[] {
   const name = nodes[node]!;
   const step = (at: number | null, text: string): Step[] =>
-    at === null ? [] : [{ at, processes: [node], kind: "usual", words: text }];
+    at === null ? [] : [{ at, processes: [node], kind: "normal", words: text }];
   if (grantedAt === null) {
     return [
       ...step(askedAt, `${name} requested the lock`),
       ...step(endedAt, `${name} stopped waiting for the lock`),
     ];
   }
-  const number = `fencing number ${grouped(fence ?? 0)}`;
+  const number = `fencing number ${formatInteger(fence ?? 0)}`;
   return [
     ...step(askedAt, `${name} requested the lock`),
     ...step(

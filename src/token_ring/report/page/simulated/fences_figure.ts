@@ -1,8 +1,8 @@
 /** A chart of how fencing numbers grew over the epochs of a ring. */
 
 import * as Plot from "@observablehq/plot";
+import { plural } from "../../../../core/protocol/plural.ts";
 import {
-  counted,
   formatAt,
   formatCount,
   formatMaybe,
@@ -41,8 +41,7 @@ export function fencesFigure(ring: RingReport): Figure {
   const { fences, grants } = collectGrants(ring);
   return figure({
     title: "Fencing numbers",
-    description:
-      `${counted(grants.length, "grant")} of the lock, each with a number that must be ` +
+    description: `${plural(grants.length, "grant")} of the lock, each with a number that must be ` +
       "higher than all earlier ones",
     draw: (width) =>
       Plot.plot({

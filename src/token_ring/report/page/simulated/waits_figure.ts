@@ -1,6 +1,7 @@
 /** A chart of how long lock requests waited. */
 
-import { counted, formatAt, formatSpan } from "../../../../report/model/formats.ts";
+import { plural } from "../../../../core/protocol/plural.ts";
+import { formatAt, formatSpan } from "../../../../report/model/formats.ts";
 import type { LockUse, RingReport } from "../../ring_report.ts";
 import { h } from "../../../../report/page/elements.ts";
 import { dataTable, type Figure } from "../../../../report/page/figure.ts";
@@ -30,7 +31,7 @@ export function waitsFigure({ nodes, requests, durationMs }: RingReport): Figure
     xLabel: "requested at, in seconds",
     yLabel: "waited, in milliseconds",
     description:
-      `${counted(granted.length, "request")} granted, ${waits.length - granted.length} not; ` +
+      `${plural(granted.length, "request")} granted, ${waits.length - granted.length} not; ` +
       `median waiting time ${medianWait}`,
     durations: waits.map((wait) => toDuration(wait, nodes)),
     legend: h(

@@ -57,7 +57,12 @@ Deno.test("all messages that a violation names stay visible with it", () => {
     sentence: "A got message 1 after message 3",
     place: { message: "1", processes: [0], at: null },
   };
-  const report = { ...REPORT, run: { ...REPORT.run, properties: [property] }, messages: MESSAGES };
+  const report = {
+    ...REPORT,
+    run: { ...REPORT.run, properties: [property] },
+    messages: MESSAGES,
+    otherSeqs: { order: 3 },
+  };
   const seenFor = (chosen: number) =>
     persistentLanes(report, chosen, () => {}).marks
       .filter(({ symbol, color }) => symbol === "tick" && color !== "var(--line)")
