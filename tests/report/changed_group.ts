@@ -1,8 +1,4 @@
-/**
- * A run, written by hand, whose group changes: process 2 crashes and comes back as process 3.
- *
- * @module
- */
+/** A hand-written run with membership changes: process 2 crashes and rejoins as process 3. */
 
 import { Journal } from "../../src/core/history/journal.ts";
 import type { Run } from "../../src/core/history/run.ts";
@@ -12,11 +8,13 @@ import { makeScene, type Scene } from "../../src/report/model/scene.ts";
 import type { OrderReport } from "../../src/report/report_data.ts";
 import { reportedViews } from "../../src/report/reported_views.ts";
 
-/** When its first event happened. */
+/** The time of the first event. */
 const START = 1000;
 
-/** A journal from events such as "m0:1 10", "r0:1 15" and "d0:1 20"; without a time, a delivery came
- * with the group's state. The others are views. */
+/**
+ * Builds a journal from events such as "m0:1 10", "r0:1 15" and "d0:1 20". A delivery without a
+ * time came by state transfer. Objects are views.
+ */
 export function journalOf(
   process: number,
   ...events: readonly (string | Partial<ViewRecord>)[]
@@ -47,30 +45,38 @@ const third = { number: 3, members: [0, 1, 3] };
 
 const JOURNALS = [
   journalOf(
-    ...[
-      0,
-      {},
-      "m0:1 0",
-      "d0:1 20",
-      "m0:2 30",
-      { ...second, since: 40, at: 60 },
-      "d0:2 70",
-    ] as const,
-    ...[{ ...third, since: 95, at: 100 }, "m0:3 110", "d0:3 120"],
+    0,
+    {},
+    "m0:1 0",
+    "d0:1 20",
+    "m0:2 30",
+    { ...second, since: 40, at: 60 },
+    "d0:2 70",
+    { ...third, since: 95, at: 100 },
+    "m0:3 110",
+    "d0:3 120",
   ),
   journalOf(
-    ...[1, {}, "r0:1 15", "d0:1 20", "r0:2 35", "r2:1 39", {
+    1,
+    {},
+    "r0:1 15",
+    "d0:1 20",
+    "r0:2 35",
+    "r2:1 39",
+    {
       ...second,
       since: 42,
       at: 62,
-    }] as const,
-    ...["d0:2 72", { ...third, since: 96, at: 101 }, "r0:3 115", "d0:3 121"],
+    },
+    "d0:2 72",
+    { ...third, since: 96, at: 101 },
+    "r0:3 115",
+    "d0:3 121",
   ),
   journalOf(2, {}, "r0:1 14", "d0:1 21", "m2:1 35"),
   journalOf(3, "d0:1", "d0:2", { ...third, since: 105, restored: 2 }, "r0:3 116", "d0:3 122"),
 ];
 
-/** The run. */
 export const CHANGED: Run = {
   processes: JOURNALS.length,
   journals: new Map(JOURNALS.map((journal) => [journal.process, journal])),
@@ -78,7 +84,7 @@ export const CHANGED: Run = {
   returns: new Map([[3, 2]]),
 };
 
-/** What a diagram shows of a run. */
+/** Builds the diagram's scene for a run. */
 export function sceneOf(run: Run): Scene {
   const order = new LinearOrder(run, true);
   const events = order.columns();

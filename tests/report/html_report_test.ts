@@ -18,13 +18,13 @@ const EMPTY: ReportData = {
   persistent: null,
 };
 
-/** The content of all elements of a kind. */
+/** Returns the content of all elements with a tag. */
 function contents(html: string, tag: string): string[] {
   const pattern = new RegExp(`<${tag}\\b[^>]*>(.*?)</${tag}>`, "gs");
   return [...html.matchAll(pattern)].map(([, content]) => content!);
 }
 
-Deno.test("no text of a report ends its data or starts a script", () => {
+Deno.test("no text in a report can close its data element or start a script", () => {
   const html = htmlReport(EMPTY);
   assert.ok(!html.includes("alert(1)</script>"));
   const [data, script, ...others] = contents(html, "script");
@@ -48,6 +48,6 @@ Deno.test("a report of five orders, 6 processes and 50 messages each is below 2 
   assert.equal(report.orders.length, 5);
   const html = htmlReport(report);
   assert.ok(html.length < 2e6, `${html.length} bytes`);
-  // Without scripts, the table is there.
+  // The table is available without scripts.
   assert.match(contents(html, "noscript")[0]!, /rounds out of order +\d+/);
 });

@@ -6,25 +6,38 @@ import { LinearOrder } from "../../src/report/linear_order.ts";
 import { describeSample, samples } from "../multicast/checkers/random_runs.ts";
 import { runOf } from "../multicast/checkers/script.ts";
 
-Deno.test("events come by time, but no effect before its cause", () => {
+Deno.test("events are ordered by time, but no effect precedes its cause", () => {
   const run = runOf(["m1+5 d0:1+9", "r0:1+4 m1+6 d0:1+7", "r1:1+6 d1:1+6 r0:1+8"]);
-  assert.deepEqual(words(new LinearOrder(run, true).columns()), [
-    ...["0 m0:1", "1 r0:1", "1 m1:1", "2 r1:1", "2 d1:1", "1 d0:1", "2 r0:1", "0 d0:1"],
+  assert.deepEqual(formatEvents(new LinearOrder(run, true).columns()), [
+    "0 m0:1",
+    "1 r0:1",
+    "1 m1:1",
+    "2 r1:1",
+    "2 d1:1",
+    "1 d0:1",
+    "2 r0:1",
+    "0 d0:1",
   ]);
 });
 
-Deno.test("where clocks don't tell, what has the shorter past comes first", () => {
+Deno.test("without comparable clocks, the event with the shorter causal past comes first", () => {
   const scripts = ["m1+900 d0:1+901 m2+902", "r0:1+1 d0:1+2", "m1+3 r0:1+4"];
   const expected = [
-    ...["0 m0:1", "2 m2:1", "0 d0:1", "1 r0:1", "2 r0:1", "0 m0:2", "1 d0:1"],
+    "0 m0:1",
+    "2 m2:1",
+    "0 d0:1",
+    "1 r0:1",
+    "2 r0:1",
+    "0 m0:2",
+    "1 d0:1",
   ];
-  assert.deepEqual(words(new LinearOrder(runOf(scripts), false).columns()), expected);
-  // With one time missing, none counts.
+  assert.deepEqual(formatEvents(new LinearOrder(runOf(scripts), false).columns()), expected);
+  // If one time is missing, all are ignored.
   const gap = runOf([...scripts.slice(0, 2), "m1 r0:1+4"]);
-  assert.deepEqual(words(new LinearOrder(gap, true).columns()), expected);
+  assert.deepEqual(formatEvents(new LinearOrder(gap, true).columns()), expected);
 });
 
-Deno.test("every event is there once, in its process's order, and after its cause", () => {
+Deno.test("every event appears once, in its process's order and after its cause", () => {
   fc.assert(
     fc.property(samples, fc.boolean(), (sample, sharesClock) => {
       const order = new LinearOrder(sample.run, sharesClock);
@@ -39,7 +52,7 @@ Deno.test("every event is there once, in its process's order, and after its caus
   );
 });
 
-Deno.test("a part of the order is what the whole has there", () => {
+Deno.test("a slice of the order equals that part of the whole", () => {
   fc.assert(fc.property(samples, fc.nat(30), fc.nat(30), ({ run }, first, count) => {
     const order = new LinearOrder(run, true);
     const all = order.columns();
@@ -54,7 +67,7 @@ Deno.test("a part of the order is what the whole has there", () => {
   }));
 });
 
-Deno.test("times begin with the run", () => {
+Deno.test("times are relative to the start of the run", () => {
   const order = new LinearOrder(runOf(["m1+70 d0:1", "r0:1+50"]), true);
   assert.equal(order.startAt, 50);
   assert.deepEqual([...order.columns().at].sort(), [0, 20, NaN]);
@@ -63,7 +76,7 @@ Deno.test("times begin with the run", () => {
   assert.deepEqual([...untimed.columns().at], [NaN, NaN]);
 });
 
-Deno.test("processes that wait for one another go on, and what isn't there is nowhere", () => {
+Deno.test("cyclic waits are broken, and missing events have no position", () => {
   const run = runOf(["r1:1 m1", "r0:1 m1", "r7:1 r0:9"]);
   const order = new LinearOrder(run, false);
   assertOrder(run, order.columns());
@@ -73,20 +86,31 @@ Deno.test("processes that wait for one another go on, and what isn't there is no
   assert.equal(new LinearOrder(runOf([null, ""]), true).length, 0);
 });
 
-Deno.test("who waited and has come to its end isn't asked for more when all others wait", () => {
+Deno.test("an exhausted journal isn't chosen when all others are waiting", () => {
   const run = runOf(["r1:1", "m1 r2:1 m2", "r1:2 m1"]);
-  assert.deepEqual(words(new LinearOrder(run, false).columns()), [
-    ...["1 m1:1", "0 r1:1", "2 r1:2", "2 m2:1", "1 r2:1", "1 m1:2"],
+  assert.deepEqual(formatEvents(new LinearOrder(run, false).columns()), [
+    "1 m1:1",
+    "0 r1:1",
+    "2 r1:2",
+    "2 m2:1",
+    "1 r2:1",
+    "1 m1:2",
   ]);
 });
 
-Deno.test("an event counts as no earlier than the one before it, though the clock was set back", () => {
+Deno.test("event times never decrease, even if the clock was set back", () => {
   const run = runOf(["m1+10 d0:1+5", "r0:1+6"]);
-  assert.deepEqual(words(new LinearOrder(run, true).columns()), ["0 m0:1", "1 r0:1", "0 d0:1"]);
+  assert.deepEqual(formatEvents(new LinearOrder(run, true).columns()), [
+    "0 m0:1",
+    "1 r0:1",
+    "0 d0:1",
+  ]);
 });
 
-/** Follows an order step by step: each event is its process's next one, and its cause has been, or
- * else nobody's next event could have come before its cause's. */
+/**
+ * Checks an order: each event must be its process's next one and follow its cause, unless all
+ * processes are waiting.
+ */
 function assertOrder(run: Run, { kind, process, sender, seq }: EventColumns): void {
   const total = [...run.journals.values()].reduce((sum, { length }) => sum + length, 0);
   assert.equal(kind.length, total);
@@ -106,18 +130,18 @@ function assertOrder(run: Run, { kind, process, sender, seq }: EventColumns): vo
     return journal.kindAt(i) !== "multicast" && journal.senderAt(i) !== p && known.has(message) &&
       !multicast.has(message);
   };
-  for (let place = 0; place < total; place++) {
-    const p = process[place]!;
+  for (let position = 0; position < total; position++) {
+    const p = process[position]!;
     const journal = run.journals.get(p)!;
     const i = next.get(p)!;
     const expected = [journal.columns().kind[i], journal.senderAt(i), journal.seqAt(i)];
-    assert.deepEqual([kind[place], sender[place], seq[place]], expected);
-    assert.ok(!mustWait(p) || [...next.keys()].every(mustWait), `event ${place} came too early`);
-    if (kind[place] === 0) multicast.add(`${p}:${seq[place]}`);
+    assert.deepEqual([kind[position], sender[position], seq[position]], expected);
+    assert.ok(!mustWait(p) || [...next.keys()].every(mustWait), `event ${position} came too early`);
+    if (kind[position] === 0) multicast.add(`${p}:${seq[position]}`);
     next.set(p, i + 1);
   }
 }
 
-function words({ kind, process, sender, seq }: EventColumns): string[] {
+function formatEvents({ kind, process, sender, seq }: EventColumns): string[] {
   return Array.from(kind, (value, i) => `${process[i]} ${"mrd"[value]}${sender[i]}:${seq[i]}`);
 }

@@ -12,8 +12,8 @@ const ORDER: LiveOrder = {
   maxEvents: 100,
 };
 
-/** What one process tells: kind, sender, sequence number and time of each event. */
-function tell(process: number, ...events: readonly (readonly [number, number, number, number])[]) {
+/** Builds one process's batch from the kind, sender, sequence number and time of each event. */
+function batch(process: number, ...events: readonly (readonly [number, number, number, number])[]) {
   return {
     type: "events",
     process,
@@ -34,12 +34,12 @@ function eventsOf(run: LiveRun, isSettled: boolean): string[] {
   );
 }
 
-Deno.test("what one process tells later than another stands where it belongs", () => {
+Deno.test("events that are reported late are merged at the correct position", () => {
   const run = new LiveRun(ORDER);
-  run.add(tell(1, [RECEIVE, 0, 1, 30], [DELIVER, 0, 1, 30], [MULTICAST, 1, 1, 600]));
+  run.add(batch(1, [RECEIVE, 0, 1, 30], [DELIVER, 0, 1, 30], [MULTICAST, 1, 1, 600]));
   // The newest event is held back, and the multicast of 0:1 is not known yet.
   assert.deepEqual(eventsOf(run, false), ["0: 1 r 0:1", "0: 1 d 0:1"]);
-  run.add(tell(0, [MULTICAST, 0, 1, 10], [DELIVER, 0, 1, 10], [RECEIVE, 1, 1, 620]));
+  run.add(batch(0, [MULTICAST, 0, 1, 10], [DELIVER, 0, 1, 10], [RECEIVE, 1, 1, 620]));
   const early = ["0: 0 m 0:1", "0: 0 d 0:1", "20: 1 r 0:1", "20: 1 d 0:1"];
   assert.deepEqual(eventsOf(run, false), early);
   assert.deepEqual(eventsOf(run, true), [...early, "590: 1 m 1:1", "610: 0 r 1:1"]);
@@ -50,12 +50,12 @@ Deno.test("what one process tells later than another stands where it belongs", (
   assert.equal(run.length, 6);
 });
 
-Deno.test("a snapshot says who takes part, and that nothing has been found out", () => {
+Deno.test("a snapshot lists the processes, and has no verdicts", () => {
   const run = new LiveRun(ORDER);
   run.join({ process: 0, region: "us-east-1", clock: 0 });
   run.join({ process: 1, region: null, clock: 0 });
   assert.equal(run.clocks, 1);
-  run.add(tell(0, [MULTICAST, 0, 1, 10]));
+  run.add(batch(0, [MULTICAST, 0, 1, 10]));
   const { report, events } = run.snapshot(true);
   assert.deepEqual(
     report.processes.map(({ name, region }) => [name, region]),
@@ -66,19 +66,19 @@ Deno.test("a snapshot says who takes part, and that nothing has been found out",
   assert.equal(report.log?.total, events.kind.length);
 });
 
-Deno.test("events of a process that is not there are left out", () => {
+Deno.test("events of an unknown process are ignored", () => {
   const run = new LiveRun(ORDER);
-  run.add(tell(2, [MULTICAST, 2, 1, 10]));
+  run.add(batch(2, [MULTICAST, 2, 1, 10]));
   run.join({ process: 7, region: "nowhere", clock: 1 });
   assert.deepEqual(eventsOf(run, true), []);
 });
 
-Deno.test("counts are what the processes say of themselves, where their events end earlier", () => {
+Deno.test("counts come from progress messages once events stop at the limit", () => {
   const run = new LiveRun({ ...ORDER, maxEvents: 5 });
   assert.equal(run.maxEventsEach, 2);
-  run.add(tell(0, [MULTICAST, 0, 1, 10]));
+  run.add(batch(0, [MULTICAST, 0, 1, 10]));
   run.progress({ multicast: [1, 0], delivered: [0, 0] });
-  run.add(tell(1, [RECEIVE, 0, 1, 30], [DELIVER, 0, 1, 30]));
+  run.add(batch(1, [RECEIVE, 0, 1, 30], [DELIVER, 0, 1, 30]));
   assert.deepEqual(run.counts, [
     { multicast: 1, received: 0, delivered: 0 },
     { multicast: 0, received: null, delivered: 1 },
@@ -86,14 +86,14 @@ Deno.test("counts are what the processes say of themselves, where their events e
   const { report: { processes } } = run.snapshot(true);
   assert.deepEqual(processes.map(({ isComplete }) => isComplete), [true, false]);
   run.progress({ multicast: [2, 1], delivered: [3, 4] });
-  run.add(tell(0, [DELIVER, 0, 1, 40]));
+  run.add(batch(0, [DELIVER, 0, 1, 40]));
   assert.deepEqual(run.counts, [
     { multicast: 2, received: null, delivered: 3 },
     { multicast: 1, received: null, delivered: 4 },
   ]);
 });
 
-Deno.test("without logs the counts are what the processes say, and nobody counts what is received", () => {
+Deno.test("without logs, counts come from progress messages and receipts are unknown", () => {
   const run = new LiveRun({ ...ORDER, maxEvents: 0 });
   run.progress({ multicast: [2], delivered: [3] });
   assert.deepEqual(run.counts, [
@@ -102,7 +102,7 @@ Deno.test("without logs the counts are what the processes say, and nobody counts
   ]);
 });
 
-Deno.test("it is known by how many clocks times are told", () => {
+Deno.test("distinct clocks are counted", () => {
   const run = new LiveRun(ORDER);
   assert.equal(run.clocks, 0);
   [3, 3].forEach((clock, process) => run.join({ process, region: null, clock }));
@@ -111,29 +111,29 @@ Deno.test("it is known by how many clocks times are told", () => {
   assert.equal(run.clocks, 2);
 });
 
-Deno.test("times that are not known do no harm", () => {
+Deno.test("unknown times are tolerated", () => {
   const run = new LiveRun(ORDER);
-  run.add({ ...tell(0, [MULTICAST, 0, 1, 0], [DELIVER, 0, 1, 0]), at: [null, null] });
-  run.add({ ...tell(1, [RECEIVE, 0, 1, 0]), at: [null] });
+  run.add({ ...batch(0, [MULTICAST, 0, 1, 0], [DELIVER, 0, 1, 0]), at: [null, null] });
+  run.add({ ...batch(1, [RECEIVE, 0, 1, 0]), at: [null] });
   assert.deepEqual(eventsOf(run, false), ["NaN: 0 m 0:1", "NaN: 0 d 0:1", "NaN: 1 r 0:1"]);
 });
 
-Deno.test("however it comes in parts, in the end the run is the same", () => {
+Deno.test("the final run doesn't depend on how its events were batched", () => {
   const messages = 20;
   const whole = [
     Array.from({ length: messages }, (_, i) => [MULTICAST, 0, i + 1, 10 * i] as const),
     Array.from({ length: messages }, (_, i) => [RECEIVE, 0, i + 1, 10 * i + 35] as const),
   ];
   const once = new LiveRun(ORDER);
-  whole.forEach((events, process) => once.add(tell(process, ...events)));
+  whole.forEach((events, process) => once.add(batch(process, ...events)));
   const parts = fc.array(fc.tuple(fc.nat(1), fc.integer({ min: 1, max: 7 })), { maxLength: 30 });
   fc.assert(fc.property(parts, (steps) => {
     const run = new LiveRun(ORDER);
-    const told = [0, 0];
+    const sent = [0, 0];
     const add = (process: number, count: number) => {
-      const from = told[process]!;
-      run.add(tell(process, ...whole[process]!.slice(from, from + count)));
-      told[process] = from + count;
+      const from = sent[process]!;
+      run.add(batch(process, ...whole[process]!.slice(from, from + count)));
+      sent[process] = from + count;
       run.snapshot(false);
     };
     for (const [process, count] of steps) add(process, count);
@@ -143,7 +143,7 @@ Deno.test("however it comes in parts, in the end the run is the same", () => {
   }));
 });
 
-Deno.test("views are in the picture once they have begun, and so is who was started again", () => {
+Deno.test("installed views and restarted processes appear in the snapshot", () => {
   const run = new LiveRun(ORDER);
   const view = {
     type: "view",
@@ -154,17 +154,17 @@ Deno.test("views are in the picture once they have begun, and so is who was star
     left: [],
   } as const;
   for (const process of [0, 1]) run.view({ ...view, process, since: 0, at: 0 });
-  run.add(tell(0, [MULTICAST, 0, 1, 10], [DELIVER, 0, 1, 10]));
+  run.add(batch(0, [MULTICAST, 0, 1, 10], [DELIVER, 0, 1, 10]));
   assert.equal(run.snapshot(true).report.views, undefined);
   const left = [{ process: 1, why: "ended" }] as const;
   run.view({ ...view, process: 0, after: 2, number: 2, members: [0], left, since: 400, at: 500 });
-  run.add(tell(0, [MULTICAST, 0, 2, 510]));
+  run.add(batch(0, [MULTICAST, 0, 2, 510]));
   assert.equal(run.snapshot(false).report.views, undefined, "it is as new as the newest event");
   assert.deepEqual(run.snapshot(true).report.views!.map(({ members }) => members), [[0, 1], [0]]);
 
   run.return({ process: 2, formerly: 1, name: "bob", region: null });
   run.return({ process: 7, formerly: 1, name: "eve", region: null });
-  run.add({ ...tell(2, [DELIVER, 0, 1, 0]), at: [null] });
+  run.add({ ...batch(2, [DELIVER, 0, 1, 0]), at: [null] });
   run.view({
     ...view,
     process: 2,

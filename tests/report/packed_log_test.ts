@@ -7,7 +7,7 @@ import { samples } from "../multicast/checkers/random_runs.ts";
 import { cleanActions, runOfActions } from "../multicast/checkers/script.ts";
 
 const HALF_A_MICROSECOND_MS = 0.000_5;
-/** What calculating with numbers may change in them. */
+/** The relative rounding error of the calculations. */
 const PRECISION = 2 ** -50;
 
 const time = fc.oneof(
@@ -43,7 +43,7 @@ async function assertRoundTrip(events: EventColumns): Promise<void> {
   });
 }
 
-Deno.test("events survive packing, whatever they are", async () => {
+Deno.test("arbitrary events survive packing", async () => {
   await fc.assert(fc.asyncProperty(fc.array(event), async (list) => {
     await assertRoundTrip({
       kind: Uint8Array.from(list, ({ kind }) => kind),
@@ -51,7 +51,7 @@ Deno.test("events survive packing, whatever they are", async () => {
       sender: Uint32Array.from(list, ({ sender }) => sender),
       seq: Uint32Array.from(list, ({ seq }) => seq),
       time: Float64Array.from(list, ({ time }) => time),
-      // More would be no number in microseconds.
+      // Larger times would overflow in microseconds.
       at: Float64Array.from(list, ({ at }) => at < 1e300 ? at : NaN),
     });
   }));
@@ -63,7 +63,7 @@ Deno.test("the events of runs survive packing", async () => {
   }));
 });
 
-Deno.test("deliveries survive packing, also of processes without any", async () => {
+Deno.test("deliveries survive packing, even for processes without any", async () => {
   const rounds: fc.Arbitrary<DeliveredRounds> = fc.array(fc.tuple(fc.nat(65_535), fc.nat(9))).map(
     (list) => ({
       sender: Uint32Array.from(list, ([sender]) => sender),
@@ -76,7 +76,7 @@ Deno.test("deliveries survive packing, also of processes without any", async () 
   }));
 });
 
-Deno.test("an event of an ordinary run takes some three bytes", async () => {
+Deno.test("an event of an ordinary run takes about three bytes", async () => {
   const senders = Array.from({ length: 300 }, (_, k) => (7 * k * k) % 6);
   const run = runOfActions(cleanActions(senders, [0, 3, 1, 4, 2, 5]));
   const events = new LinearOrder(run, true).columns();
@@ -85,7 +85,7 @@ Deno.test("an event of an ordinary run takes some three bytes", async () => {
   assert.ok(length < 3 * events.kind.length, `${length} bytes`);
 });
 
-Deno.test("what is cut off is refused", async () => {
+Deno.test("truncated data is rejected", async () => {
   const base64 = await packRounds([{ sender: Uint32Array.of(1), seq: Uint32Array.of(2) }]);
   await assert.rejects(unpackMatrix({ base64 }, 2), RangeError);
   await assert.rejects(unpackLog({ base64, count: 4 }), RangeError);

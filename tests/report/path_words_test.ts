@@ -28,7 +28,10 @@ Deno.test("a path's numbers have the digits that people need", () => {
     "0 %",
   ]);
   assert.deepEqual([0, 99_940, 999_400, 1_234e6].map(formatRate), [
-    ...["0.0 kB/s", "99.9 kB/s", "999 kB/s", "1,234 MB/s"],
+    "0.0 kB/s",
+    "99.9 kB/s",
+    "999 kB/s",
+    "1,234 MB/s",
   ]);
 });
 
@@ -54,7 +57,7 @@ Deno.test("a sentence says what kept a run from being faster", () => {
   };
   assert.equal(
     tell({ "0>2": "receiver", "1>2": "path" }),
-    "fifo: process 2 was the slowest, and the others waited for it: it couldn't take more.",
+    "fifo: process 2 was the slowest, and the others waited for it: it couldn't keep up.",
   );
   assert.match(
     tell({ "0>2": "path", "1>2": "path" })!,
@@ -62,12 +65,12 @@ Deno.test("a sentence says what kept a run from being faster", () => {
   );
   assert.equal(
     tell({ "0>1": "path", "1>2": "path", "2>0": "receiver" }),
-    "fifo: the network couldn't take more on 2 of 6 paths, and the receiver couldn't take more on " +
+    "fifo: the network was saturated on 2 of 6 paths, and the receiver couldn't keep up on " +
       "1 of 6 paths.",
   );
   assert.equal(
     tell({ "0>1": "start", "1>2": "start" }),
-    "fifo: the run ended before it was known how much the network can take.",
+    "fifo: the run ended before the network's capacity was known.",
   );
   assert.equal(tell({}), "fifo: the senders were the limit, and not their paths.");
   assert.equal(

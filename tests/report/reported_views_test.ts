@@ -110,8 +110,12 @@ Deno.test("who missed the view with which it was let in comes with the next one"
   const left = [{ process: 2, why: "silent" as const }];
   const views = viewsOf(
     journalOf(
-      ...[0, {}, { number: 2, members: [0, 1], left, since: 5 }, { number: 3, since: 10 }] as const,
-      ...[{ number: 4, since: 15, at: 20 }, "m0:1 21"],
+      0,
+      {},
+      { number: 2, members: [0, 1], left, since: 5 },
+      { number: 3, since: 10 },
+      { number: 4, since: 15, at: 20 },
+      "m0:1 21",
     ),
     journalOf(2, {}, "m2:1 1", { number: 4, since: 6, at: 22 }),
   )!;

@@ -21,15 +21,24 @@ Deno.test("a property holds unless a violation says otherwise", () => {
   );
   assert.deepEqual(properties, [
     {
-      ...{ property: "safe", meaning: "Nothing bad happens", isPromised: true },
-      ...{ sentence: null, place: null },
+      property: "safe",
+      meaning: "Nothing bad happens",
+      isPromised: true,
+      sentence: null,
+      place: null,
     },
     {
-      ...{ property: "live", meaning: "Something good does", isPromised: true },
-      ...{ sentence: "nothing happened", place: PLACE },
+      property: "live",
+      meaning: "Something good does",
+      isPromised: true,
+      sentence: "nothing happened",
+      place: PLACE,
     },
     {
-      ...{ property: "defect", meaning: "", isPromised: true, sentence: "node 1 spins" },
+      property: "defect",
+      meaning: "",
+      isPromised: true,
+      sentence: "node 1 spins",
       place: null,
     },
   ]);

@@ -23,10 +23,12 @@ Deno.test("styles take no room", () => {
 });
 
 Deno.test("a table that is too wide goes on below, with its first column", () => {
-  const [header, row] = [["", "none", "fifo", "causal"], ["lost", "1", "22", "333"]];
+  const header = ["", "none", "fifo", "causal"];
+  const row = ["lost", "1", "22", "333"];
   const table = (maxWidth: number) =>
     formatTable(header, [row], { alignRight: [1, 2, 3], maxWidth });
-  const [first, second] = ["      none  fifo\nlost     1    22", "      causal\nlost     333"];
+  const first = "      none  fifo\nlost     1    22";
+  const second = "      causal\nlost     333";
   assert.equal(table(23), `${first}\n\n${second}`);
   assert.equal(table(24), "      none  fifo  causal\nlost     1    22     333");
   assert.equal(table(3).split("\n\n").length, 3);

@@ -12,7 +12,7 @@ const crash: Departed = { process: 2, why: "ended", view: 2, returned: null };
 
 Deno.test("it is said who went, why, and who came back", () => {
   assert.deepEqual(tellViews({ order: "lamport" } as RunEvent), []);
-  assert.deepEqual(told(2, [crash]), ["lamport: the members changed once: process 2 crashed."]);
+  assert.deepEqual(told(2, [crash]), ["lamport: the membership changed once: process 2 crashed."]);
   assert.deepEqual(
     told(6, [
       { ...crash, returned: 5 },
@@ -21,8 +21,8 @@ Deno.test("it is said who went, why, and who came back", () => {
       { process: 1, why: "left", view: 6, returned: null },
     ]),
     [
-      "lamport: the members changed 5 times: process 2 crashed and came back as process 5; " +
-      "process 3 fell silent and came back; process 4 fell silent and was left out; process 1 left.",
+      "lamport: the membership changed 5 times: process 2 crashed and rejoined as process 5; " +
+      "process 3 fell silent and rejoined; process 4 fell silent and was excluded; process 1 left.",
     ],
   );
   assert.deepEqual(told(1, []), [], "somebody who came was never let in");

@@ -70,10 +70,13 @@ function heard(at: number, node: number, run: number, origin: number, of: number
   return { event: "heard", at, node, run, text: "news", by, rumor: { origin, run: of, seq: 1 } };
 }
 
-Deno.test("a rumor's reach is told at each change, as a share of those that are up", () => {
+Deno.test("a rumor's spread is recorded at each change, relative to the running nodes", () => {
   const { rumors } = reportOf([
-    ...[began(0, 0, 1), began(0, 1, 2), began(1, 2, 3)],
-    ...[said(10, 0, 1), heard(10, 0, 1, 0, 1)],
+    began(0, 0, 1),
+    began(0, 1, 2),
+    began(1, 2, 3),
+    said(10, 0, 1),
+    heard(10, 0, 1, 0, 1),
     heard(20, 1, 2, 0, 1),
     ended(25, 1, 2),
     began(30, 1, 4),
@@ -83,31 +86,40 @@ Deno.test("a rumor's reach is told at each change, as a share of those that are 
   assert.equal(rumors.length, 1);
   const [rumor] = rumors;
   assert.deepEqual(rumor?.steps, [
-    ...[[10, 1, 3], [20, 2, 3], [25, 1, 2], [30, 1, 3], [40, 2, 3], [41, 3, 3]],
+    [10, 1, 3],
+    [20, 2, 3],
+    [25, 1, 2],
+    [30, 1, 3],
+    [40, 2, 3],
+    [41, 3, 3],
   ]);
   assert.deepEqual([rumor?.halfAt, rumor?.allAt], [20, 41]);
   assert.deepEqual(rumor?.hearings, [[0, 10], [1, 20], [2, 40], [1, 41]]);
 });
 
-Deno.test("who began again has heard nothing, and who heard nothing counts for nothing", () => {
+Deno.test("a restarted node has not heard earlier rumors", () => {
   const { rumors } = reportOf([
-    ...[began(0, 0, 1), began(0, 1, 2), said(5, 0, 1), heard(5, 0, 1, 0, 1)],
-    ...[ended(9, 0, 1), began(9, 0, 3)],
+    began(0, 0, 1),
+    began(0, 1, 2),
+    said(5, 0, 1),
+    heard(5, 0, 1, 0, 1),
+    ended(9, 0, 1),
+    began(9, 0, 3),
   ], 2);
   assert.deepEqual(rumors[0]?.steps, [[5, 1, 2], [9, 0, 2]]);
   assert.equal(rumors[0]?.allAt, null);
 });
 
-Deno.test("what was heard though nobody said it is left to the verdict", () => {
+Deno.test("a rumor without an origin is left to the checker", () => {
   assert.deepEqual(reportOf([began(0, 0, 1), heard(5, 0, 1, 2, 9)]).rumors, []);
 });
 
-Deno.test("a node is up from its beginning to its end, or to the end of the run", () => {
+Deno.test("a node is up from its start until its exit, or until the end of the run", () => {
   const { lives } = reportOf([began(3, 0, 1), began(4, 1, 2), ended(7, 0, 1)], 2);
   assert.deepEqual(lives, [{ node: 0, from: 3, to: 7 }, { node: 1, from: 4, to: 100 }]);
 });
 
-Deno.test("a long text is cut, and of very many rumors some of the whole run are kept", () => {
+Deno.test("long texts are truncated, and too many rumors are sampled across the run", () => {
   const runs = Array.from({ length: 110 }, (_, i) => began(0, i, i + 1));
   const rumors = runs.flatMap((_, i) => [
     said(1, i, i + 1, "x".repeat(500)),
@@ -127,20 +139,31 @@ Deno.test("a long text is cut, and of very many rumors some of the whole run are
   assert.equal(report.rumors[0]?.text.length, 80);
 });
 
-Deno.test("times that never came are null", () => {
+Deno.test("times that were never reached are null", () => {
   const { settledAt, stillAt, healedAt, durationMs } = reportOf([]);
   assert.deepEqual([settledAt, stillAt, healedAt, durationMs], [60, null, 50, 100]);
 });
 
-Deno.test("each property that is checked has a meaning, in the order of the verdicts", () => {
+Deno.test("each checked property has a description, in verdict order", () => {
   const judged = [
-    ...["once", "intact", "kept", "peers", "members", "everywhere", "silent", "bounded"],
-    ...["measured", "pace", "reachable", "exchanges", "schedule"],
+    "once",
+    "intact",
+    "kept",
+    "peers",
+    "members",
+    "everywhere",
+    "silent",
+    "bounded",
+    "measured",
+    "pace",
+    "reachable",
+    "exchanges",
+    "schedule",
   ];
   assert.deepEqual(Object.keys(GOSSIP_MEANINGS), judged);
 });
 
-Deno.test("the course of an epidemic is in shares of the nodes", () => {
+Deno.test("an epidemic's curves are fractions of the nodes", () => {
   const points = [
     { heard: { mean: 1, low: 1, high: 1 }, spreading: 1 },
     { heard: { mean: 2.5, low: 2, high: 3 }, spreading: 1.5 },
@@ -154,17 +177,21 @@ Deno.test("the course of an epidemic is in shares of the nodes", () => {
   });
 });
 
-Deno.test("a network is told step by step: who said what, and who heard it", () => {
+Deno.test("the steps of a gossip run show which node started and heard each rumor", () => {
   const swarm = reportOf([
-    ...[began(0, 0, 1), began(0, 1, 2), began(0, 2, 3)],
-    ...[said(10, 0, 1), heard(10, 0, 1, 0, 1), heard(20, 1, 2, 0, 1)],
+    began(0, 0, 1),
+    began(0, 1, 2),
+    began(0, 2, 3),
+    said(10, 0, 1),
+    heard(10, 0, 1, 0, 1),
+    heard(20, 1, 2, 0, 1),
     { event: "peer", at: 30, node: 1, run: 2, other: 2, isUp: false },
     { ...heard(40, 2, 3, 0, 1), by: "supply" } as GossipEvent,
   ]);
   assert.deepEqual(swarmSteps(swarm, null).map(({ at, words }) => `${at} ${words}`), [
-    "10 n0 said its rumor 1: news",
+    "10 n0 started its rumor 1: news",
     "20 n1 heard n0's rumor 1 after 10.0 ms; now half of the live nodes have",
-    "30 n1 took n2 for down",
+    "30 n1 marked n2 as down",
     "40 n2 got n0's rumor 1 by anti-entropy after 30.0 ms; now all live nodes have",
     "50 the faults ended",
   ]);

@@ -11,7 +11,10 @@ import { persistentSteps } from "../../../src/persistent/report/model/steps/pers
 
 const CAMPAIGN = { seed: 7, runs: 1, failedRuns: 0, counts: [] } as const;
 
-/** Events with the times at which they were seen. The coordinator's own clock is elsewhere. */
+/**
+ * Builds a report from events and their times on the observer's clock. The coordinator's clock
+ * differs.
+ */
 function reportOf(seen: readonly (readonly [at: number, event: PersistentEvent])[]) {
   return persistentReport({
     history: {
@@ -58,7 +61,7 @@ const logged = (member: number, seq: number): PersistentEvent => ({
   text: "hello",
 });
 
-Deno.test("a member is online, offline and back, by the observer's clock", () => {
+Deno.test("online and offline periods use the observer's clock", () => {
   const { stays } = reportOf([
     [10, change("register", 0)],
     [20, change("register", 1)],
@@ -75,46 +78,49 @@ Deno.test("a member is online, offline and back, by the observer's clock", () =>
   ]);
 });
 
-/** Up to when what was sent in times offline is missed. */
+/** Returns `missesUntil` of each offline period. */
 function missedIn(...seen: Parameters<typeof reportOf>[0]) {
   return reportOf(seen).stays.filter(({ state }) => state === "offline")
     .map(({ missesUntil }) => missesUntil);
 }
 
-Deno.test("who was away for longer than td misses what was sent before the td in which it came back", () => {
+Deno.test("a member offline for longer than td misses all but the last td", () => {
   const seen = (at: number, event: Change) => [at, { ...change(event, 0), at: 7000 + at }] as const;
   const left = seen(100, "disconnect");
-  const begun = seen(10, "register");
-  assert.deepEqual(missedIn(begun, left, seen(150, "reconnect")), [null]);
-  assert.deepEqual(missedIn(begun, left, seen(180, "reconnect")), [130]);
-  // Whoever begins anew, or ends it, gets nothing from before.
-  assert.deepEqual(missedIn(begun, left, seen(120, "register")), [120]);
-  assert.deepEqual(missedIn(begun, left, seen(120, "deregister")), [120]);
-  // Whoever is still away can get no more than the last td of it.
-  assert.deepEqual(missedIn(begun, left), [950]);
-  assert.deepEqual(missedIn(begun, seen(960, "disconnect")), [null]);
+  const registered = seen(10, "register");
+  assert.deepEqual(missedIn(registered, left, seen(150, "reconnect")), [null]);
+  assert.deepEqual(missedIn(registered, left, seen(180, "reconnect")), [130]);
+  // A member that registers again or deregisters gets no earlier messages.
+  assert.deepEqual(missedIn(registered, left, seen(120, "register")), [120]);
+  assert.deepEqual(missedIn(registered, left, seen(120, "deregister")), [120]);
+  // A member that is still offline can get at most the last td.
+  assert.deepEqual(missedIn(registered, left), [950]);
+  assert.deepEqual(missedIn(registered, seen(960, "disconnect")), [null]);
 });
 
-Deno.test("the td rule goes by the coordinator's clock, though it was set meanwhile", () => {
+Deno.test("the td rule uses the coordinator's clock, even if that clock jumped", () => {
   const at = (seenAt: number, event: PersistentEvent, clock: number) =>
     [seenAt, { ...event, at: clock }] as const;
-  const begun = at(10, change("register", 0), 10);
+  const registered = at(10, change("register", 0), 10);
   const left = at(100, change("disconnect", 0), 100);
-  assert.deepEqual(missedIn(begun, left, at(120, change("reconnect", 0), 420)), [100]);
+  assert.deepEqual(missedIn(registered, left, at(120, change("reconnect", 0), 420)), [100]);
   assert.deepEqual(
     missedIn(
-      ...[begun, left, at(105, stored(1, 1), 105), at(110, stored(2, 1), 400)],
+      registered,
+      left,
+      at(105, stored(1, 1), 105),
+      at(110, stored(2, 1), 400),
       at(120, change("reconnect", 0), 420),
     ),
     [105],
   );
   assert.deepEqual(
-    missedIn(begun, left, at(250, stored(1, 1), 110), at(300, change("reconnect", 0), 155)),
+    missedIn(registered, left, at(250, stored(1, 1), 110), at(300, change("reconnect", 0), 155)),
     [250],
   );
 });
 
-Deno.test("a message is delivered at once within a moment, and later after it", () => {
+Deno.test("a delivery within the threshold counts as immediate, and otherwise as later", () => {
   const report = reportOf([
     [10, stored(1, 0)],
     [20, logged(0, 1)],
@@ -125,7 +131,10 @@ Deno.test("a message is delivered at once within a moment, and later after it", 
   ]);
   assert.deepEqual(
     report.messages.map(({ seq, sender, storedAt, deliveries }) => [
-      ...[seq, sender, storedAt, deliveries],
+      seq,
+      sender,
+      storedAt,
+      deliveries,
     ]),
     [
       [1, 0, 10, [[0, 20], [1, 110]]],
@@ -136,11 +145,11 @@ Deno.test("a message is delivered at once within a moment, and later after it", 
   assert.equal(report.messages[1]?.text.length, 80);
 });
 
-Deno.test("what was logged though it was never stored is left to the verdict", () => {
+Deno.test("a logged message that was never stored is left to the checker", () => {
   assert.deepEqual(reportOf([[10, logged(0, 9)]]).messages, []);
 });
 
-Deno.test("messages beyond what a report holds are counted, and their deliveries too", () => {
+Deno.test("omitted messages and their deliveries are still counted", () => {
   const size = 12_000;
   const events = Array.from({ length: size }, (_, i): (readonly [number, PersistentEvent])[] => [
     [i / 100, stored(i + 1, 0)],
@@ -154,39 +163,45 @@ Deno.test("messages beyond what a report holds are counted, and their deliveries
   assert.equal(report.atOnce, 2 * size);
 });
 
-Deno.test("each property that is checked has a meaning", () => {
+Deno.test("each checked property has a description", () => {
   assert.deepEqual(
     Object.keys({ ...PERSISTENT_MEANINGS, ...TERM_MEANINGS }).sort(),
     [...PERSISTENT_PROPERTIES, "liveness"].sort(),
   );
 });
 
-Deno.test("a persistent multicast is told step by step, as a whole or for one message", () => {
+Deno.test("the steps of a persistent multicast cover the whole run or one message", () => {
   const report = reportOf([
-    ...[[10, change("register", 0)], [20, change("register", 1)], [30, stored(1, 0)]] as const,
-    ...[[35, change("disconnect", 1)], [40, logged(0, 1)], [50, stored(2, 0, "")]] as const,
+    [10, change("register", 0)],
+    [20, change("register", 1)],
+    [30, stored(1, 0)],
+    [35, change("disconnect", 1)],
+    [40, logged(0, 1)],
+    [50, stored(2, 0, "")],
     [55, { event: "acknowledged", member: 0, request: "r", seq: 2 }],
-    ...[[90, change("reconnect", 1)], [95, logged(1, 1)], [99, change("deregister", 0)]] as const,
+    [90, change("reconnect", 1)],
+    [95, logged(1, 1)],
+    [99, change("deregister", 0)],
   ]);
-  const told = persistentSteps(report, null).map(({ at, words }) => `${at} ${words}`);
-  assert.deepEqual(told, [
+  const steps = persistentSteps(report, null).map(({ at, words }) => `${at} ${words}`);
+  assert.deepEqual(steps, [
     "10 A registered",
     "20 B registered",
     "30 the coordinator stored message 1 of A: hello",
     "35 B went offline",
     "40 A logged message 1 of A, 10.0 ms later",
     "50 the coordinator stored message 2 of A",
-    "55 A was told that its message 2 is stored",
+    "55 A received the acknowledgement that its message 2 is stored",
     "90 B came back online",
     "95 B logged message 1 of A, 65.0 ms later",
     "99 A deregistered",
     "800 the faults ended",
   ]);
   const of2 = persistentSteps(report, 1).map(({ at, words }) => `${at} ${words}`);
-  assert.deepEqual(of2, told.filter((words) => !words.includes("message 1")));
+  assert.deepEqual(of2, steps.filter((words) => !words.includes("message 1")));
 });
 
-Deno.test("after a restore, numbers are reused, and members are as the backup has them", () => {
+Deno.test("after a restore, numbers are reused and membership follows the backup", () => {
   const backup = change("register", 0);
   const report = reportOf([
     [10, backup],
@@ -206,7 +221,7 @@ Deno.test("after a restore, numbers are reused, and members are as the backup ha
   const words = persistentSteps(report, null).filter(({ at }) => at >= 60 && at <= 80);
   assert.deepEqual(words.map(({ words }) => words), [
     "A is online in the restored store",
-    "B is no member in the restored store",
+    "B is not a member in the restored store",
     "A was removed again after the restore",
     "B was readmitted after the restore",
     "B came back online",

@@ -10,20 +10,38 @@ import { inFolder, readReport } from "../../core/cli/reports.ts";
 import { refuses, runHere } from "../../core/cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 
-/** A quick lab whose processes disagree without an order. */
+/** A quick lab run whose processes disagree if there is no order. */
 const LAB = [
-  ...["lab", "--peers", "2", "--messages", "10", "--interval", "1-3ms", "--topology", "lan"],
-  ...["--link", "delay=5ms,jitter=4ms"],
+  "lab",
+  "--peers",
+  "2",
+  "--messages",
+  "10",
+  "--interval",
+  "1-3ms",
+  "--topology",
+  "lan",
+  "--link",
+  "delay=5ms,jitter=4ms",
 ];
 
 ioTest(
-  "a lab's report shows its runs, and its logs make the same report again",
+  "a lab's report shows its runs, and its logs reproduce the report",
   () =>
     inFolder(async (folder) => {
-      const [logs, file] = [`${folder}/logs`, `${folder}/lab.html`];
+      const logs = `${folder}/logs`;
+      const file = `${folder}/lab.html`;
       const ending = await runToEnd([
-        ...[...LAB, "--order", "none,lamport", "--outstanding", "9", "--out", logs],
-        ...["--report", file, "--json"],
+        ...LAB,
+        "--order",
+        "none,lamport",
+        "--outstanding",
+        "9",
+        "--out",
+        logs,
+        "--report",
+        file,
+        "--json",
       ]);
       assert.equal(ending.code, 0, ending.stderr);
       assert.deepEqual(
@@ -35,13 +53,15 @@ ioTest(
       assert.equal(report.title, "2 processes, 10 messages each");
       assert.deepEqual(report.orders.map(({ event }) => event), runsOf(ending));
       const [, lamport] = report.orders;
-      await assertPictured(lamport!);
+      await assertComplete(lamport!);
       assert.deepEqual(
         lamport!.verdicts.map((
           { property, outcome, isPromised },
         ) => [property, outcome, isPromised]),
         ["integrity", "validity", "agreement", "fifo", "causal", "total"].map((property) => [
-          ...[property, "holds", true],
+          property,
+          "holds",
+          true,
         ]),
       );
       assert.equal(lamport!.latency!.floorMs, 2, "there and back, by the fastest datagrams");
@@ -57,9 +77,9 @@ ioTest(
       );
       const seed = Number(facts.get("Seed"));
       assert.match(ending.stderr, new RegExp(`, seed ${seed}$`, "m"));
-      const [program, command, ...words] = report.made.command!.split(" ");
+      const [program, command, ...args] = report.made.command!.split(" ");
       assert.deepEqual([program, command], ["mpcomm", "lab"]);
-      const again = parse(lab.parser, words);
+      const again = parse(lab.parser, args);
       assert.ok(again.success);
       assert.deepEqual(
         [again.value.seed, again.value.peers, again.value.messages, again.value.report],
@@ -95,29 +115,33 @@ ioTest(
 );
 
 ioTest(
-  "compare's report names its processes and estimates the links that nobody emulates",
+  "compare's report names its processes and estimates the delays of real links",
   () =>
     inFolder(async (folder) => {
       await Deno.writeTextFile(`${folder}/near.txt`, "eu us delay=0ms\n");
       const inRegion = (region: string) => [
-        ...["--topology", `${folder}/near.txt`, "--region", region],
+        "--topology",
+        `${folder}/near.txt`,
+        "--region",
+        region,
       ];
       await using group = await Group.start(inRegion("eu"), [], inRegion("us"));
       const file = `${folder}/compare report.html`;
       const { code, stderr } = await group.compare(
-        ...[
-          "--peers",
-          "3",
-          "--messages",
-          "20",
-          "--interval",
-          "0ms",
-          "--senders",
-          "2",
-          "--seed",
-          "7",
-        ],
-        ...["--order", "fifo", "--report", file],
+        "--peers",
+        "3",
+        "--messages",
+        "20",
+        "--interval",
+        "0ms",
+        "--senders",
+        "2",
+        "--seed",
+        "7",
+        "--order",
+        "fifo",
+        "--report",
+        file,
       );
       assert.equal(code, 0, stderr);
       const { title, made, orders } = await readReport(file);
@@ -143,7 +167,7 @@ ioTest(
 );
 
 ioTest(
-  "without logs the report has the verdicts and says why there is no picture",
+  "without logs, the report has the verdicts and explains the missing diagram",
   () =>
     inFolder(async (folder) => {
       const file = `${folder}/lab.html`;
@@ -160,14 +184,22 @@ ioTest(
 );
 
 ioTest(
-  "a report says which process was the matter, also if nothing happened for it",
+  "a report names the process that failed, even if it has no events",
   () =>
     inFolder(async (folder) => {
       await using group = await Group.start([]);
       await group.registerDead("p1");
-      const [file, logs] = [`${folder}/gone.html`, `${folder}/logs`];
+      const file = `${folder}/gone.html`;
+      const logs = `${folder}/logs`;
       const { code } = await group.compare(
-        ...["--messages", "3", "--order", "fifo", "--report", file, "--out", logs],
+        "--messages",
+        "3",
+        "--order",
+        "fifo",
+        "--report",
+        file,
+        "--out",
+        logs,
       );
       assert.equal(code, 1);
       const report = await readReport(file);
@@ -183,14 +215,17 @@ ioTest(
 );
 
 ioTest(
-  "a report on logs from elsewhere shows what breaks, and says what is damaged",
+  "a report on foreign logs shows the violations and the damaged logs",
   () =>
     inFolder(async (folder) => {
-      const lines = (...deeds: object[]) =>
-        deeds.map((deed) => `${JSON.stringify(deed)}\n`).join("");
+      const lines = (...events: object[]) =>
+        events.map((event) => `${JSON.stringify(event)}\n`).join("");
       const multicast = (process: number) => ({ event: "multicast", process, seq: 1 });
       const deliver = (process: number, sender: number) => ({
-        ...{ event: "deliver", process, sender, seq: 1 },
+        event: "deliver",
+        process,
+        sender,
+        seq: 1,
       });
       const a = lines(multicast(0), deliver(0, 0), deliver(0, 1));
       const b = lines(multicast(1), deliver(1, 1), deliver(1, 0));
@@ -219,7 +254,8 @@ ioTest(
       assert.equal(total.sightings.length, 4);
       assert.match(total.sentence!, /^process 0 delivered/);
       assert.deepEqual(processes.map(({ name, isComplete }) => [name, isComplete]), [
-        ...[["p0", true], ["p1", false]],
+        ["p0", true],
+        ["p1", false],
       ]);
       assert.equal(latency, null);
       const none = await runHere(["report", folder, "--order", "none"]);
@@ -246,7 +282,8 @@ ioTest(
       );
       assert.deepEqual(other.orders[0]!.processes.map(({ name }) => name), ["</script>", "p1"]);
       assert.deepEqual([other.made.command, other.made.facts], [
-        ...[`mpcomm report ${folder} --out ${folder}/b.html`, [["a", "b"]]],
+        `mpcomm report ${folder} --out ${folder}/b.html`,
+        [["a", "b"]],
       ]);
 
       const some = { names: ["eu", "us"], regions: ["a", null], facts: [["a", "b"]] };
@@ -261,7 +298,7 @@ ioTest(
 );
 
 ioTest(
-  "what can't be read or written is refused before anything happens",
+  "unreadable input and unwritable output are rejected up front",
   () =>
     inFolder(async (folder) => {
       const nowhere = `${folder}/missing/report.html`;
@@ -303,24 +340,25 @@ ioTest(
 );
 
 ioTest(
-  "no file is written over that isn't of the same kind, nor one that the report is made from",
+  "files of another type and the report's own input are never overwritten",
   () =>
     inFolder(async (folder) => {
       const logs = `${folder}/logs`;
       await Deno.mkdir(`${logs}/lamport`, { recursive: true });
-      const deeds = ["multicast", "deliver"].map((event) =>
+      const events = ["multicast", "deliver"].map((event) =>
         `${JSON.stringify({ event, process: 0, sender: 0, seq: 1 })}\n`
       );
-      await Deno.writeTextFile(`${logs}/lamport/0.jsonl`, deeds.join(""));
+      await Deno.writeTextFile(`${logs}/lamport/0.jsonl`, events.join(""));
       await Deno.writeTextFile(`${logs}/lamport/1.jsonl`, "");
       const thesis = `${folder}/thesis.tex`;
       await Deno.writeTextFile(thesis, "\\documentclass{book}");
       await Deno.symlink(`${logs}/lamport/1.jsonl`, `${folder}/link.html`);
       const report = (...args: string[]) => runHere(["report", logs, ...args]);
       const belongs = (file: string) => `${file} is part of the logs that are read`;
-      const isThere = (file: string, kind: string) =>
+      const alreadyExists = (file: string, kind: string) =>
         `${file} already exists and is not ${kind}, so it won't be overwritten`;
-      const [page, shiviz] = [`${folder}/a.html`, `${folder}/a.log`];
+      const page = `${folder}/a.html`;
+      const shiviz = `${folder}/a.log`;
       for (
         const [option, file, reason] of [
           ["--out", `${logs}/lamport/0.jsonl`, belongs],
@@ -328,8 +366,8 @@ ioTest(
           ["--out", `${folder}/link.html`, belongs],
           ["--shiviz", `${logs}/lamport/run.json`, belongs],
           ["--shiviz", `${logs}/../logs/lamport/network.json`, belongs],
-          ["--out", thesis, (file: string) => isThere(file, "an mpcomm report")],
-          ["--shiviz", thesis, (file: string) => isThere(file, "a file for ShiViz")],
+          ["--out", thesis, (file: string) => alreadyExists(file, "an mpcomm report")],
+          ["--shiviz", thesis, (file: string) => alreadyExists(file, "a file for ShiViz")],
         ] as const
       ) {
         assertRefused(await report(option, file), 2, `mpcomm report: ${option}: ${reason(file)}`);
@@ -341,14 +379,14 @@ ioTest(
       );
       await refuses(
         [...LAB, "--report", thesis],
-        `mpcomm lab: --report: ${isThere(thesis, "an mpcomm report")}`,
+        `mpcomm lab: --report: ${alreadyExists(thesis, "an mpcomm report")}`,
       );
       await refuses(
         ["compare", "--logs", logs, "--report", `${logs}/lamport/1.jsonl`],
         `mpcomm compare: --report: ${belongs(`${logs}/lamport/1.jsonl`)}`,
       );
       assert.equal(await Deno.readTextFile(thesis), "\\documentclass{book}");
-      assert.equal(await Deno.readTextFile(`${logs}/lamport/0.jsonl`), deeds.join(""));
+      assert.equal(await Deno.readTextFile(`${logs}/lamport/0.jsonl`), events.join(""));
 
       for (const _ of ["anew", "again"]) {
         assert.equal((await report("--out", page, "--shiviz", shiviz)).code, 0);
@@ -356,13 +394,13 @@ ioTest(
       assertRefused(
         await report("--shiviz", page),
         2,
-        `mpcomm report: --shiviz: ${isThere(page, "a file for ShiViz")}`,
+        `mpcomm report: --shiviz: ${alreadyExists(page, "a file for ShiViz")}`,
       );
     }),
 );
 
-/** A run's log, matrix and latencies are there as a whole, and fit each other. */
-async function assertPictured({ event, log, matrix, latency }: OrderReport): Promise<void> {
+/** Asserts that a run's log, matrix and latencies are complete and consistent. */
+async function assertComplete({ event, log, matrix, latency }: OrderReport): Promise<void> {
   const { kind, process } = await unpackLog(log!);
   assert.equal(log!.total, kind.length);
   assert.equal(kind.filter((each) => each === 0).length, event.messages);

@@ -14,7 +14,7 @@ const TERRIBLE =
   "--peers 4 --messages 20 --loss 10% --duplicate 10% --partitions 2 --pauses 2 --fault-period 400ms";
 
 ioTest(
-  "a report shows one run: its verdicts, its events, its network and where it comes from",
+  "a report shows one run: its verdicts, events, network and provenance",
   () =>
     inFolder(async (folder) => {
       const file = `${folder}/run.html`;
@@ -54,7 +54,7 @@ ioTest(
 );
 
 ioTest(
-  "of a mistake, the report shows the smallest run that fails, and how",
+  "for a planted bug, the report shows the smallest failing run",
   () =>
     inFolder(async (folder) => {
       const file = `${folder}/run.html`;
@@ -68,7 +68,7 @@ ioTest(
         assert.match(story[0]!, /violated a promised property\. This is a smaller run/);
         assert.equal(made.command, `${replay} --report ${file}`);
         assert.ok(new Map(made.facts).get("Mistake")!.startsWith(`${bug}: `));
-        assert.match(story[1]!, /^The mistake: .*\.$/);
+        assert.match(story[1]!, /^The bug: .*\.$/);
         const { processes, verdicts } = orders[0]!;
         assert.equal(processes.length, peers);
         const verdict = verdicts.find((each) => each.property === property)!;
@@ -78,31 +78,37 @@ ioTest(
     }),
 );
 
-ioTest("what was demanded is told, and the report opens on it", () =>
-  inFolder(async (folder) => {
-    const file = `${folder}/run.html`;
-    const ending = await ORDER.run(
-      `--order none --swarm --runs 5 --seed 1 --check total --report ${file}`,
-    );
-    assert.equal(ending.code, 3);
-    const { made, story, orders } = await readReport(file);
-    assert.match(story[0]!, /violated a checked property \(total\)\. /);
-    assert.equal(story[1], "With none, a checked property was violated: total.");
-    assert.equal(new Map(made.facts).get("Checked"), "total");
-    const { event, verdicts, log } = orders[0]!;
-    assert.deepEqual(event.demanded, ["total"]);
-    assert.equal(event.witness!.property, "total");
-    const broken = verdicts.filter(({ outcome }) => outcome === "violated");
-    assert.ok(broken.length > 1 && broken[0]!.property !== "total", "there is another one before");
-    const index = new EventIndex(await unpackLog(log!), event.peers, log!.deliveredBefore);
-    const total = verdicts.find(({ property }) => property === "total")!;
-    assert.deepEqual([total.isPromised, total.isDemanded], [false, true]);
-    assert.equal(firstViolation(index, verdicts)!.verdict, total);
-    assert.equal(firstSighting(verdicts)!.property, "total");
-  }));
+ioTest(
+  "the report names the checked property and opens at its violation",
+  () =>
+    inFolder(async (folder) => {
+      const file = `${folder}/run.html`;
+      const ending = await ORDER.run(
+        `--order none --swarm --runs 5 --seed 1 --check total --report ${file}`,
+      );
+      assert.equal(ending.code, 3);
+      const { made, story, orders } = await readReport(file);
+      assert.match(story[0]!, /violated a checked property \(total\)\. /);
+      assert.equal(story[1], "With none, a checked property was violated: total.");
+      assert.equal(new Map(made.facts).get("Checked"), "total");
+      const { event, verdicts, log } = orders[0]!;
+      assert.deepEqual(event.demanded, ["total"]);
+      assert.equal(event.witness!.property, "total");
+      const broken = verdicts.filter(({ outcome }) => outcome === "violated");
+      assert.ok(
+        broken.length > 1 && broken[0]!.property !== "total",
+        "there is another one before",
+      );
+      const index = new EventIndex(await unpackLog(log!), event.peers, log!.deliveredBefore);
+      const total = verdicts.find(({ property }) => property === "total")!;
+      assert.deepEqual([total.isPromised, total.isDemanded], [false, true]);
+      assert.equal(firstViolation(index, verdicts)!.verdict, total);
+      assert.equal(firstSighting(verdicts)!.property, "total");
+    }),
+);
 
 ioTest(
-  "where members never change, a report of a crash says that not all can be judged",
+  "with fixed membership, the report of a crash says that some properties can't be checked",
   () =>
     inFolder(async (folder) => {
       const file = `${folder}/run.html`;
@@ -111,7 +117,7 @@ ioTest(
       assert.equal((await ORDER.run(`${line} --report ${file}`)).code, 0);
       const { story, orders } = await readReport(file);
       assert.match(story[0]!, /^The run with seed 1 violated no promised property\.$/);
-      assert.match(story[1]!, /^Some properties can't be judged/);
+      assert.match(story[1]!, /^Some properties can't be checked/);
       assert.ok(orders[0]!.trace!.flights.some(({ fate }) => fate === "unheard"));
       assert.equal(orders[0]!.processes.filter(({ isComplete }) => isComplete).length, 0);
       const { outcome, reason } = orders[0]!.verdicts.find(({ property }) =>
@@ -124,7 +130,7 @@ ioTest(
     }),
 );
 
-ioTest("beside the logs there is what the network did to them", () =>
+ioTest("the network trace is saved next to the logs", () =>
   inFolder(async (folder) => {
     const ending = await ORDER.run(`${TERRIBLE} --seed 4 --history ${folder}`);
     const { traceHash, faults } = only(ending, "simulation");
@@ -153,7 +159,7 @@ ioTest("beside the logs there is what the network did to them", () =>
     assert.equal(received, 4 * 3 * 20);
   }));
 
-ioTest("people are told where the report is", () =>
+ioTest("the report's path is printed", () =>
   inFolder(async (folder) => {
     const file = `${folder}/run.html`;
     const { code, stdout } = await ORDER.runForPeople(`--seed 1 --report ${file}`);

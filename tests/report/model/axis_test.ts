@@ -4,7 +4,7 @@ import { clocksAgree, firstAbove, orderAxis, timeAxis } from "../../../src/repor
 import { EventIndex, NONE } from "../../../src/report/model/event_index.ts";
 import { columnsOf, randomColumns } from "./columns.ts";
 
-Deno.test("concurrent events share a column, effects stand right of their causes", () => {
+Deno.test("concurrent events share a column, and effects are right of their causes", () => {
   const index = new EventIndex(
     columnsOf("m0:1@0", "m1:1@1", "r0:1@1", "r1:1@0", "d1:1@0", "m0:2@0"),
     2,
@@ -12,7 +12,7 @@ Deno.test("concurrent events share a column, effects stand right of their causes
   assert.deepEqual([...orderAxis(index).places], [0, 0, 1, 1, 1.5, 2]);
 });
 
-Deno.test("on every lane events stand one right of the other, and causes left of effects", () => {
+Deno.test("positions increase along every lane, and from causes to effects", () => {
   for (let seed = 1; seed <= 20; seed++) {
     const random = new Random(seed);
     const index = new EventIndex(randomColumns(random, 1 + random.below(6), 150), 6);
@@ -28,7 +28,7 @@ Deno.test("on every lane events stand one right of the other, and causes left of
   }
 });
 
-Deno.test("what isn't shown takes no room", () => {
+Deno.test("hidden events take no space", () => {
   const index = new EventIndex(
     columnsOf("m0:1@0", "m0:2@0", "m0:3@0", "r0:1@1", "r0:2@1", "r0:3@1"),
     2,
@@ -38,7 +38,7 @@ Deno.test("what isn't shown takes no room", () => {
   assert.ok(places[0]! <= places[1]! && places[1]! <= places[2]!, "lanes still run to the right");
 });
 
-Deno.test("there is free room before an event that wants it, shown or not", () => {
+Deno.test("a requested gap is left before an event, even a hidden one", () => {
   const index = new EventIndex(columnsOf("m0:1@0", "m1:1@1", "m0:2@0", "m1:2@1"), 2);
   const placesOf = (
     isShown: (event: number) => boolean,
@@ -54,7 +54,7 @@ Deno.test("a time between two events lies between their columns", () => {
   assert.equal(placeOf(41), end);
 });
 
-Deno.test("real time needs all times, and a lane never goes back", () => {
+Deno.test("the time axis needs all times, and never runs backwards on a lane", () => {
   assert.equal(timeAxis(new EventIndex(columnsOf("m0:1@0 10", "m0:2@0"), 1)), null);
   assert.equal(timeAxis(new EventIndex(columnsOf(), 1)), null);
   const axis = timeAxis(new EventIndex(columnsOf("m0:1@0 10", "m0:2@0 4", "m1:1@1 7"), 2))!;
@@ -62,13 +62,13 @@ Deno.test("real time needs all times, and a lane never goes back", () => {
   assert.deepEqual([axis.start, axis.end], [7, 10]);
 });
 
-Deno.test("clocks don't agree where a message comes before it was multicast", () => {
+Deno.test("clocks disagree if a message arrives before its multicast", () => {
   const agree = (...events: string[]) => clocksAgree(new EventIndex(columnsOf(...events), 2));
   assert.ok(agree("m0:1@0 10", "r0:1@1 10"));
   assert.ok(!agree("m0:1@0 10", "r0:1@1 9"));
 });
 
-Deno.test("the first value above another one is found", () => {
+Deno.test("the upper bound of a value is found", () => {
   const values = [1, 2, 2, 5];
   assert.deepEqual([0, 1, 2, 4, 5].map((value) => firstAbove(values, value)), [0, 1, 3, 3, 4]);
 });

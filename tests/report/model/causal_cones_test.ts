@@ -16,7 +16,7 @@ import {
 import { EventIndex } from "../../../src/report/model/event_index.ts";
 import { columnsOf, eventName, randomColumns } from "./columns.ts";
 
-/** Who happened directly before whom, found by looking at each pair of events. */
+/** Finds the direct happened-before edges by comparing all pairs of events. */
 function directEdges(columns: EventColumns): boolean[][] {
   const { kind, process, sender, seq } = columns;
   const all = Array.from(kind, (_, e) => e);
@@ -48,7 +48,7 @@ function happenedBefore(columns: EventColumns): boolean[][] {
   return before;
 }
 
-Deno.test("past and future are what happened before and after, by the definition", () => {
+Deno.test("the causal past and future match the definition of happened-before", () => {
   for (let seed = 1; seed <= 25; seed++) {
     const random = new Random(seed);
     const columns = randomColumns(random, 1 + random.below(5), 60);
@@ -66,7 +66,7 @@ Deno.test("past and future are what happened before and after, by the definition
   }
 });
 
-Deno.test("what is only received has caused what its receiver multicasts next", () => {
+Deno.test("a receipt without a delivery still causes the receiver's next multicast", () => {
   const index = new EventIndex(columnsOf("m0:1@0", "r0:1@1", "m1:1@1", "m0:2@0"), 2);
   assert.deepEqual([...causalCones(index, 2).relations], [PAST, PAST, ITSELF, CONCURRENT]);
   assert.deepEqual([...causalCones(index, 0).relations], [ITSELF, FUTURE, FUTURE, FUTURE]);

@@ -15,15 +15,15 @@ const startOf = (view: number, process: number) => {
   return describeStart(start, views[view]!, views, names);
 };
 
-Deno.test("a view is described by its members, and by who came and went", () => {
+Deno.test("a view is described by its members and by who joined or left", () => {
   assert.deepEqual(views.map((view) => describeView(view, views, names)), [
     "View 1: p0, p1, p2",
     "View 2: p0, p1 (p2 crashed)",
-    "View 3: p0, p1, p2 again (3) (p2 again (3) came)",
+    "View 3: p0, p1, p2 again (3) (p2 again (3) joined)",
   ]);
 });
 
-Deno.test("who shares a fate is named together", () => {
+Deno.test("members that left for the same reason are listed together", () => {
   const left = [0, 2, 1].map((process, i) => ({
     process,
     why: (["silent", "ended"] as const)[i & 1]!,
@@ -32,29 +32,29 @@ Deno.test("who shares a fate is named together", () => {
   assert.deepEqual(changesOf(view, views, names), [
     "p0 and p1 were silent",
     "p2 crashed",
-    "p0 and p1 came back",
-    "p2 again (3) came",
+    "p0 and p1 rejoined",
+    "p2 again (3) joined",
   ]);
 });
 
-Deno.test("a standstill is described by its length, its reason, and what waited", () => {
+Deno.test("a stall is described by its length, its reason and the waiting messages", () => {
   assert.equal(
     startOf(1, 0),
-    "p0 stood still for 20.0 ms before view 2, because p2 crashed; 1 message waited for it, for up to 30.0 ms",
+    "p0 stalled for 20.0 ms before view 2, because p2 crashed; 1 message waited for it, for up to 30.0 ms",
   );
-  assert.match(startOf(2, 1), /^p1 .* because p2 again \(3\) came; no message waited for it$/);
+  assert.match(startOf(2, 1), /^p1 .* because p2 again \(3\) joined; no message waited for it$/);
   assert.equal(
     startOf(2, 3),
-    "p2 again (3) came with view 3, and got 2 deliveries that it had missed with the group's state",
+    "p2 again (3) joined in view 3, and recovered 2 missed deliveries by state transfer",
   );
 });
 
-Deno.test("it is summed up what changes cost those who stayed", () => {
+Deno.test("the cost of view changes to the survivors is summarized", () => {
   assert.equal(
     describeCosts(views),
-    "the longest standstill was 20.0 ms, and messages waited for up to 30.0 ms",
+    "the longest stall was 20.0 ms, and messages waited for up to 30.0 ms",
   );
-  assert.equal(describeCosts(views.slice(1)), "the longest standstill was 5.0 ms");
+  assert.equal(describeCosts(views.slice(1)), "the longest stall was 5.0 ms");
   assert.equal(describeCosts(views.slice(0, 1)), null);
   assert.deepEqual(costOf(views[1]!), { standstillMs: 20, waiting: 1, longestMs: 30 });
   assert.equal(costOf({ ...views[1]!, starts: [] }), null);

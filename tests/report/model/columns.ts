@@ -1,8 +1,4 @@
-/**
- * Events for tests: written down one by one, or drawn at random.
- *
- * @module
- */
+/** Events for tests, written by hand or generated at random. */
 
 import type { Random } from "../../../src/core/protocol/random.ts";
 import {
@@ -12,8 +8,11 @@ import {
   RECEIVE,
 } from "../../../src/report/event_columns.ts";
 
-/** An event in short: "m0:1@0", "r0:1@2", "d0:1@2" are process 0's multicast of its first message, and
- * process 2's receipt and delivery of it; a number after a blank is the time in milliseconds. */
+/**
+ * Parses events in short form. "m0:1@0", "r0:1@2" and "d0:1@2" are process 0's multicast of its
+ * first message, and process 2's receipt and delivery of it. A number after a space is the time in
+ * milliseconds.
+ */
 export function columnsOf(...events: readonly string[]): EventColumns {
   const read = events.map((event) => {
     const [, kind, sender, seq, process, at] = /^([mrd])(\d+):(\d+)@(\d+)(?: (\d+))?$/.exec(event)!;
@@ -29,8 +28,10 @@ export function columnsOf(...events: readonly string[]): EventColumns {
   };
 }
 
-/** A random run in which everything comes after its cause: some receipts come twice or were not noted,
- * and some messages are never delivered. */
+/**
+ * Generates a causally consistent run, in which some receipts are duplicated or missing, and some
+ * messages are never delivered.
+ */
 export function randomColumns(random: Random, processes: number, events: number): EventColumns {
   const written: string[] = [];
   const sent = Array.from({ length: processes }, () => 0);
@@ -56,7 +57,7 @@ export function randomColumns(random: Random, processes: number, events: number)
   return columnsOf(...written);
 }
 
-/** An event as {@linkcode columnsOf} writes it, without its time. */
+/** Formats an event in the notation of {@linkcode columnsOf}, without its time. */
 export function eventName({ kind, sender, seq, process }: EventColumns, event: number): string {
   const letter = { [MULTICAST]: "m", [RECEIVE]: "r", [DELIVER]: "d" }[kind[event]!];
   return `${letter}${sender[event]}:${seq[event]}@${process[event]}`;

@@ -31,7 +31,7 @@ Deno.test("a round is out of order if the last process alone differs, in sender 
   assert.equal(matrixOf([same, same, "1:1 0:1 0:2 1:2"]).countOutOfOrder(), 2);
 });
 
-Deno.test("a log that has ended delivers nothing, and that is something else", () => {
+Deno.test("a log that has ended differs from one that delivers a message", () => {
   const matrix = matrixOf(["0:1 1:1 0:2 1:2", "0:1 1:1"]);
   assert.deepEqual(outOfOrder(matrix), [2, 3]);
   assert.equal(matrix.at(1, 2), null);
@@ -39,7 +39,7 @@ Deno.test("a log that has ended delivers nothing, and that is something else", (
   assert.deepEqual(matrix.at(0, 2), { sender: 0, seq: 2 });
 });
 
-Deno.test("of a process without a log nothing is known, so it differs from nobody", () => {
+Deno.test("a process without a log never counts as differing", () => {
   const matrix = matrixOf([null, "0:1 1:1 0:2 1:2", "0:1 1:1 0:2 1:2"]);
   assert.deepEqual(outOfOrder(matrix), []);
   assert.deepEqual([matrix.hasLog(0), matrix.hasLog(1)], [false, true]);
@@ -47,18 +47,18 @@ Deno.test("of a process without a log nothing is known, so it differs from nobod
   assert.deepEqual(outOfOrder(matrixOf([null])), []);
 });
 
-Deno.test("a message is found where it was delivered first, by its sender and number", () => {
+Deno.test("a message is found at its first delivery, by sender and number", () => {
   const matrix = matrixOf(["0:1 1:1 1:1 0:2", "1:1 0:2"], 1000);
   assert.equal(matrix.find(0, { sender: 1, seq: 1 }), 1);
   assert.equal(matrix.find(1, { sender: 0, seq: 2 }), 1);
   assert.equal(matrix.find(1, { sender: 0, seq: 1 }), -1);
 });
 
-Deno.test("no message has a longer name than the one that room is made for", () => {
+Deno.test("no message name is longer than the longest name", () => {
   assert.equal(matrixOf(["0:1 1:1 0:205 1:2", "1:17"]).longestName(), "0:205");
 });
 
-Deno.test("who has left the group owes no deliveries, and who comes has missed some", () => {
+Deno.test("a departed process has nothing to deliver, and a joiner has restored deliveries", () => {
   const { views } = sceneOf(CHANGED).report;
   const all = "0:1 0:2 0:3";
   const matrixOf = (log: string) =>

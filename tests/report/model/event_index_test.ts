@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { EventIndex, NONE } from "../../../src/report/model/event_index.ts";
 import { columnsOf } from "./columns.ts";
 
-Deno.test("a receipt is caused by the multicast, a delivery only where no receipt was noted", () => {
+Deno.test("a receipt is caused by the multicast, and a delivery only if there was no receipt", () => {
   const index = new EventIndex(
     columnsOf("m0:1@0", "r0:1@1", "d0:1@1", "d0:1@2", "d0:1@0"),
     3,
@@ -12,7 +12,7 @@ Deno.test("a receipt is caused by the multicast, a delivery only where no receip
   assert.deepEqual([...index.deliveryOf], [4, 2, NONE, NONE, NONE]);
 });
 
-Deno.test("a message that came twice was there from the first time on, and is delivered once", () => {
+Deno.test("a duplicated message arrives at its first receipt, and is delivered once", () => {
   const index = new EventIndex(
     columnsOf("m0:1@0", "r0:1@1", "r0:1@1", "d0:1@1", "d0:1@1"),
     2,
@@ -22,7 +22,7 @@ Deno.test("a message that came twice was there from the first time on, and is de
   assert.deepEqual([...index.causeOf], [NONE, 0, 0, NONE, NONE]);
 });
 
-Deno.test("what stands before its cause has none", () => {
+Deno.test("an event that precedes its cause has no cause", () => {
   const index = new EventIndex(columnsOf("r0:1@1", "m0:1@0", "r5:3@1"), 2);
   assert.deepEqual([...index.causeOf], [NONE, NONE, NONE]);
   assert.equal(index.multicastOf(index.find(0, 1)), 1);
@@ -31,7 +31,7 @@ Deno.test("what stands before its cause has none", () => {
   assert.equal(index.find(7, 1), -1);
 });
 
-Deno.test("positions count on from what was delivered before the first event", () => {
+Deno.test("positions continue from the deliveries before the first event", () => {
   const columns = columnsOf("m0:9@0", "d0:9@1", "d0:9@0", "m1:4@1", "d1:4@1");
   const index = new EventIndex(columns, 2, [10, 20]);
   assert.deepEqual([...index.positionOf], [-1, 20, 10, -1, 21]);
@@ -51,7 +51,7 @@ Deno.test("lanes and neighbours are a process's own events", () => {
   assert.equal(index.nameOf(index.messageOf[2]!), "0:1");
 });
 
-Deno.test("messages are called what the logs call them", () => {
+Deno.test("messages have the names that the logs use", () => {
   const index = new EventIndex(columnsOf("m1:7@1", "d1:7@0"), 2, [], ["1", "2"]);
   assert.equal(index.nameOf(index.messageOf[0]!), "2:7");
 });

@@ -15,7 +15,7 @@ const INDEX = new EventIndex(
   4,
 );
 
-Deno.test("along a lane, over what is not shown", () => {
+Deno.test("moving along a lane skips hidden events", () => {
   const all = () => true;
   assert.equal(nextInLane(INDEX, 1, 1, all), 3);
   assert.equal(nextInLane(INDEX, 3, -1, all), 1);
@@ -25,7 +25,7 @@ Deno.test("along a lane, over what is not shown", () => {
   assert.equal(nextInLane(INDEX, 1, 1, (event) => INDEX.messageOf[event] !== hidden), NONE);
 });
 
-Deno.test("along a message, over lanes that don't have it, from deliveries to deliveries", () => {
+Deno.test("following a message skips lanes without it, and goes from delivery to delivery", () => {
   const lanes = [0, 1, 2, 3];
   assert.equal(nextOfMessage(INDEX, 0, 1, lanes), 3);
   assert.equal(nextOfMessage(INDEX, 3, 1, lanes), 5);
@@ -36,7 +36,7 @@ Deno.test("along a message, over lanes that don't have it, from deliveries to de
   assert.equal(nextOfMessage(INDEX, 1, -1, lanes), 4, "a multicast leads to a receipt");
 });
 
-Deno.test("from one of some events to the next, and on from the other end", () => {
+Deno.test("moving among a set of events wraps around", () => {
   const events = [40, 7, 40, 12];
   assert.equal(nextOfSome(events, 7, 1), 12);
   assert.equal(nextOfSome(events, 39.5, 1), 40);
@@ -51,7 +51,7 @@ const index = new EventIndex(
   2,
 );
 
-Deno.test("of events in one place, the one that people see there is the uppermost", () => {
+Deno.test("overlapping events are stacked in the order in which they are seen", () => {
   const plain = { index, violations: [] };
   assert.deepEqual(stackOf(plain, [2, 3]), [3, 2]);
   assert.deepEqual(stackOf(plain, [4, 6]), [6, 4]);
@@ -62,7 +62,7 @@ Deno.test("of events in one place, the one that people see there is the uppermos
   assert.deepEqual(stackOf({ index, violations }, [2, 3, 4, 5]), [5, 3, 2, 4]);
 });
 
-Deno.test("clicks at one place go through the events there, and begin anew", () => {
+Deno.test("repeated clicks cycle through overlapping events", () => {
   assert.equal(nextInStack([5, 3, 2], NONE), 5);
   assert.equal(nextInStack([5, 3, 2], 5), 3);
   assert.equal(nextInStack([5, 3, 2], 2), 5);

@@ -5,7 +5,7 @@ import { seenViolations } from "../../../src/report/model/violation_events.ts";
 import type { ReportedVerdict } from "../../../src/report/report_data.ts";
 import { columnsOf } from "./columns.ts";
 
-/** All processes multicast in turn, and everybody delivers at once. */
+/** All processes multicast in turn, and deliver immediately. */
 function indexOf(processes: number, messages: number): EventIndex {
   const all = Array.from({ length: processes }, (_, process) => process);
   return new EventIndex(
@@ -23,7 +23,7 @@ function indexOf(processes: number, messages: number): EventIndex {
 const namesOf = (index: EventIndex, { messages }: Excerpt) =>
   messages.map((message) => index.nameOf(message));
 
-Deno.test("a run is shown as a whole as long as its lines can be told apart", () => {
+Deno.test("a run is shown in full as long as its lines are distinguishable", () => {
   const excerptOf = (processes: number, messages: number) =>
     excerptAround({ index: indexOf(processes, messages), violations: [] }, NONE);
   assert.equal(excerptOf(3, 50), null);
@@ -33,7 +33,7 @@ Deno.test("a run is shown as a whole as long as its lines can be told apart", ()
   assert.notEqual(excerptOf(13, 1), null);
 });
 
-Deno.test("without a violation, an excerpt begins at the beginning", () => {
+Deno.test("without a violation, an excerpt starts at the start of the run", () => {
   const index = indexOf(30, 5);
   const excerpt = excerptAround({ index, violations: [] }, NONE)!;
   assert.deepEqual([...excerpt.hidden], Array.from({ length: 18 }, (_, i) => 12 + i));
@@ -43,12 +43,12 @@ Deno.test("without a violation, an excerpt begins at the beginning", () => {
   );
 });
 
-Deno.test("an excerpt of a usual lab has a dozen messages", () => {
+Deno.test("an excerpt of a default lab run has a dozen messages", () => {
   const index = indexOf(6, 50);
   assert.equal(excerptAround({ index, violations: [] }, NONE)!.messages.length, 12);
 });
 
-Deno.test("an excerpt around any event has its message, and says what it is for", () => {
+Deno.test("an excerpt around an event has its message and a description", () => {
   const index = indexOf(20, 40);
   const event = index.deliveryAt(17, 20 * 30 + 15);
   const excerpt = excerptAround({ index, violations: [] }, event)!;
@@ -59,10 +59,14 @@ Deno.test("an excerpt around any event has its message, and says what it is for"
   for (const name of names) assert.match(name, /:(30|31|32)$/);
 });
 
-Deno.test("an excerpt has all that its violation names, and what is near", () => {
+Deno.test("an excerpt has the messages of its violation, and nearby ones", () => {
   const index = indexOf(30, 40);
   const verdict: ReportedVerdict = {
-    ...{ property: "total", outcome: "violated", isPromised: true, sentence: "x", reason: null },
+    property: "total",
+    outcome: "violated",
+    isPromised: true,
+    sentence: "x",
+    reason: null,
     sightings: [20, 29].flatMap((process) => [
       { process, position: 30 * 24 + 25, message: "25:25" },
       { process, position: 30 * 25 + 3, message: "3:26" },

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describeSize, laneOrder, processLabels } from "../../../src/report/model/formats.ts";
 
-Deno.test("names have their numbers, unless they are numbers themselves", () => {
+Deno.test("labels include the process number, unless the name is that number", () => {
   const labels = (...names: string[]) => processLabels(names.map((name) => ({ name })));
   assert.deepEqual(labels("p0", "p1"), ["p0", "p1"]);
   assert.deepEqual(labels("0", "1"), ["p0", "p1"]);
@@ -9,7 +9,7 @@ Deno.test("names have their numbers, unless they are numbers themselves", () => 
   assert.deepEqual(labels("p1", "p0"), ["p1 (0)", "p0 (1)"]);
 });
 
-Deno.test("who was started again is named after its former self, and follows it", () => {
+Deno.test("a restarted process is named after its first incarnation, and follows it", () => {
   const again = (...names: string[]) => [
     ...names.map((name) => ({ name })),
     { name: "p3", formerly: 1 },
@@ -29,7 +29,7 @@ Deno.test("who was started again is named after its former self, and follows it"
   assert.deepEqual(laneOrder([1, 0, 9].map((formerly) => ({ name: "p", formerly }))), [0, 1, 2]);
 });
 
-Deno.test("what logs call processes takes the place of their numbers", () => {
+Deno.test("log names replace process numbers", () => {
   const labels = (logNames: string[], names = logNames) =>
     processLabels(logNames.map((logName, i) => ({ name: names[i]!, logName })));
   assert.deepEqual(labels(["1", "2"]), ["p1", "p2"]);
@@ -37,7 +37,7 @@ Deno.test("what logs call processes takes the place of their numbers", () => {
   assert.deepEqual(labels(["1", "2"], ["ann", "ben"]), ["ann (1)", "ben (2)"]);
 });
 
-Deno.test("who multicasts how much is said in a few words", () => {
+Deno.test("the size of a run is described briefly", () => {
   assert.equal(describeSize(3, 1000, null), "3 processes, 1,000 messages each");
   assert.equal(describeSize(3, 20, 3), "3 processes, 20 messages each");
   assert.equal(describeSize(3, 20, 2), "3 processes, 20 messages from each of the first 2");

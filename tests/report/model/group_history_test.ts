@@ -10,7 +10,7 @@ const { index } = scene;
 const group = scene.group!;
 const nameOf = (event: number) => event === NONE ? "none" : eventName(index.columns, event);
 
-Deno.test("views begin between two events of each member", () => {
+Deno.test("a view is installed between two events of each member", () => {
   const [, second, third] = group.views;
   const around = (view: typeof second) =>
     view!.starts.map(({ before, after }) => `${nameOf(before)}, ${nameOf(after)}`);
@@ -19,26 +19,26 @@ Deno.test("views begin between two events of each member", () => {
   assert.equal(nameOf(second!.pause), "d0:2@0");
 });
 
-Deno.test("of a process it is known whether it is in, and how it ended", () => {
+Deno.test("a process's membership and exit reason are known", () => {
   assert.deepEqual([0, 1, 2, 3].map((process) => group.isIn(process)), [true, true, false, true]);
   assert.deepEqual([0, 2].map((process) => group.endOf(process)), [null, "crashed"]);
   assert.equal(group.wasOutside(2), false);
 });
 
-Deno.test("what came with the state is no event to be shown", () => {
+Deno.test("deliveries by state transfer aren't shown as events", () => {
   const restored = [...group.isRestored.keys()].filter((event) => group.isRestored[event] === 1);
   assert.deepEqual(restored.map(nameOf), ["d0:1@3", "d0:2@3"]);
   assert.equal(scene.shown.length, index.length - 2);
 });
 
-Deno.test("a message of a crashed process waits until nobody can deliver it any more", () => {
+Deno.test("a crashed sender's message waits until the view change discards it", () => {
   const [, lane] = holdBacks(index, undefined, (arrival) => group.droppedAt(arrival));
   const dropped = lane!.holdBacks.filter(({ to }) => to === NONE);
   assert.deepEqual(dropped.map(({ from }) => nameOf(from)), ["r2:1@1"]);
   assert.deepEqual(dropped.map(({ droppedAt }) => nameOf(droppedAt)), ["d0:2@1"]);
 });
 
-Deno.test("a part of a run has no views that begin after it", () => {
+Deno.test("an excerpt has no views that were installed after it", () => {
   const log = {
     total: 100,
     first: 0,

@@ -4,7 +4,7 @@ import { CHANGED, journalOf, sceneOf } from "../changed_group.ts";
 
 const scene = sceneOf(CHANGED);
 
-Deno.test("in real time, bands and standstills are as long as they took", () => {
+Deno.test("on the time axis, bands and stalls have their real durations", () => {
   const { bands, starts, lanes } = layOutGroup(scene, scene.axes.time!)!;
   assert.deepEqual(bands.map(({ from, to }) => [from, to]), [
     [-Infinity, 60],
@@ -14,7 +14,10 @@ Deno.test("in real time, bands and standstills are as long as they took", () => 
   assert.deepEqual(
     starts.map(({ start, from, to }) => [start.process, start.isNew, from, to]),
     [[0, false, 40, 60], [1, false, 42, 62], [0, false, 95, 100], [1, false, 96, 101], [
-      ...[3, true, 105, 105],
+      3,
+      true,
+      105,
+      105,
     ]],
   );
   assert.deepEqual(lanes[0], {
@@ -28,7 +31,7 @@ Deno.test("in real time, bands and standstills are as long as they took", () => 
   assert.deepEqual(lanes[3]!.parts, [{ from: 105, to: Infinity, isInside: true }]);
 });
 
-Deno.test("in the order of events, there is room for a standstill", () => {
+Deno.test("the order axis leaves a gap for a stall", () => {
   const axis = scene.axes.order!;
   const { starts } = layOutGroup(scene, axis)!;
   for (const { start, from, to, at } of starts) {
@@ -39,21 +42,26 @@ Deno.test("in the order of events, there is room for a standstill", () => {
   }
 });
 
-Deno.test("who is left out and comes back was outside in between", () => {
+Deno.test("a process that is excluded and rejoins is a non-member in between", () => {
   const silent = [{ process: 2, why: "silent" as const }];
   const run = {
     processes: 3,
     incomplete: new Set<number>(),
     journals: new Map([
       journalOf(
-        ...[0, {}, "m0:1 0", {
+        0,
+        {},
+        "m0:1 0",
+        {
           number: 2,
           members: [0, 1],
           left: silent,
           since: 20,
           at: 30,
-        }] as const,
-        ...["m0:2 35", { number: 3, since: 50, at: 55 }, "m0:3 60"],
+        },
+        "m0:2 35",
+        { number: 3, since: 50, at: 55 },
+        "m0:3 60",
       ),
       journalOf(2, {}, "r0:1 5", { number: 3, since: 40, at: 57 }, "r0:3 65"),
     ].map((journal) => [journal.process, journal])),
@@ -71,7 +79,7 @@ Deno.test("who is left out and comes back was outside in between", () => {
   assert.ok(scene.group!.wasOutside(2));
 });
 
-Deno.test("a group whose members never change is not laid out", () => {
+Deno.test("a group with fixed membership has no layout", () => {
   const journals = new Map([[0, journalOf(0, {}, "m0:1 0")]]);
   const scene = sceneOf({ processes: 1, incomplete: new Set(), journals });
   assert.equal(layOutGroup(scene, scene.axes.order!), null);

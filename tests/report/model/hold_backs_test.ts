@@ -5,7 +5,7 @@ import { EventIndex, NONE } from "../../../src/report/model/event_index.ts";
 import { endOfWait, holdBacks, queueLengths } from "../../../src/report/model/hold_backs.ts";
 import { columnsOf, randomColumns } from "./columns.ts";
 
-Deno.test("what is delivered in the next step was not held back", () => {
+Deno.test("a message delivered in the next step wasn't held back", () => {
   const index = new EventIndex(columnsOf("m0:1@0", "d0:1@0", "r0:1@1", "m0:2@0", "d0:1@1"), 2);
   assert.deepEqual(holdBacks(index).map(({ holdBacks }) => holdBacks.map(({ from }) => from)), [
     [3],
@@ -13,19 +13,19 @@ Deno.test("what is delivered in the next step was not held back", () => {
   ]);
 });
 
-Deno.test("what is delivered in the next step, but later, was held back", () => {
+Deno.test("a message delivered in the next step, but later in time, was held back", () => {
   const index = new EventIndex(
     columnsOf("m0:1@0 0", "r0:1@1 15", "r0:1@2 40", "d0:1@2 40", "d0:1@1 60", "d0:1@0 80"),
     3,
   );
   const held = holdBacks(index).map(({ holdBacks }) => holdBacks.map(({ from, to }) => [from, to]));
   assert.deepEqual(held, [[[0, 5]], [[1, 4]], []]);
-  // Each has a column of its own, where its bar can be seen.
+  // Each gets its own column, so that its bar is visible.
   const { places } = orderAxis(index);
   assert.deepEqual([places[3]! - places[2]!, places[4]! - places[1]! >= 1], [0.5, true]);
 });
 
-Deno.test("one's own message waits from its multicast on, another's from its receipt on", () => {
+Deno.test("a process's own message waits from its multicast, and others from their receipt", () => {
   const index = new EventIndex(
     columnsOf("m0:1@0", "m1:1@1", "r0:1@1", "d0:1@1", "r1:1@0", "d0:1@0", "d1:1@1"),
     2,
@@ -44,12 +44,12 @@ Deno.test("one's own message waits from its multicast on, another's from its rec
   });
 });
 
-Deno.test("a message that comes once more after its delivery doesn't wait", () => {
+Deno.test("a duplicate that arrives after the delivery doesn't wait", () => {
   const index = new EventIndex(columnsOf("m0:1@0", "r0:1@1", "d0:1@1", "r0:1@1"), 2);
   assert.deepEqual(holdBacks(index)[1]!.holdBacks, []);
 });
 
-Deno.test("what is never delivered waits to the end of the run, or until its process crashes", () => {
+Deno.test("an undelivered message waits until the run ends or its process crashes", () => {
   const index = new EventIndex(
     columnsOf("m0:1@0 0", "r0:1@1 5", "m0:2@0 10", "m0:3@0 20", "m0:4@0 30"),
     2,
@@ -65,7 +65,7 @@ Deno.test("what is never delivered waits to the end of the run, or until its pro
   assert.equal(endOfWait(time, [{ fault, from: 20 }], 0), 30);
 });
 
-Deno.test("other messages can be left out", () => {
+Deno.test("messages can be filtered out", () => {
   const index = new EventIndex(columnsOf("m0:1@0", "m0:2@0", "d0:2@0", "d0:1@0"), 1);
   const wanted = index.find(0, 1);
   assert.deepEqual(holdBacks(index, (message) => message === wanted)[0], {
@@ -74,7 +74,7 @@ Deno.test("other messages can be left out", () => {
   });
 });
 
-Deno.test("bars of a row never overlap, and there are no more rows than messages that wait", () => {
+Deno.test("bars in a row never overlap, and there are no more rows than waiting messages", () => {
   for (let seed = 1; seed <= 20; seed++) {
     const random = new Random(seed);
     const index = new EventIndex(randomColumns(random, 4, 200), 4);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { layOutLanes, roomFor } from "../../../src/report/model/lane_layout.ts";
 
-Deno.test("below the last lane is only as much room as it needs", () => {
+Deno.test("the space below the last lane is no larger than needed", () => {
   const heightBelow = (hasBars: boolean) => {
     const { yOf, height } = layOutLanes(3, [0, 2], { faultRows: 0, hasBars });
     return height - yOf[2]!;
@@ -13,7 +13,7 @@ Deno.test("below the last lane is only as much room as it needs", () => {
 
 const taken = [[100, 120], [160, 180]] as const;
 
-Deno.test("a name stands where it is wanted, or beside others if it may", () => {
+Deno.test("a label takes its wanted position, or a nearby one if it may move", () => {
   const fixed = { apart: 5, reach: 0 };
   assert.equal(roomFor(50, 10, taken, fixed), 50);
   assert.equal(roomFor(125, 10, taken, fixed), null);

@@ -27,7 +27,7 @@ Deno.test("a window stays within the run, and keeps its length as long as it can
   assert.deepEqual(FRAME.around(500, 300), { from: 400, to: 700 });
 });
 
-Deno.test("a window is scaled around a time, which stays where it is", () => {
+Deno.test("a window is scaled around a fixed time", () => {
   assert.deepEqual(FRAME.scale({ from: 0, to: 800 }, 0.5, 200), { from: 100, to: 500 });
   assert.deepEqual(FRAME.scale({ from: 400, to: 600 }, 2), { from: 300, to: 700 });
   assert.ok(FRAME.isWhole(FRAME.scale({ from: 400, to: 600 }, 100)));
@@ -35,7 +35,7 @@ Deno.test("a window is scaled around a time, which stays where it is", () => {
   assert.ok(to - from >= 0.999);
 });
 
-Deno.test("a run of no time can be looked at", () => {
+Deno.test("a run of zero duration still has a window", () => {
   const frame = new WindowFrame(0);
   assert.deepEqual(frame.step(frame.whole, 1), { from: 0, to: 1 });
 });
@@ -43,14 +43,15 @@ Deno.test("a run of no time can be looked at", () => {
 const use = (from: number, to: number, lane = 0) =>
   bar({ kind: "use", lane, from, to, top: 0, bottom: 1, fill: "red", tip: `${from}` });
 
-Deno.test("bars are cut to the window, and others are not drawn", () => {
+Deno.test("bars are clipped to the window, and those outside it are dropped", () => {
   const bars = visibleBars([use(0, 50), use(90, 200), use(150, 160), use(300, 900)], {
-    ...{ from: 100, to: 400 },
+    from: 100,
+    to: 400,
   }, 1);
   assert.deepEqual(bars.map(({ from, to }) => [from, to]), [[100, 200], [150, 160], [300, 400]]);
 });
 
-Deno.test("of what would be drawn over each other, one of a kind in a lane is left", () => {
+Deno.test("of overlapping bars, one of each kind per lane is kept", () => {
   const crowd = Array.from({ length: 1000 }, (_, i) => use(i / 10, i / 10 + 0.01, i % 2));
   const bars = visibleBars(crowd, { from: 0, to: 100 }, 10);
   assert.ok(bars.length >= 20 && bars.length <= 24, `${bars.length}`);
@@ -75,16 +76,16 @@ const named = (label: string, from: number, to: number, parts: Partial<LaneBar> 
     ...parts,
   });
 
-/** Which labels there are, and where they begin. */
+/** Returns the start of each label that is placed. */
 function labelsOf(bars: readonly LaneBar[], marks: readonly LaneMark[] = []) {
   return Object.fromEntries(barLabels(bars, marks, SCALE).map(({ bar, at }) => [bar.label, at]));
 }
 
-Deno.test("a label stands in its bar where there is room, and nothing else", () => {
+Deno.test("a label is placed in its bar only if it fits", () => {
   const word = 6 * LETTER_PX;
   assert.deepEqual(labelsOf([named("paused", 100, 100 + word + 20)]), { paused: 104 });
   assert.deepEqual(labelsOf([named("paused", 100, 100 + word)]), {});
-  // Bars that overlap: the second label begins behind the first one, or isn't there.
+  // With overlapping bars, the second label starts after the first, or is omitted.
   const crashed = named("crashed", 100, 160);
   const behind = 104 + 7 * LETTER_PX + 4;
   assert.deepEqual(labelsOf([named("paused", 110, 300), crashed]), {
@@ -93,17 +94,24 @@ Deno.test("a label stands in its bar where there is room, and nothing else", () 
   });
   assert.deepEqual(labelsOf([crashed, named("paused", 104, 170)]), { crashed: 104 });
   assert.deepEqual(labelsOf([crashed, named("paused", 110, 300, { lane: 1 })]), {
-    ...{ crashed: 104, paused: 114 },
+    crashed: 104,
+    paused: 114,
   });
-  // And so behind a sign; in a bar that is too low there is none.
+  // A label also avoids marks, and a bar that is too thin gets none.
   const mark: LaneMark = {
-    ...{ lane: 0, at: 100, place: 0.5, symbol: "diamond", isFilled: true, color: "red", tip: "" },
+    lane: 0,
+    at: 100,
+    place: 0.5,
+    symbol: "diamond",
+    isFilled: true,
+    color: "red",
+    tip: "",
   };
   assert.deepEqual(labelsOf([named("paused", 100, 300)], [mark]), { paused: 110 });
   assert.deepEqual(labelsOf([named("paused", 100, 300, { bottom: 0.2 })]), {});
 });
 
-Deno.test("labels of random bars are in them, and none is on another one", () => {
+Deno.test("labels of random bars stay inside them and never overlap", () => {
   const rows = [[0, 1], [0.1, 0.58], [0.64, 0.96], [0.04, 0.42]] as const;
   fc.assert(fc.property(
     fc.array(fc.tuple(fc.nat(600), fc.nat(200), fc.nat(2), fc.nat(3), fc.nat(12)), {
@@ -115,7 +123,9 @@ Deno.test("labels of random bars are in them, and none is on another one", () =>
         return named("x".repeat(letters), from, from + length, { lane, top, bottom });
       });
       const boxes = barLabels(bars, [], SCALE).map(({ bar, at }) => ({
-        ...{ bar, left: at, right: at + bar.label.length * LETTER_PX },
+        bar,
+        left: at,
+        right: at + bar.label.length * LETTER_PX,
         y: (bar.lane + (bar.top + bar.bottom) / 2) * SCALE.laneHeight,
       }));
       for (const [i, { bar, left, right, y }] of boxes.entries()) {
@@ -130,7 +140,7 @@ Deno.test("labels of random bars are in them, and none is on another one", () =>
   ));
 });
 
-Deno.test("names of rules are within the picture, and not on each other", () => {
+Deno.test("rule labels stay inside the plot and never overlap", () => {
   const rules = [
     { at: 50, label: "all heals" },
     { at: 380, label: "settled" },
@@ -145,21 +155,22 @@ Deno.test("names of rules are within the picture, and not on each other", () => 
   ]);
 });
 
-Deno.test("spans that overlap stand in rows, the rest in the last one", () => {
+Deno.test("overlapping spans get separate rows, and the overflow shares the last one", () => {
   const spans = [[0, 10], [5, 15], [10, 20], [11, 12], [12, 13]].map(([from, to]) => ({
-    ...{ from: from!, to: to! },
+    from: from!,
+    to: to!,
   }));
   assert.deepEqual(rowsOf(spans, 9), [0, 1, 0, 2, 2]);
   assert.deepEqual(rowsOf(spans, 2), [0, 1, 0, 1, 1]);
 });
 
-Deno.test("of what looks alike in one place the first is drawn", () => {
+Deno.test("of identical overlapping items, only the first is drawn", () => {
   const dots = [[10, 10, "a"], [10.5, 10.9, "a"], [10, 10, "b"], [13, 10, "a"]] as const;
   const seen = thinOut(dots, ([x, y, look]) => ({ x, y, look }));
   assert.deepEqual(seen, [dots[0], dots[2], dots[3]]);
 });
 
-Deno.test("a scale of powers of ten has room for its values, and for a power at least", () => {
+Deno.test("a logarithmic domain covers its values and at least a factor of ten", () => {
   assert.deepEqual(logDomain([]), [1, 10]);
   assert.deepEqual(logDomain([5, 0.2, 300]), [0.2, 300]);
   assert.deepEqual(logDomain([4, 4]), [4, 40]);
@@ -168,35 +179,50 @@ Deno.test("a scale of powers of ten has room for its values, and for a power at 
   assert.equal(logPlace(0, domain, 400), logPlace(0.1, domain, 400));
 });
 
-Deno.test("a share is told in per cent, however small it is", () => {
+Deno.test("a fraction is formatted as a percentage, however small", () => {
   const shares = [0, 0.2, 1, 0.00123456, 1e-7, 0.123456, 0.1, 0.001, 30];
   assert.deepEqual(shares.map(formatShare), [
-    ...["0 %", "20 %", "100 %", "0.123 %", "0.00001 %", "12.3 %", "10 %", "0.1 %", "3000 %"],
+    "0 %",
+    "20 %",
+    "100 %",
+    "0.123 %",
+    "0.00001 %",
+    "12.3 %",
+    "10 %",
+    "0.1 %",
+    "3000 %",
   ]);
 });
 
 const NAMES = ["a", "b", "c", "d"];
 
-Deno.test("links are told by pairs, or by who is alone", () => {
+Deno.test("links are described by pairs, or by the isolated process", () => {
   const both = (from: number, to: number) => [{ from, to }, { from: to, to: from }];
   assert.equal(describeLinks([{ from: 0, to: 1 }], NAMES), "a → b");
   assert.equal(describeLinks(both(2, 1), NAMES), "b ⇄ c");
   const alone = [0, 1, 3].flatMap((other) => both(2, other));
   assert.equal(describeLinks(alone, NAMES), "c ⇄ all others");
   const many = [[0, 1], [0, 2], [0, 3], [1, 2], [1, 3], [2, 3]].map(([from, to]) => ({
-    ...{ from: from!, to: to! },
+    from: from!,
+    to: to!,
   }));
   assert.equal(describeLinks(many, NAMES), "a → b, a → c, a → d, b → c and 2 more");
 });
 
-Deno.test("faults of links have lanes of their own, as many as they need", () => {
+Deno.test("link faults get as many separate lanes as they need", () => {
   const cut = (at: number, end: number | null) => ({
-    ...{ kind: "cut" as const, process: null, links: [{ from: 0, to: 1 }], at, end },
+    kind: "cut" as const,
+    process: null,
+    links: [{ from: 0, to: 1 }],
+    at,
+    end,
   });
   assert.deepEqual(linkFaults([], NAMES, 100), { lanes: [], bars: [] });
   const { lanes, bars } = linkFaults([cut(0, 50), cut(10, 60), cut(20, null)], NAMES, 100);
   assert.deepEqual(lanes, ["links", ""]);
   assert.deepEqual(bars.map(({ lane, from, to }) => [lane, from, to]), [
-    ...[[0, 0, 50], [0, 10, 60], [1, 20, 100]],
+    [0, 0, 50],
+    [0, 10, 60],
+    [1, 20, 100],
   ]);
 });

@@ -25,13 +25,13 @@ Deno.test("a process's name stands for its number, even with a colon in it", () 
   assert.equal(shown("london:1").length, 20);
 });
 
-Deno.test("nothing stands for all messages", () => {
+Deno.test("an empty filter matches all messages", () => {
   assert.equal(shown(" ").length, 60);
   assert.ok(MessageFilter.parse(" , ", NAMES).isAll);
   assert.ok(!MessageFilter.parse("1", NAMES).isAll);
 });
 
-Deno.test("what makes no sense is said", () => {
+Deno.test("invalid filters are rejected with a reason", () => {
   const reasons = {
     "3": /There is no process 3/,
     "paris": /There is no process paris/,
@@ -46,7 +46,7 @@ Deno.test("what makes no sense is said", () => {
   }
 });
 
-Deno.test("messages that nobody sent are said", () => {
+Deno.test("messages that don't exist are rejected", () => {
   const exists = (_sender: number, first: number, last: number) => first <= 20 && last >= 1;
   for (const text of ["0:0", "2:99999", "1:3, 1:21-40"]) {
     assert.throws(() => MessageFilter.parse(text, NAMES, exists), {
@@ -57,12 +57,12 @@ Deno.test("messages that nobody sent are said", () => {
   assert.ok(MessageFilter.parse("1:15-40 0", NAMES, exists).has(1, 20));
 });
 
-Deno.test("processes and messages are counted as the logs count them", () => {
+Deno.test("processes and messages are numbered as in the logs", () => {
   const filter = MessageFilter.parse("p1", ["1", "2"]);
   assert.deepEqual([filter.has(0, 0), filter.has(1, 0)], [true, false]);
 });
 
-Deno.test("a filter for some messages names them as people would", () => {
+Deno.test("a filter for given messages merges them into ranges", () => {
   const some = [[1, 4], [0, 7], [1, 2], [1, 3], [2, 1]] as const;
   const filter = MessageFilter.of(
     some.map(([sender, seq]) => ({ sender, seq })),

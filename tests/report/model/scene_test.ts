@@ -10,15 +10,15 @@ const INDEX = new EventIndex(
   3,
 );
 
-Deno.test("a message is on its way to who has no event of it", () => {
+Deno.test("a message is in transit to each process that has no event for it", () => {
   assert.deepEqual(messagesUnderway(INDEX, () => true), [{ from: 3, to: 0 }]);
 });
 
-Deno.test("of who doesn't tell of all events, nothing is known", () => {
+Deno.test("no message is in transit to a process that doesn't report all events", () => {
   assert.deepEqual(messagesUnderway(INDEX, (process) => process !== 0), []);
 });
 
-Deno.test("after a crash, a diagram opens with that, unless a promise was broken", () => {
+Deno.test("after a crash, the diagram opens there, unless a promised property was violated", () => {
   const opens = (isPromised: boolean, kind: TracedFault["kind"]) => {
     const sightings = [{ process: 1, position: 0, message: "0:1" }];
     const report = {

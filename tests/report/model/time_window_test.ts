@@ -8,7 +8,7 @@ import type { OrderReport, ReportedVerdict } from "../../../src/report/report_da
 import type { RunEvent } from "../../../src/report/run_event.ts";
 import { columnsOf } from "./columns.ts";
 
-/** So many events fit on a wide screen at first. */
+/** The number of events that initially fit on a wide screen. */
 const AT_FIRST = 300;
 const WIDE = () => 2000;
 
@@ -24,14 +24,30 @@ function steadyRun(messages: number): EventColumns {
 
 function sceneOf(events: EventColumns, ...verdicts: ReportedVerdict[]): Scene {
   const event = {
-    ...{ event: "run", order: "none", peers: 1, messagesPerPeer: 1, messages: 1, rounds: 1 },
-    ...{ roundsOutOfOrder: 0, lost: 0, duplicated: 0, promised: [], latencyMs: null },
-    ...{ latencyOf: "last-delivery", ownLatencyMs: null, datagrams: null, bytes: null },
+    event: "run",
+    order: "none",
+    peers: 1,
+    messagesPerPeer: 1,
+    messages: 1,
+    rounds: 1,
+    roundsOutOfOrder: 0,
+    lost: 0,
+    duplicated: 0,
+    promised: [],
+    latencyMs: null,
+    latencyOf: "last-delivery",
+    ownLatencyMs: null,
+    datagrams: null,
+    bytes: null,
     witness: null,
     properties: Object.create(null),
   } as RunEvent;
   const report: OrderReport = {
-    ...{ event, verdicts, log: null, matrix: null, latency: null },
+    event,
+    verdicts,
+    log: null,
+    matrix: null,
+    latency: null,
     trace: null as NetworkTrace | null,
     processes: [{ name: "0", region: null, isComplete: true, hasLog: true }],
   };
@@ -43,7 +59,7 @@ function seen({ axis: { places }, viewport: { start, end } }: TimeWindow): numbe
   return Array.from(places, (_, e) => e).filter((e) => places[e]! >= start && places[e]! <= end);
 }
 
-Deno.test("a window opens at the beginning, with some 300 events or as many as there is room for", () => {
+Deno.test("a window opens at the start, with about 300 events or as many as fit", () => {
   const scene = sceneOf(steadyRun(1000));
   const wide = seen(new TimeWindow(scene, WIDE));
   assert.equal(wide[0], 0);
@@ -55,8 +71,12 @@ Deno.test("a window opens at the beginning, with some 300 events or as many as t
 
 Deno.test("a window opens around the first violation", () => {
   const verdict = {
-    ...{ property: "total", outcome: "violated" as const, isPromised: true, sentence: "x" },
-    ...{ reason: null, sightings: [{ process: 0, position: 700, message: "0:701" }] },
+    property: "total",
+    outcome: "violated" as const,
+    isPromised: true,
+    sentence: "x",
+    reason: null,
+    sightings: [{ process: 0, position: 700, message: "0:701" }],
   };
   const window = new TimeWindow(sceneOf(steadyRun(1000), verdict), WIDE);
   assert.ok(Math.abs(window.shareOf(1401) - 0.5) < 0.02);
@@ -85,7 +105,7 @@ Deno.test("without times there is no other axis", () => {
   assert.equal(window.axis.kind, "order");
 });
 
-Deno.test("zooming tells whether there was anything to zoom", () => {
+Deno.test("zooming returns whether anything changed", () => {
   const window = new TimeWindow(sceneOf(steadyRun(1000)), WIDE);
   assert.ok(window.zoom(1000, 0.5));
   assert.deepEqual(window.viewport, window.whole);
@@ -93,7 +113,7 @@ Deno.test("zooming tells whether there was anything to zoom", () => {
   assert.ok(window.zoom(0.001, 0.5));
 });
 
-Deno.test("the ends of the run, and places in it, can be gone to", () => {
+Deno.test("the window can move to the ends of the run and to positions in it", () => {
   const window = new TimeWindow(sceneOf(steadyRun(1000)), WIDE);
   window.goTo("last");
   assert.equal(window.viewport.end, window.whole.end);
@@ -107,7 +127,7 @@ Deno.test("the ends of the run, and places in it, can be gone to", () => {
   assert.ok(seen(window).length < 2 * AT_FIRST, "of the whole run, the part around it is shown");
 });
 
-Deno.test("a window that shows the newest events follows them, any other one stays", () => {
+Deno.test("a window that shows the newest events follows them, and any other stays", () => {
   const window = new TimeWindow(sceneOf(steadyRun(10)), WIDE);
   window.grow(sceneOf(steadyRun(50)));
   assert.equal(seen(window).length, 100, "all, as long as there is room");
@@ -124,7 +144,7 @@ Deno.test("a window that shows the newest events follows them, any other one sta
   assert.deepEqual(window.viewport, viewport);
 });
 
-Deno.test("a window that was to show the whole run goes on to do so, until another part is chosen", () => {
+Deno.test("a window keeps showing the whole run until another part is chosen", () => {
   const window = new TimeWindow(sceneOf(steadyRun(1000)), WIDE);
   window.showAll();
   window.grow(sceneOf(steadyRun(2000)));
@@ -134,7 +154,7 @@ Deno.test("a window that was to show the whole run goes on to do so, until anoth
   assert.ok(seen(window).length < 2100);
 });
 
-Deno.test("a run of which nothing has happened yet can be looked at", () => {
+Deno.test("a run without events still has a window", () => {
   const window = new TimeWindow(sceneOf(columnsOf()), WIDE);
   assert.deepEqual(window.viewport, window.whole);
   window.pan(1);
@@ -142,7 +162,7 @@ Deno.test("a run of which nothing has happened yet can be looked at", () => {
   assert.equal(seen(window).length, 6);
 });
 
-Deno.test("every run opens on the order of its events, whatever their times are", () => {
+Deno.test("every run opens on the order axis, whatever its times", () => {
   for (const ms of [0, 1, 100]) {
     const events = columnsOf(...Array.from({ length: 20 }, (_, i) => `m0:${i + 1}@0 ${i * ms}`));
     assert.equal(new TimeWindow(sceneOf(events), WIDE).axis.kind, "order");
@@ -150,11 +170,13 @@ Deno.test("every run opens on the order of its events, whatever their times are"
   }
 });
 
-Deno.test("where times don't part what breaks a property, its order is shown", () => {
+Deno.test("if a violation's events coincide in time, the order axis is shown", () => {
   const run = (ms: number) =>
     columnsOf(
       ...Array.from({ length: 20 }, (_, i) => `m0:${i + 1}@0 ${i * 10}`),
-      ...["d0:2@0 250", `d0:1@0 ${250 + ms}`, "d0:3@0 400"],
+      "d0:2@0 250",
+      `d0:1@0 ${250 + ms}`,
+      "d0:3@0 400",
     );
   const apart = new TimeWindow(sceneOf(run(20), outOfTurn(0, 1)), WIDE, "time");
   apart.revealViolation(20);
@@ -162,7 +184,7 @@ Deno.test("where times don't part what breaks a property, its order is shown", (
 
   const merged = new TimeWindow(sceneOf(run(1), outOfTurn(0, 1)), WIDE, "time");
   merged.reveal(20);
-  assert.equal(merged.axis.kind, "time", "who goes along a lane stays on the axis");
+  assert.equal(merged.axis.kind, "time", "moving along a lane keeps the axis");
   merged.revealViolation(20);
   assert.equal(merged.axis.kind, "order");
   assert.ok(merged.shareOf(20) > 0 && merged.shareOf(20) < 1);
@@ -171,14 +193,20 @@ Deno.test("where times don't part what breaks a property, its order is shown", (
 /** The second message was delivered before the first, at these positions. */
 function outOfTurn(...positions: readonly [number, number]): ReportedVerdict {
   return {
-    ...{ property: "fifo", outcome: "violated", isPromised: true, sentence: "x", reason: null },
+    property: "fifo",
+    outcome: "violated",
+    isPromised: true,
+    sentence: "x",
+    reason: null,
     sightings: positions.map((position, i) => ({ process: 0, position, message: `0:${2 - i}` })),
   };
 }
 
-Deno.test("all that breaks a property together is in the window, however far apart", () => {
+Deno.test("all events of a violation are in the window, however far apart", () => {
   const events = columnsOf(
-    ...["m0:1@0", "m0:2@0", "d0:2@0"],
+    "m0:1@0",
+    "m0:2@0",
+    "d0:2@0",
     ...Array.from({ length: 2000 }, (_, i) => `m0:${i + 3}@0`),
     "d0:1@0",
   );
@@ -192,7 +220,7 @@ Deno.test("all that breaks a property together is in the window, however far apa
   assert.ok(isSeen(window), "when it is gone to");
 });
 
-Deno.test("a filter leaves the window in its place, filled with what is shown", () => {
+Deno.test("filtering keeps the window's position and fills it with visible events", () => {
   const scene = sceneOf(steadyRun(2000));
   const window = new TimeWindow(scene, WIDE);
   window.reveal(2000);

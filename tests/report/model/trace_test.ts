@@ -11,8 +11,15 @@ const NAMES = ["p0", "p1", "p2"];
 
 function flight(change: Partial<Flight>): Flight {
   return {
-    ...{ from: 0, to: 1, sender: 0, seq: 1, sentAt: START_AT, arrivedAt: START_AT + 20 },
-    ...{ fate: "arrived" as const, isRetransmission: false, isDuplicate: false },
+    from: 0,
+    to: 1,
+    sender: 0,
+    seq: 1,
+    sentAt: START_AT,
+    arrivedAt: START_AT + 20,
+    fate: "arrived" as const,
+    isRetransmission: false,
+    isDuplicate: false,
     ...change,
   };
 }
@@ -30,7 +37,7 @@ function links(from: readonly number[], to: readonly number[]): TracedFault["lin
   return from.flatMap((p) => to.map((q) => ({ from: p, to: q })));
 }
 
-Deno.test("a copy begins at its multicast and ends at its receipt, where these are its own", () => {
+Deno.test("a copy starts at its multicast and ends at its receipt, if it caused them", () => {
   const index = new EventIndex(columnsOf("m0:1@0 0", "r0:1@1 20", "r0:1@2 30"), 3);
   const axis = orderAxis(index);
   const [first, again] = flightLines(
@@ -38,7 +45,10 @@ Deno.test("a copy begins at its multicast and ends at its receipt, where these a
     trace([
       flight({}),
       flight({
-        ...{ to: 2, sentAt: START_AT + 10, arrivedAt: START_AT + 25, isRetransmission: true },
+        to: 2,
+        sentAt: START_AT + 10,
+        arrivedAt: START_AT + 25,
+        isRetransmission: true,
       }),
     ]),
     START_AT,
@@ -50,7 +60,7 @@ Deno.test("a copy begins at its multicast and ends at its receipt, where these a
   assert.equal(startOf(again!, axis), 0.5);
 });
 
-Deno.test("each fate has its sign, and what got lost ends where it should have come", () => {
+Deno.test("each fate has its style, and a lost copy ends where it would have arrived", () => {
   const index = new EventIndex(columnsOf("m0:1@0 0"), 3);
   const fates = ["lost", "cut", "overflowed", "unheard", "underway"] as const;
   const lines = flightLines(
@@ -69,7 +79,7 @@ Deno.test("each fate has its sign, and what got lost ends where it should have c
   assert.equal(lines.at(-1)!.message, -1);
 });
 
-Deno.test("what got lost ends as soon as quick copies came, and before the partition that cut it", () => {
+Deno.test("a lost copy ends after the typical delay, or with the partition that dropped it", () => {
   const index = new EventIndex(columnsOf("m0:1@0 0"), 3);
   const cut = { fate: "cut" as const, arrivedAt: null };
   const late = (sentAt: number) => flight({ sentAt, arrivedAt: START_AT + 900 });
@@ -77,7 +87,10 @@ Deno.test("what got lost ends as soon as quick copies came, and before the parti
     index,
     trace(
       [
-        ...[late(START_AT), late(START_AT + 50), flight({}), late(START_AT + 90)],
+        late(START_AT),
+        late(START_AT + 50),
+        flight({}),
+        late(START_AT + 90),
         flight({ from: 2, arrivedAt: START_AT + 300 }),
         flight({ fate: "lost", arrivedAt: null }),
         flight({ ...cut, sentAt: START_AT + 95 }),
@@ -94,11 +107,14 @@ Deno.test("what got lost ends as soon as quick copies came, and before the parti
   assert.deepEqual(lines.slice(5).map(({ dueAt }) => dueAt), [20, 100, 95, 300]);
 });
 
-Deno.test("copies that came and led to no event are known", () => {
+Deno.test("copies that arrived without causing an event are marked as ignored", () => {
   const index = new EventIndex(columnsOf("m0:1@0 0", "r0:1@1 20"), 2);
   const flights = trace([
-    ...[flight({}), flight({ arrivedAt: START_AT + 10 }), flight({ arrivedAt: START_AT + 30 })],
-    ...[flight({ fate: "lost", arrivedAt: null }), flight({ seq: 9 })],
+    flight({}),
+    flight({ arrivedAt: START_AT + 10 }),
+    flight({ arrivedAt: START_AT + 30 }),
+    flight({ fate: "lost", arrivedAt: null }),
+    flight({ seq: 9 }),
   ]);
   const unnoted = (isPart: boolean) =>
     flightLines(index, flights, START_AT, isPart).map(({ isIgnored }) => isIgnored);
@@ -106,24 +122,24 @@ Deno.test("copies that came and led to no event are known", () => {
   assert.deepEqual(unnoted(true), [false, true, false, false, false], "later events are unknown");
 });
 
-Deno.test("a partition is told by its sides, other faults by who and what", () => {
-  const told = (change: Partial<TracedFault>) =>
+Deno.test("a partition is labelled by its sides, and other faults by process and kind", () => {
+  const labelOf = (change: Partial<TracedFault>) =>
     faultBands(trace([], [fault(change)]), START_AT, NAMES)[0]!.label;
   assert.equal(
-    told({ links: [...links([0, 2], [1]), ...links([1], [0, 2])] }),
+    labelOf({ links: [...links([0, 2], [1]), ...links([1], [0, 2])] }),
     "p0, p2 | p1 cut",
   );
-  assert.equal(told({ links: links([0], [1, 2]) }), "p0 → p1, p2 cut");
-  assert.equal(told({ kind: "clog", links: links([2], [0]) }), "p2 → p0 blocked");
+  assert.equal(labelOf({ links: links([0], [1, 2]) }), "p0 → p1, p2 cut");
+  assert.equal(labelOf({ kind: "clog", links: links([2], [0]) }), "p2 → p0 blocked");
   assert.equal(
-    told({ kind: "clog", links: [...links([0], [1]), ...links([1], [2])] }),
+    labelOf({ kind: "clog", links: [...links([0], [1]), ...links([1], [2])] }),
     "2 links blocked",
   );
-  assert.equal(told({ kind: "pause", process: 1 }), "p1 paused");
-  assert.equal(told({ kind: "crash", process: 2 }), "p2 crashed");
+  assert.equal(labelOf({ kind: "pause", process: 1 }), "p1 paused");
+  assert.equal(labelOf({ kind: "crash", process: 2 }), "p2 crashed");
 });
 
-Deno.test("faults of links that overlap have rows of their own", () => {
+Deno.test("overlapping link faults get separate rows", () => {
   const bands = faultBands(
     trace([], [
       fault({ at: START_AT + 5, end: START_AT + 9 }),
@@ -142,7 +158,7 @@ Deno.test("faults of links that overlap have rows of their own", () => {
   assert.equal(rowsOf([]), 0);
 });
 
-Deno.test("faults are told with their times", () => {
+Deno.test("faults are described with their times", () => {
   const [pause, crash] = faultBands(
     trace([], [
       fault({ kind: "pause", process: 0, end: START_AT + 250 }),

@@ -14,12 +14,12 @@ Deno.test("a window is never too narrow", () => {
   assert.deepEqual(within({ start: 0, end: 2 }, { start: 0, end: 1 }, 4), { start: 0, end: 2 });
 });
 
-Deno.test("zooming keeps what is fixed where it is", () => {
+Deno.test("zooming keeps the fixed point in place", () => {
   assert.deepEqual(zoomed({ start: 20, end: 40 }, 0.5, 25), { start: 22.5, end: 32.5 });
   assert.deepEqual(moved({ start: 20, end: 40 }, -0.5), { start: 10, end: 30 });
 });
 
-Deno.test("a place comes into the middle unless it is well in view", () => {
+Deno.test("a position is centred unless it is already well in view", () => {
   const window = { start: 20, end: 40 };
   assert.equal(revealing(window, 23), window);
   assert.deepEqual(revealing(window, 41), { start: 31, end: 51 });

@@ -31,33 +31,33 @@ const FIRST = { process: 1, position: 0, message: "1:1" };
 const SECOND = { process: 1, position: 1, message: "0:1" };
 const NEVER = { process: 0, position: -1, message: "1:1" };
 
-Deno.test("a sighting is a delivery at its position; of the clock, any event", () => {
+Deno.test("a violation's position counts deliveries, or all events for the clock property", () => {
   assert.equal(eventOfSighting(INDEX, "total", FIRST), 4);
   assert.equal(eventOfSighting(INDEX, "total", SECOND), 5);
   assert.equal(eventOfSighting(INDEX, "clock", { process: 1, position: 1, message: "0:1" }), 3);
 });
 
-Deno.test("a sighting that doesn't fit the events is nowhere", () => {
+Deno.test("a position that doesn't match the events has no event", () => {
   assert.equal(eventOfSighting(INDEX, "total", NEVER), NONE);
   assert.equal(eventOfSighting(INDEX, "total", { ...FIRST, message: "0:1" }), NONE);
   assert.equal(eventOfSighting(INDEX, "total", { ...FIRST, position: 7 }), NONE);
   assert.equal(eventOfSighting(INDEX, "total", { ...FIRST, process: 9 }), NONE);
 });
 
-Deno.test("a diagram opens on a promise that was broken, else on any violation, else at the start", () => {
+Deno.test("a diagram opens at a promised violation, else at any violation, else at the start", () => {
   const unpromised = verdict("causal", false, FIRST);
   assert.equal(openingEvent(unpromised, verdict("total", true, SECOND)), 5);
   assert.equal(openingEvent(verdict("fifo", true), unpromised), 4);
   assert.equal(openingEvent(verdict("fifo", true)), NONE);
 });
 
-Deno.test("of several violations, a diagram opens on the earliest", () => {
+Deno.test("of several violations, a diagram opens at the earliest", () => {
   const late = verdict("causal", false, SECOND);
   assert.equal(openingEvent(late, verdict("total", false, FIRST)), 4);
   assert.equal(openingEvent(verdict("fifo", true, SECOND), verdict("total", true, FIRST)), 4);
 });
 
-Deno.test("what was never delivered is seen where it was multicast", () => {
+Deno.test("a message that was never delivered is marked at its multicast", () => {
   assert.equal(openingEvent(verdict("agreement", true, NEVER)), 2);
   assert.equal(openingEvent(verdict("agreement", true, NEVER, FIRST)), 4);
   const foreign = { process: 0, position: -1, message: "nonsense" };
@@ -88,11 +88,19 @@ function named(index: EventIndex, broken: ReportedVerdict): string[] {
     .map((each) => eventName(index.columns, each)).sort();
 }
 
-Deno.test("of a contradiction all deliveries are named, and how they came about", () => {
+Deno.test("a total order violation relates all its deliveries and their causes", () => {
   const index = new EventIndex(
     columnsOf(
-      ...["m0:1@0", "m1:1@1", "m2:1@2", "r1:1@0", "r0:1@1", "r2:1@0"],
-      ...["d0:1@0", "d1:1@1", "d1:1@0", "d0:1@1"],
+      "m0:1@0",
+      "m1:1@1",
+      "m2:1@2",
+      "r1:1@0",
+      "r0:1@1",
+      "r2:1@0",
+      "d0:1@0",
+      "d1:1@1",
+      "d1:1@0",
+      "d0:1@1",
     ),
     3,
   );
@@ -103,16 +111,30 @@ Deno.test("of a contradiction all deliveries are named, and how they came about"
     ...["1:1", "0:1"].map((message, position) => ({ process: 1, position, message })),
   );
   assert.deepEqual(named(index, total), [
-    ...["d0:1@0", "d0:1@1", "d1:1@0", "d1:1@1"],
-    ...["m0:1@0", "m1:1@1", "r0:1@1", "r1:1@0"],
+    "d0:1@0",
+    "d0:1@1",
+    "d1:1@0",
+    "d1:1@1",
+    "m0:1@0",
+    "m1:1@1",
+    "r0:1@1",
+    "r1:1@0",
   ]);
   assert.deepEqual([...namedWith(index, seenViolations(index, [total]), 5)], []);
 });
 
-Deno.test("of an answer before its question, who had the question is named too", () => {
+Deno.test("a causal violation also relates the sender's earlier delivery", () => {
   const index = new EventIndex(
     columnsOf(
-      ...["m0:1@0", "d0:1@0", "r0:1@2", "d0:1@2", "m2:1@2", "r2:1@1", "d2:1@1", "r0:1@1", "d0:1@1"],
+      "m0:1@0",
+      "d0:1@0",
+      "r0:1@2",
+      "d0:1@2",
+      "m2:1@2",
+      "r2:1@1",
+      "d2:1@1",
+      "r0:1@1",
+      "d0:1@1",
     ),
     3,
   );
@@ -127,10 +149,13 @@ Deno.test("of an answer before its question, who had the question is named too",
   }
 });
 
-Deno.test("both deliveries of a message that came twice are named", () => {
+Deno.test("both deliveries of a duplicated message are related", () => {
   const index = new EventIndex(columnsOf("m0:1@0", "r0:1@1", "d0:1@1", "d0:1@1"), 2);
   const twice = [0, 1].map((position) => ({ process: 1, position, message: "0:1" }));
   assert.deepEqual(named(index, verdict("integrity", true, ...twice)), [
-    ...["d0:1@1", "d0:1@1", "m0:1@0", "r0:1@1"],
+    "d0:1@1",
+    "d0:1@1",
+    "m0:1@0",
+    "r0:1@1",
   ]);
 });

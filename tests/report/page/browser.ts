@@ -1,5 +1,5 @@
 /**
- * Opens pages in a real browser without a window: one Chromium for all tests.
+ * Opens pages in a headless browser. All tests share one Chromium.
  *
  * ```ts ignore
  * browserTest("the page shows the verdict", async (browser) => {
@@ -7,8 +7,6 @@
  *   assert.match(await page.locator("#verdict").innerText(), /violated/);
  * });
  * ```
- *
- * @module
  */
 
 import assert from "node:assert/strict";
@@ -21,26 +19,27 @@ import type { ReportData } from "../../../src/report/report_data.ts";
 import { BOUND_MS } from "../../news.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 
-/** How a page is opened. */
 export interface PageOptions {
   readonly width?: number;
   readonly height?: number;
   readonly theme?: "light" | "dark";
 }
 
-/** Waits until everything that is due was painted: what is painted describes itself only then. */
+/** Waits for pending repaints, which also update the diagram's text. */
 export async function hasPainted(page: Page): Promise<void> {
   await page.evaluate(
     "new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))",
   );
 }
 
-/** The browser, with a folder for the files that it opens. Whatever a page complains about fails the
- * test. All tests have one page, one after the other, since a new one takes a process. */
+/**
+ * The browser, with a folder for the files that it opens. Any console error or warning fails the
+ * test. The tests reuse one page, because each new page takes a process.
+ */
 export class TestBrowser implements AsyncDisposable {
   readonly #browser: Browser;
   readonly #folder: string;
-  readonly #complaints: string[] = [];
+  readonly #errors: string[] = [];
   readonly #requests: string[] = [];
   #files = 0;
   #page: Page | null = null;
@@ -50,7 +49,6 @@ export class TestBrowser implements AsyncDisposable {
     this.#folder = folder;
   }
 
-  /** Starts a browser. */
   static async launch(executablePath: string): Promise<TestBrowser> {
     // Playwright reads the environment as it loads.
     const { chromium } = await import("playwright-core");
@@ -58,13 +56,12 @@ export class TestBrowser implements AsyncDisposable {
     return new TestBrowser(browser, await Deno.makeTempDir({ prefix: "mpcomm-browser-" }));
   }
 
-  /** What pages asked the network for since the test began, as addresses. The file that was opened
-   * is not among them. */
+  /** The URLs that pages requested since the test started, excluding the opened file. */
   get requests(): readonly string[] {
     return this.#requests;
   }
 
-  /** Opens a report from a file, and waits until its parts are there. */
+  /** Opens a report from a file, and waits until it is rendered. */
   async openReport(data: ReportData, options: PageOptions = {}): Promise<Page> {
     const file = join(this.#folder, `${this.#files++}.html`);
     await Deno.writeTextFile(file, htmlReport(data));
@@ -74,7 +71,6 @@ export class TestBrowser implements AsyncDisposable {
     return page;
   }
 
-  /** Opens an address. */
   async open(
     address: string,
     { width = 1280, height = 800, theme = "light" }: PageOptions = {},
@@ -86,15 +82,15 @@ export class TestBrowser implements AsyncDisposable {
     return page;
   }
 
-  /** The page, as empty as a new one. */
+  /** Returns the shared page, creating it if necessary. */
   async #emptyPage(): Promise<Page> {
     if (this.#page?.isClosed() === false) return this.#page;
     const page = await this.#browser.newPage();
     page.setDefaultTimeout(BOUND_MS);
     page.on("console", (message) => {
-      if (["error", "warning"].includes(message.type())) this.#complaints.push(message.text());
+      if (["error", "warning"].includes(message.type())) this.#errors.push(message.text());
     });
-    page.on("pageerror", (error) => this.#complaints.push(error.stack ?? error.message));
+    page.on("pageerror", (error) => this.#errors.push(error.stack ?? error.message));
     page.on("request", (request) => {
       if (!/^(about|file|data|blob):/.test(request.url())) this.#requests.push(request.url());
     });
@@ -102,15 +98,15 @@ export class TestBrowser implements AsyncDisposable {
     return page;
   }
 
-  /** Ends a test: no page may have complained. */
+  /** Ends a test, and asserts that the page logged no errors. */
   async endTest(): Promise<void> {
     if (this.#page?.isClosed() === false) {
       await this.#page.mouse.move(0, 0);
       await this.#page.goto("about:blank");
     }
-    const complaints = this.#complaints.splice(0);
+    const complaints = this.#errors.splice(0);
     this.#requests.length = 0;
-    assert.deepEqual(complaints, [], "a page complains");
+    assert.deepEqual(complaints, [], "the page logged errors");
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -133,12 +129,12 @@ if (executable !== null) {
   });
 }
 
-/** A test that needs a browser; its name says so where there is none. */
+/** Defines a test that needs a browser. Without one, it is skipped and its name says so. */
 export function browserTest(name: string, test: (browser: TestBrowser) => Promise<void>): void {
   ioTest({
     name: `${name}${skipped}`,
     ignore: executable === null,
-    // What goes on between here and the browser outlives a test.
+    // The connection to the browser outlives a test.
     sanitizeOps: false,
     sanitizeResources: false,
     async fn() {

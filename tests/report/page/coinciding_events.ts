@@ -1,8 +1,4 @@
-/**
- * Tests of the space-time diagram where events lie in one place, in a browser.
- *
- * @module
- */
+/** Browser tests of the space-time diagram with overlapping events. */
 
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
@@ -15,11 +11,18 @@ import { NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import { browserTest } from "./browser.ts";
 
-/** Two processes that deliver two messages in different orders, each both at once. */
+/** Two processes that deliver two messages in different orders, each both at the same time. */
 async function disagreement(): Promise<ReportData> {
   const { run } = simulateOrder({
-    ...{ seed: 7, order: "lamport", processes: 2, messages: 1, payloadBytes: 0 },
-    ...{ intervalMinMs: 0, intervalMaxMs: 50, maxDatagramBytes: 1200, links: null },
+    seed: 7,
+    order: "lamport",
+    processes: 2,
+    messages: 1,
+    payloadBytes: 0,
+    intervalMinMs: 0,
+    intervalMaxMs: 50,
+    maxDatagramBytes: 1200,
+    links: null,
     faults: { ...NO_FAULTS, delayMinMs: 3, delayMeanMs: 3 },
     faultPeriodMs: 1000,
     livenessMs: 60_000,
@@ -27,10 +30,16 @@ async function disagreement(): Promise<ReportData> {
   });
   const judgement = judge(run);
   const order = await reportRun({
-    ...{ run, judgement, delays: null, trace: null },
+    run,
+    judgement,
+    delays: null,
+    trace: null,
     event: runEvent({
-      ...{ order: "lamport", peers: 2, messagesPerPeer: 1 },
-      ...{ latencyOf: "last-delivery", measuresRate: false },
+      order: "lamport",
+      peers: 2,
+      messagesPerPeer: 1,
+      latencyOf: "last-delivery",
+      measuresRate: false,
     }, judgement),
     names: ["p0", "p1"],
     regions: [null, null],
@@ -51,19 +60,25 @@ const COLOUR = `([x, y]) => new Promise((done) => requestAnimationFrame(() =>
     done(blue > red ? 0 : 1);
   })))`;
 
-browserTest("what breaks a property is seen apart, though it happened at once", async (browser) => {
-  const page = await browser.openReport(await disagreement());
-  const pressed = page.locator(".diagram-group.joined [aria-pressed=true]");
-  assert.match(await details(page), /process 0 delivered 0:1 before 1:1, but process 1 delivered/);
-  assert.equal(await pressed.innerText(), "Order of events");
+browserTest(
+  "the events of a violation are shown apart, even if they are simultaneous",
+  async (browser) => {
+    const page = await browser.openReport(await disagreement());
+    const pressed = page.locator(".diagram-group.joined [aria-pressed=true]");
+    assert.match(
+      await details(page),
+      /process 0 delivered 0:1 before 1:1, but process 1 delivered/,
+    );
+    assert.equal(await pressed.innerText(), "Order of events");
 
-  await page.getByRole("button", { name: "Real time" }).click();
-  assert.equal(await pressed.innerText(), "Real time");
-  await page.getByLabel("Show the next example of a violation").click();
-  assert.equal(await pressed.innerText(), "Order of events");
-});
+    await page.getByRole("button", { name: "Real time" }).click();
+    assert.equal(await pressed.innerText(), "Real time");
+    await page.getByLabel("Show the next example of a violation").click();
+    assert.equal(await pressed.innerText(), "Order of events");
+  },
+);
 
-browserTest("clicks at one place go through the events there, and show each", async (browser) => {
+browserTest("repeated clicks cycle through overlapping events, and raise each", async (browser) => {
   const page = await browser.openReport(await disagreement());
   await page.getByRole("button", { name: "Real time" }).click();
   const plot = page.locator(".diagram-plot");
@@ -78,8 +93,8 @@ browserTest("clicks at one place go through the events there, and show each", as
     await page.mouse.move(box.x + x, box.y + y);
     await page.evaluate(`(${COLOUR})([0, 0])`);
   }
-  const told = (await tip.boundingBox())!;
-  const x = told.x + told.width + 14 - box.x;
+  const tipBox = (await tip.boundingBox())!;
+  const x = tipBox.x + tipBox.width + 14 - box.x;
   const senders: string[] = [];
   for (let click = 0; click < 3; click++) {
     await plot.click({ position: { x, y } });
@@ -91,7 +106,7 @@ browserTest("clicks at one place go through the events there, and show each", as
   assert.deepEqual(senders, ["0", "1", "0"]);
 });
 
-/** The opaqueness of what is painted at points of the plot: how far it is from the background. */
+/** Returns the opacity of the plot at the given points. */
 const STRENGTH = `(points) => new Promise((done) => requestAnimationFrame(() =>
   requestAnimationFrame(() => {
     const canvas = document.querySelector(".diagram-plot canvas");
@@ -105,7 +120,7 @@ const STRENGTH = `(points) => new Promise((done) => requestAnimationFrame(() =>
     }));
   })))`;
 
-browserTest("none of the deliveries that contradict each other fades", async (browser) => {
+browserTest("none of the conflicting deliveries is dimmed", async (browser) => {
   const page = await browser.openReport(await disagreement());
   await page.locator("#verdict [data-property=total] .witness").click();
   await page.locator(".diagram-details.selected").waitFor();

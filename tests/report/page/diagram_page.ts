@@ -26,20 +26,34 @@ const MESSAGES = 30;
 /** A run of four processes, with all that happened to its messages. */
 function simulated(order: Order, faults: Partial<Faults>): Promise<OrderReport> {
   const options = {
-    ...{ seed: 1, order, processes: PROCESSES, messages: MESSAGES, payloadBytes: 20 },
-    ...{ intervalMinMs: 20, intervalMaxMs: 60, maxDatagramBytes: 1200, links: null },
+    seed: 1,
+    order,
+    processes: PROCESSES,
+    messages: MESSAGES,
+    payloadBytes: 20,
+    intervalMinMs: 20,
+    intervalMaxMs: 60,
+    maxDatagramBytes: 1200,
+    links: null,
     faults: { ...NO_FAULTS, delayMinMs: 10, delayMeanMs: 60, ...faults },
-    ...{ faultPeriodMs: 1000, livenessMs: 60_000 },
+    faultPeriodMs: 1000,
+    livenessMs: 60_000,
   };
   const recorder = new NetworkRecorder(options);
   const { run } = simulateOrder(options, recorder);
   const judgement = judge(run);
   const all = Array.from({ length: PROCESSES }, (_, process) => process);
   return reportRun({
-    ...{ run, judgement, delays: null, trace: recorder.trace() },
+    run,
+    judgement,
+    delays: null,
+    trace: recorder.trace(),
     event: runEvent({
-      ...{ order, peers: PROCESSES, messagesPerPeer: MESSAGES },
-      ...{ latencyOf: "last-delivery", measuresRate: false },
+      order,
+      peers: PROCESSES,
+      messagesPerPeer: MESSAGES,
+      latencyOf: "last-delivery",
+      measuresRate: false,
     }, judgement),
     names: all.map((process) => `p${process}`),
     regions: all.map(() => null),
@@ -49,7 +63,11 @@ function simulated(order: Order, faults: Partial<Faults>): Promise<OrderReport> 
 const orders = [
   await simulated("none", {}),
   await simulated("lamport", {
-    ...{ lossRate: 0.1, duplicateRate: 0.1, partitions: 1, pauses: 1, clogs: 1 },
+    lossRate: 0.1,
+    duplicateRate: 0.1,
+    partitions: 1,
+    pauses: 1,
+    clogs: 1,
   }),
 ];
 const report: ReportData = multicastReport(orders, { version: "1.2.3", command: null, facts: [] });
@@ -63,19 +81,19 @@ const first = firstViolation(
   orders[0]!.verdicts,
 )!;
 
-/** What the diagram says of what it shows, and of what is selected. */
+/** The diagram's status line, and the details of the selection. */
 const status = (page: Page) => page.locator(".diagram-status").innerText();
 const details = (page: Page) => page.locator(".diagram-details").innerText();
 const plot = (page: Page) => page.locator(".diagram-plot");
 
-/** Waits until a text of the diagram fits. */
+/** Waits until a text of the diagram matches. */
 async function awaitText(page: Page, selector: string, pattern: RegExp): Promise<string> {
   const part = page.locator(selector).filter({ hasText: pattern });
   await part.waitFor();
   return await part.innerText();
 }
 
-/** The pixels of the plot, as a text to compare, when everything that is due was painted. */
+/** Returns the plot's pixels as comparable text, after pending repaints. */
 async function pixels(page: Page): Promise<string> {
   await hasPainted(page);
   return await page.evaluate(
@@ -83,7 +101,10 @@ async function pixels(page: Page): Promise<string> {
   ) as string;
 }
 
-/** Moves the mouse along the second half of a lane until it is over an event; returns what its tip says. */
+/**
+ * Moves the mouse along the second half of a lane until it is over an event, and returns the
+ * tooltip.
+ */
 async function pointAtEvent(page: Page, lane: number): Promise<string> {
   await plot(page).scrollIntoViewIfNeeded();
   const name = (await page.locator(".diagram-names li").nth(lane).boundingBox())!;
@@ -102,7 +123,7 @@ async function pointAtEvent(page: Page, lane: number): Promise<string> {
 }
 
 browserTest(
-  "the diagram opens on the first violation, and lights up causes and effects",
+  "the diagram opens at the first violation, and highlights causes and effects",
   async (browser) => {
     const page = await browser.openReport(report);
     const total = orders[0]!.verdicts.find(({ property }) => property === "total")!;
@@ -124,11 +145,11 @@ browserTest(
     assert.ok((await details(page)).startsWith(opening));
 
     const before = await pixels(page);
-    const told = await pointAtEvent(page, 1);
+    const tip = await pointAtEvent(page, 1);
     await page.mouse.down();
     await page.mouse.up();
     const text = await awaitText(page, ".diagram-details", /Causal past: /);
-    assert.ok(text.startsWith(`${told}.`), `${text} is about ${told}`);
+    assert.ok(text.startsWith(`${tip}.`), `${text} is about ${tip}`);
     const [past, future, concurrent] = [...text.matchAll(/(?:past|future|concurrent): ([\d,]+)/g)]
       .map(([, count]) => Number(count!.replace(",", "")));
     assert.equal(past! + future! + concurrent! + 1, orders[0]!.log!.total);
@@ -157,7 +178,7 @@ browserTest(
 );
 
 browserTest(
-  "steps lead to where the diagram opens, and follow what is selected",
+  "steps lead to the opening violation, and follow the selection",
   async (browser) => {
     const page = await browser.openReport(report);
     const present = page.locator(".steps [aria-current=step]");
@@ -166,10 +187,10 @@ browserTest(
     assert.match(await present.innerText(), /✗ [a-z]+ does not hold \(not promised\): /);
     assert.notEqual(await pixels(page), before);
 
-    const told = await pointAtEvent(page, 2);
+    const tip = await pointAtEvent(page, 2);
     await page.mouse.down();
     await page.mouse.up();
-    const [, message] = / (\d:\d+) /.exec(told)!;
+    const [, message] = / (\d:\d+) /.exec(tip)!;
     assert.match(await present.innerText(), new RegExp(`p2 .*${message}`));
     await page.keyboard.press(".");
     await awaitText(page, ".diagram-details", /^The diagram opens /);
@@ -191,9 +212,9 @@ browserTest(
     await page.getByLabel("Show the next example of a violation").dispatchEvent("click");
     const opening = await awaitText(page, ".diagram-details", /Violates /);
     assert.ok(opening.includes(first.verdict.sentence!));
-    const told = new Set<string>();
-    for (let text = opening; !told.has(text); text = await details(page)) {
-      told.add(text);
+    const tip = new Set<string>();
+    for (let text = opening; !tip.has(text); text = await details(page)) {
+      tip.add(text);
       assert.match(text, /Violates /);
       const lane = page.locator(".diagram-names li").filter({ hasText: text.slice(0, 2) });
       const { y } = (await lane.boundingBox())!;
@@ -203,12 +224,12 @@ browserTest(
     }
     const broken = orders[0]!.verdicts.filter(isViolated);
     for (const { sentence } of broken) {
-      assert.ok([...told].some((text) => text.includes(sentence!)));
+      assert.ok([...tip].some((text) => text.includes(sentence!)));
     }
   },
 );
 
-browserTest("the diagram is used with keys alone", async (browser) => {
+browserTest("the diagram can be used with the keyboard alone", async (browser) => {
   const page = await browser.openReport(report);
   await plot(page).focus();
   const window = page.getByRole("scrollbar");
@@ -251,80 +272,90 @@ browserTest("the diagram is used with keys alone", async (browser) => {
   assert.doesNotMatch(await status(page), new RegExp(` to ${TOTAL} of`));
 });
 
-browserTest("processes and messages are filtered, and what is hidden is said", async (browser) => {
-  const page = await browser.openReport(report);
-  await page.locator(".diagram-filter summary").click();
-  const box = (await page.getByLabel("p2", { exact: true }).boundingBox())!;
-  assert.ok(box.width >= 24 && box.height >= 24, "there is room for a finger");
-  await page.getByLabel("p2", { exact: true }).uncheck();
-  assert.equal(await page.locator(".diagram-names li").count(), 3);
-  await awaitText(page, ".diagram-status", /only 3 of 4 processes, and hides \d+ of these events/);
-  const messages = page.getByLabel(/^Messages/);
-  await messages.fill("0:1-3");
-  await awaitText(page, ".diagram-status", /only 3 of 4 processes and only the messages 0:1-3/);
-  await messages.fill("9:1");
-  await awaitText(page, "#diagram-complaint", /There is no process 9/);
-  await messages.fill("0:31");
-  await awaitText(page, "#diagram-complaint", /There is no message 0:31 here/);
-  assert.equal(await messages.getAttribute("aria-invalid"), "true");
+browserTest(
+  "processes and messages can be filtered, and the status says what is hidden",
+  async (browser) => {
+    const page = await browser.openReport(report);
+    await page.locator(".diagram-filter summary").click();
+    const box = (await page.getByLabel("p2", { exact: true }).boundingBox())!;
+    assert.ok(box.width >= 24 && box.height >= 24, "there is room for a finger");
+    await page.getByLabel("p2", { exact: true }).uncheck();
+    assert.equal(await page.locator(".diagram-names li").count(), 3);
+    await awaitText(
+      page,
+      ".diagram-status",
+      /only 3 of 4 processes, and hides \d+ of these events/,
+    );
+    const messages = page.getByLabel(/^Messages/);
+    await messages.fill("0:1-3");
+    await awaitText(page, ".diagram-status", /only 3 of 4 processes and only the messages 0:1-3/);
+    await messages.fill("9:1");
+    await awaitText(page, "#diagram-complaint", /There is no process 9/);
+    await messages.fill("0:31");
+    await awaitText(page, "#diagram-complaint", /There is no message 0:31 here/);
+    assert.equal(await messages.getAttribute("aria-invalid"), "true");
 
-  // What is selected elsewhere is shown, though it was hidden.
-  const total = orders[0]!.verdicts.find(({ property }) => property === "total")!;
-  await messages.fill("3:30");
-  await page.getByRole("button", { name: "None", exact: true }).click();
-  assert.equal(await page.locator(".diagram-names li").count(), 0);
-  await page.locator("#verdict [data-property=total] .witness").first().click();
-  assert.deepEqual(
-    await page.locator(".diagram-names li").allInnerTexts(),
-    [...new Set(total.sightings.map(({ process }) => `p${process}`))].sort(),
-  );
-  assert.equal(await messages.inputValue(), "");
-});
+    // An event that is selected elsewhere is shown, even if it was hidden.
+    const total = orders[0]!.verdicts.find(({ property }) => property === "total")!;
+    await messages.fill("3:30");
+    await page.getByRole("button", { name: "None", exact: true }).click();
+    assert.equal(await page.locator(".diagram-names li").count(), 0);
+    await page.locator("#verdict [data-property=total] .witness").first().click();
+    assert.deepEqual(
+      await page.locator(".diagram-names li").allInnerTexts(),
+      [...new Set(total.sightings.map(({ process }) => `p${process}`))].sort(),
+    );
+    assert.equal(await messages.inputValue(), "");
+  },
+);
 
-browserTest("what a filter lets through comes into view, above and below", async (browser) => {
-  const page = await browser.openReport(report);
-  const strip = () =>
-    page.evaluate(`document.querySelector(".diagram-overview canvas").toDataURL()`);
-  await plot(page).focus();
-  await page.keyboard.press("Home");
-  await hasPainted(page);
-  const whole = await strip();
-  await page.locator(".diagram-filter summary").click();
-  await page.getByLabel(/^Messages/).fill("2:30");
-  const words = await awaitText(page, ".diagram-status", /only the messages 2:30, and hides/);
-  const [first, last, , hidden] = [...words.replace("2:30", "").matchAll(/\d[\d,]*/g)]
-    .map(([number]) => Number(number.replace(",", "")));
-  assert.ok(hidden! < last! - first! + 1, words);
-  assert.notEqual(await strip(), whole);
-  await page.getByLabel(/^Messages/).fill("");
-  await hasPainted(page);
-  assert.equal(await strip(), whole);
-});
+browserTest(
+  "filtered messages come into view, in the plot and in the overview",
+  async (browser) => {
+    const page = await browser.openReport(report);
+    const strip = () =>
+      page.evaluate(`document.querySelector(".diagram-overview canvas").toDataURL()`);
+    await plot(page).focus();
+    await page.keyboard.press("Home");
+    await hasPainted(page);
+    const whole = await strip();
+    await page.locator(".diagram-filter summary").click();
+    await page.getByLabel(/^Messages/).fill("2:30");
+    const text = await awaitText(page, ".diagram-status", /only the messages 2:30, and hides/);
+    const [first, last, , hidden] = [...text.replace("2:30", "").matchAll(/\d[\d,]*/g)]
+      .map(([number]) => Number(number.replace(",", "")));
+    assert.ok(hidden! < last! - first! + 1, text);
+    assert.notEqual(await strip(), whole);
+    await page.getByLabel(/^Messages/).fill("");
+    await hasPainted(page);
+    assert.equal(await strip(), whole);
+  },
+);
 
-browserTest("faults have their signs; axes and themes change the picture", async (browser) => {
+browserTest("faults have their symbols; axes and themes change the plot", async (browser) => {
   const page = await browser.openReport(report);
   await page.getByRole("tab", { name: "lamport" }).click();
   await page.getByLabel("Show the whole run").click();
   const legend = (await page.locator(".diagram-legend li").allInnerTexts()).join("; ");
   for (
     const sign of [
-      ...[
-        "held back",
-        "retransmitted",
-        "duplicated",
-        "lost",
-        "cut",
-        "paused",
-        "partition",
-        "blocked",
-      ],
-      ...["healed", "causal past", "causal future"],
+      "held back",
+      "retransmitted",
+      "duplicated",
+      "lost",
+      "cut",
+      "paused",
+      "partition",
+      "blocked",
+      "healed",
+      "causal past",
+      "causal future",
     ]
   ) assert.match(legend, new RegExp(sign));
   assert.doesNotMatch(legend, /crashed|violates|not delivered/);
   assert.match(legend, /arrived, but not accepted/);
   assert.match(legend, /causal past of the selected event, according to messages alone/);
-  await page.getByText("What went wrong: 3 faults").click();
+  await page.getByText("Faults (3)").click();
   const faults = await page.locator(".diagram-faults li").allInnerTexts();
   assert.match(faults.join("; "), /p\d paused from .* ms to .* ms/);
   assert.match(faults.at(-1)!, /The network healed at/);
@@ -342,11 +373,11 @@ browserTest("faults have their signs; axes and themes change the picture", async
   assert.equal(
     await time.getAttribute("aria-pressed"),
     "true",
-    "whoever compares runs stays on it",
+    "the axis is kept when comparing runs",
   );
 });
 
-browserTest("what is said of an event is in view with it on a laptop", async (browser) => {
+browserTest("an event's details stay in view on a laptop", async (browser) => {
   const page = await browser.openReport(report, { width: 1366, height: 650 });
   const last = page.locator(".diagram-names li").last();
   await page.evaluate(`scrollBy(0, ${(await last.boundingBox())!.y - 620})`);
@@ -365,7 +396,7 @@ browserTest("what is said of an event is in view with it on a laptop", async (br
   assert.ok(lane.y > 0 && lane.y + 20 < y, `the event is above it: ${lane.y}, ${y}`);
 });
 
-browserTest("names and numbers of processes are read on a phone", async (browser) => {
+browserTest("process names and numbers are readable on a phone", async (browser) => {
   const names = ["alice", "laptop-42", "bob", "carol-in-frankfurt"];
   const processes = orders[0]!.processes.map((process, p) => ({ ...process, name: names[p]! }));
   const named: ReportData = { ...report, orders: [{ ...orders[0]!, processes }] };
@@ -380,7 +411,7 @@ browserTest("names and numbers of processes are read on a phone", async (browser
 });
 
 browserTest(
-  "where clocks don't agree, names are no numbers, and a part is left out, that is said",
+  "the page mentions disagreeing clocks, process numbers and omitted events",
   async (browser) => {
     const [none] = orders;
     const names = ["berlin", "p0", "p2", "p3"];
@@ -408,7 +439,7 @@ browserTest(
     assert.match(lanes[1]!, /^p0\s*\(1\)$/);
     assert.match((await page.locator("#matrix .keys").innerText())!, /berlin \(0\)\s+p0 \(1\)/);
 
-    // What is said of a witness is on the screen with it, and counts the part that is there.
+    // A witness's details are on the screen with it, and count only the included part.
     await page.locator("#verdict .witness").first().click();
     await awaitText(
       page,
@@ -424,7 +455,7 @@ browserTest(
   },
 );
 
-browserTest("a large run begins with an excerpt, which one click ends", async (browser) => {
+browserTest("a large run starts with an excerpt, which one click ends", async (browser) => {
   const large = await simulatedReport({ orders: ["none"], processes: 14, messages: 10 });
   const page = await browser.openReport(large);
   const note = page.locator(".diagram-excerpt");

@@ -1,8 +1,4 @@
-/**
- * Tests of reports on a group whose members change, in a browser.
- *
- * @module
- */
+/** Browser tests of reports on a group whose membership changes. */
 
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
@@ -18,8 +14,11 @@ import { LivePage } from "./live_feed.ts";
 async function changedReport(): Promise<ReportData> {
   const judgement = judge(CHANGED, { order: "lamport" });
   const event = runEvent({
-    ...{ order: "lamport", peers: 3, messagesPerPeer: 3 },
-    ...{ latencyOf: "last-delivery", measuresRate: false },
+    order: "lamport",
+    peers: 3,
+    messagesPerPeer: 3,
+    latencyOf: "last-delivery",
+    measuresRate: false,
   }, judgement);
   const nobody = { names: [], regions: [], delays: null, trace: null };
   const order = await reportRun({ run: CHANGED, event, judgement, ...nobody });
@@ -30,7 +29,7 @@ async function changedReport(): Promise<ReportData> {
 const RUN_MS = 122;
 const MARGIN_MS = 0.015 * RUN_MS;
 
-/** Points at a moment on a lane, and returns what the tip says. */
+/** Points at a time on a lane, and returns the tooltip. */
 async function pointAt(page: Page, lane: string, ms: number): Promise<string> {
   const box = (await page.locator(".diagram-plot").boundingBox())!;
   const top = await page.locator(".diagram-names li").filter({ hasText: lane }).first()
@@ -44,12 +43,12 @@ async function pointAt(page: Page, lane: string, ms: number): Promise<string> {
 }
 
 browserTest(
-  "the picture shows who was in the group when, and what a change meant",
+  "the diagram shows the membership over time, and the cost of each change",
   async (browser) => {
     const page = await browser.openReport(await changedReport(), { height: 1000 });
     assert.match(
       await page.locator("#verdict").innerText(),
-      /process 2 crashed and came back as process 3\. The longest standstill was 20\.0 ms, and/,
+      /process 2 crashed and rejoined as process 3\. The longest stall was 20\.0 ms, and/,
     );
     assert.deepEqual(
       (await page.locator(".diagram-names li").allInnerTexts()).map((name) =>
@@ -61,39 +60,53 @@ browserTest(
     assert.equal(await time.getAttribute("aria-pressed"), "true");
     const rows = await page.locator(".diagram-views tbody tr").allInnerTexts();
     assert.deepEqual(rows.map((row) => row.split("\t")), [
-      ["1", "the beginning", "p0, p1, p2", "–", "–", "–"],
+      ["1", "start", "p0, p1, p2", "–", "–", "–"],
       ["2", "60.0 ms", "p0, p1", "p2 crashed", "20.0 ms", "1 message, up to 30.0 ms"],
-      ["3", "100 ms", "p0, p1, p2 again (3)", "p2 again (3) came", "5.0 ms", "–"],
+      ["3", "100 ms", "p0, p1, p2 again (3)", "p2 again (3) joined", "5.0 ms", "–"],
     ]);
 
     await page.locator(".diagram-plot").scrollIntoViewIfNeeded();
-    const told = await pointAt(page, "p0", 50);
-    assert.match(told, /^p0 stood still for 20.0 ms before view 2, because p2 crashed; 1 message/);
+    const tip = await pointAt(page, "p0", 50);
+    assert.match(tip, /^p0 stalled for 20.0 ms before view 2, because p2 crashed; 1 message/);
     await page.mouse.down();
     await page.mouse.up();
-    assert.equal(await page.locator(".diagram-details").innerText(), `${told}.`);
-    assert.match(await pointAt(page, "p2 again", 105), / came with view 3, and got 2 deliveries /);
+    assert.equal(await page.locator(".diagram-details").innerText(), `${tip}.`);
+    assert.match(await pointAt(page, "p2 again", 105), / joined in view 3, and recovered 2 missed deliveries /);
   },
 );
 
-browserTest("changes are seen while they happen", async (browser) => {
+browserTest("view changes appear live", async (browser) => {
   await using live = await LivePage.open();
   const page = await browser.open(live.url);
   const member = (name: string) => ({ name, region: null });
   const view = { type: "view", after: 1, restored: 0, number: 1, left: [] } as const;
   const event = (process: number, kind: number, seq: number, at: number | null): LiveMessage => ({
-    ...{ type: "events", process, kind: [kind], sender: [0], seq: [seq], time: [null], at: [at] },
+    type: "events",
+    process,
+    kind: [kind],
+    sender: [0],
+    seq: [seq],
+    time: [null],
+    at: [at],
   });
   live.tell(
     { type: "begin", orders: ["lamport"], wanted: 2, messagesPerPeer: 5, senders: null },
     {
-      ...{ type: "order", order: "lamport", processes: [member("p0"), member("p1")] },
-      ...{ messages: 10, maxEvents: 1000 },
+      type: "order",
+      order: "lamport",
+      processes: [member("p0"), member("p1")],
+      messages: 10,
+      maxEvents: 1000,
     },
     event(0, 0, 1, 10),
     { ...view, process: 0, members: [0, 1], since: 0, at: 0, after: 0 },
     {
-      ...{ ...view, process: 0, number: 2, members: [0], since: 400, at: 500 },
+      ...view,
+      process: 0,
+      number: 2,
+      members: [0],
+      since: 400,
+      at: 500,
       left: [{ process: 1, why: "ended" }],
     },
     event(0, 0, 2, 600),
@@ -106,7 +119,7 @@ browserTest("changes are seen while they happen", async (browser) => {
     { ...view, process: 2, number: 3, members: [0, 2], restored: 1, since: 900, at: 900 },
     event(2, 1, 2, 910),
   );
-  await rows.filter({ hasText: "p1 again (2) came" }).waitFor();
+  await rows.filter({ hasText: "p1 again (2) joined" }).waitFor();
   assert.deepEqual(await page.locator(".diagram-name").allInnerTexts(), ["p0", "p1", "p1 again"]);
   assert.equal(await page.locator(".live-processes tbody tr").count(), 3);
 });

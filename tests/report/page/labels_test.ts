@@ -4,29 +4,29 @@ import { coinciding, lengthOf, shortPair } from "../../../src/report/page/labels
 const RISING = Array.from({ length: 101 }, (_, i) => i);
 const moved = (by: number) => RISING.map((x) => x + by);
 
-Deno.test("curves that can't be told apart are found, and others aren't", () => {
+Deno.test("only indistinguishable curves are grouped", () => {
   assert.deepEqual(coinciding([RISING, moved(20), moved(0.1), moved(0.2)], 100), [[0, 2, 3]]);
   assert.deepEqual(coinciding([RISING, moved(5)], 100), []);
 });
 
-Deno.test("a few points that differ don't part two curves, many do", () => {
+Deno.test("a few differing points don't separate two curves, but many do", () => {
   const tail = (from: number) => RISING.map((x) => x < from ? x : x + 30);
   assert.deepEqual(coinciding([RISING, tail(95)], 100), [[0, 1]]);
   assert.deepEqual(coinciding([RISING, tail(50)], 100), []);
 });
 
-Deno.test("of long names the beginnings and the ends are left", () => {
+Deno.test("long names are shortened in the middle", () => {
   assert.equal(shortPair("berlin", "rome", 13), "berlin → rome");
   assert.equal(shortPair("laboratory-one", "laboratory-two", 19), "labo…one → labo…two");
   assert.equal(shortPair("laboratory-one", "laboratory-two", 18), "lab…one → lab…two");
 });
 
-Deno.test("a short name leaves its room to the other one", () => {
+Deno.test("a short name leaves its spare space to the other one", () => {
   assert.equal(shortPair("laboratory-one", "rome", 18), "labor…y-one → rome");
   assert.equal(shortPair("rome", "laboratory-one", 18), "rome → labor…y-one");
 });
 
-Deno.test("no letter is cut in two", () => {
+Deno.test("no character is split", () => {
   const dice = "🎲".repeat(9);
   assert.equal(shortPair(dice, dice, 11), "🎲🎲…🎲 → 🎲🎲…🎲");
   assert.equal(lengthOf(dice), 9);

@@ -1,8 +1,4 @@
-/**
- * A live page that is told what a test wants, without any run.
- *
- * @module
- */
+/** A live page that tests feed directly, without a run. */
 
 import { LiveServer } from "../../../src/multicast/host/live_server.ts";
 import { htmlLive } from "../../../src/report/html_report.ts";
@@ -17,17 +13,15 @@ export class LivePage implements AsyncDisposable {
     this.#server = server;
   }
 
-  /** Serves the page. */
   static async open(): Promise<LivePage> {
     return new LivePage(await LiveServer.open({ host: "127.0.0.1", port: 0 }, htmlLive()));
   }
 
-  /** Where it is. */
   get url(): string {
     return this.#server.url;
   }
 
-  /** Tells the page. */
+  /** Sends messages to the page. */
   tell(...messages: readonly LiveMessage[]): void {
     for (const message of messages) this.#server.feed.publish(message);
   }
@@ -37,7 +31,7 @@ export class LivePage implements AsyncDisposable {
   }
 }
 
-/** A run that is over, of which every property is violated that isn't promised. */
+/** A finished run that violates every property that isn't promised. */
 export function runOver(order: string, peers: number, rounds: number): RunEvent {
   const promised = REPORTED_PROPERTIES.slice(0, 3);
   const outcomeOf = (property: (typeof REPORTED_PROPERTIES)[number]) =>
@@ -47,16 +41,21 @@ export function runOver(order: string, peers: number, rounds: number): RunEvent 
   ) as RunEvent["properties"];
   return {
     event: "run",
-    ...{ order, peers, messagesPerPeer: rounds / peers, messages: rounds, rounds },
-    ...{
-      roundsOutOfOrder: rounds - 1,
-      lost: 0,
-      duplicated: 0,
-      properties,
-      promised,
-      witness: null,
-    },
-    ...{ latencyMs: null, latencyOf: "last-delivery", ownLatencyMs: null },
-    ...{ datagrams: null, bytes: null },
+    order,
+    peers,
+    messagesPerPeer: rounds / peers,
+    messages: rounds,
+    rounds,
+    roundsOutOfOrder: rounds - 1,
+    lost: 0,
+    duplicated: 0,
+    properties,
+    promised,
+    witness: null,
+    latencyMs: null,
+    latencyOf: "last-delivery",
+    ownLatencyMs: null,
+    datagrams: null,
+    bytes: null,
   };
 }

@@ -38,8 +38,17 @@ const WATCH = `
 
 browserTest("a lab is seen from the first registration to the report", async (browser) => {
   await using lab = RunningProcess.start([
-    ...["lab", "--live", "--json", "--peers", "3", "--messages", "40", "--interval", "20-40ms"],
-    ...["--order", "none,lamport"],
+    "lab",
+    "--live",
+    "--json",
+    "--peers",
+    "3",
+    "--messages",
+    "40",
+    "--interval",
+    "20-40ms",
+    "--order",
+    "none,lamport",
   ]);
   const { url } = await lab.event("live");
   const page = await browser.open("data:text/html,<p>waits</p>");

@@ -155,7 +155,8 @@ browserTest("an order is chosen with keys, and its matrix read with them", async
   const page = await browser.openReport(report);
   const matrices = page.locator("#matrix canvas");
   const words = page.locator("#matrix [role=status]");
-  const [first, second] = [matrices.nth(0), matrices.nth(1)];
+  const first = matrices.nth(0);
+  const second = matrices.nth(1);
   assert.match((await first.getAttribute("aria-label"))!, /^none: \d+ of 100 rounds out of order$/);
   assert.equal(await second.getAttribute("aria-label"), "lamport: all 100 rounds in order");
   assert.equal(
@@ -195,7 +196,12 @@ browserTest(
     const canvas = page.locator("#matrix canvas").first();
     const { width } = (await canvas.boundingBox())!;
     const geometry = new MatrixGeometry({
-      ...{ processes: 4, columns: 100, gutter: 44, width, zoom: 1, scrolled: 0 },
+      processes: 4,
+      columns: 100,
+      gutter: 44,
+      width,
+      zoom: 1,
+      scrolled: 0,
     });
     await hasPainted(page);
     const colors = await Promise.all([0, 1, 2, 3].map((sender) =>
@@ -208,9 +214,12 @@ browserTest(
       [0, 33, 98].map((column) => ({ process, column }))
     )
       .map(({ process, column }) => ({
-        ...{ process, column, x: Math.floor(geometry.left(column + 0.5)) },
+        process,
+        column,
+        x: Math.floor(geometry.left(column + 0.5)),
         y: Math.floor(geometry.top(process) + geometry.rowHeight / 2),
-        ...{ sender: rounds[process]!.sender[column]!, seq: rounds[process]!.seq[column]! },
+        sender: rounds[process]!.sender[column]!,
+        seq: rounds[process]!.seq[column]!,
       }));
     assert.deepEqual(await pixelsAt(page, cells), cells.map(({ sender }) => colors[sender]));
     for (const { process, column, x, y, sender, seq } of cells) {
@@ -297,8 +306,13 @@ browserTest(
   "paths are a table, which is open if the processes went as fast as they could",
   async (browser) => {
     const path: RunPath = {
-      ...{ from: 0, to: 2, roundTripMs: 73.5, bytesPerSecond: 12_345_678, lostRate: 0.01 },
-      ...{ datagramBytes: 1400, limitedBy: "receiver" },
+      from: 0,
+      to: 2,
+      roundTripMs: 73.5,
+      bytesPerSecond: 12_345_678,
+      lostRate: 0.01,
+      datagramBytes: 1400,
+      limitedBy: "receiver",
     };
     const open = async (more: Partial<RunEvent>) => {
       const event = { ...causal!.event, paths: [path], ...more };
@@ -326,7 +340,9 @@ browserTest("long names leave room for the plot of pairs on a phone", async (bro
     latency: {
       ...order.latency!,
       pairs: order.latency!.pairs.map((pair) => ({
-        ...{ ...pair, from: nameOf(pair.from), to: nameOf(pair.to) },
+        ...pair,
+        from: nameOf(pair.from),
+        to: nameOf(pair.to),
       })),
     },
   }));

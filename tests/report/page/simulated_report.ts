@@ -36,18 +36,32 @@ function simulatedOrder(
   { processes, messages }: SimulatedReport,
 ): Promise<OrderReport> {
   const { run, datagrams, bytes } = simulateOrder({
-    ...{ seed: 1, order, processes, messages, intervalMinMs: 20, intervalMaxMs: 200 },
-    ...{ payloadBytes: 20, maxDatagramBytes: 1200, links: null },
+    seed: 1,
+    order,
+    processes,
+    messages,
+    intervalMinMs: 20,
+    intervalMaxMs: 200,
+    payloadBytes: 20,
+    maxDatagramBytes: 1200,
+    links: null,
     faults: { ...NO_FAULTS, delayMinMs: 10, delayMeanMs: 80 },
-    ...{ faultPeriodMs: 1000, livenessMs: 60_000 },
+    faultPeriodMs: 1000,
+    livenessMs: 60_000,
   });
   const judgement = judge(run);
   const all = Array.from({ length: processes }, (_, process) => process);
   return reportRun({
-    ...{ run, judgement, trace: null },
+    run,
+    judgement,
+    trace: null,
     event: runEvent({
-      ...{ order, peers: processes, messagesPerPeer: messages },
-      ...{ latencyOf: "last-delivery", measuresRate: false, traffic: { datagrams, bytes } },
+      order,
+      peers: processes,
+      messagesPerPeer: messages,
+      latencyOf: "last-delivery",
+      measuresRate: false,
+      traffic: { datagrams, bytes },
     }, judgement),
     names: all.map((process) => `p${process}`),
     regions: all.map(() => null),

@@ -29,10 +29,8 @@ browserTest(
     assert.match(await page.locator("#verdict").innerText(), /were cut off from each other/);
     const chosen = page.locator(".tester-row.chosen");
     assert.match(await chosen.innerText(), /✗ c\d asks n\d \{"type":"broadcast"/);
-    const [view, row] = [
-      await page.locator(".tester-view").boundingBox(),
-      await chosen.boundingBox(),
-    ];
+    const view = await page.locator(".tester-view").boundingBox();
+    const row = await chosen.boundingBox();
     assert.ok(row!.y > view!.y && row!.y < view!.y + view!.height);
     assert.match(await page.locator(".tester-sheet").innerText(), /sends to n0 \(cut off\)/);
     const remark = page.locator(".tester-row.stderr .tester-event");

@@ -64,7 +64,10 @@ Deno.test("a token that was lost is seen last where it was, until there is anoth
 
 Deno.test("tokens of two epochs may be at two nodes at a time", () => {
   const { stays } = reportOf([
-    ...[arrived(10, 0, 1, 1), arrived(30, 2, 2, 1), arrived(40, 1, 1, 2), arrived(50, 0, 2, 2)],
+    arrived(10, 0, 1, 1),
+    arrived(30, 2, 2, 1),
+    arrived(40, 1, 1, 2),
+    arrived(50, 0, 2, 2),
   ]);
   assert.deepEqual(stays.items.map(({ epoch, node, from, to }) => [epoch, node, from, to]), [
     [1, 0, 10, 40],
@@ -154,7 +157,14 @@ Deno.test("what never came to pass has no time, and faults come along", () => {
 
 Deno.test("each property that is checked has a meaning, in the order of the verdicts", () => {
   assert.deepEqual(Object.keys(RING_MEANINGS), [
-    ...["exclusion", "fencing", "one-token", "majority", "alive", "served", "rotation", "pace"],
+    "exclusion",
+    "fencing",
+    "one-token",
+    "majority",
+    "alive",
+    "served",
+    "rotation",
+    "pace",
     "liveness",
   ]);
 });
@@ -182,15 +192,15 @@ Deno.test("the steps of a ring show a violation at its location", () => {
   );
   assert.deepEqual(ringSteps(ring).map(({ at, words }) => `${at} ${words}`), [
     "10 node 0 had a new token, of epoch 1",
-    "11 node 0 asked for the lock",
+    "11 node 0 requested the lock",
     "12 node 0 got the lock after 1.00 ms, with fencing number 5",
     "12 node 0 was paused",
     "20 node 1 got the token from node 0 (epoch 1, hop 2)",
-    "30 node 1 asked for the lock",
+    "30 node 1 requested the lock",
     "30 node 1 got the lock after 0 ms, with fencing number 5",
     `30 ✗ exclusion was violated: ${witness}`,
-    "35 node 0 went on after a pause",
-    "40 node 0 no longer used the lock (fencing number 5)",
+    "35 node 0 resumed",
+    "40 node 0 stopped using the lock (fencing number 5)",
     "50 the faults ended",
   ]);
 });

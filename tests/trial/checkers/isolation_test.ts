@@ -77,7 +77,10 @@ const ANOMALIES: [
     "writes that fit in neither order",
     "serializable",
     "registers",
-    ...["w0=1 w1=1", "w0=2 w2=1", "r0=1 r2=1", "r0=2 r1=1"],
+    "w0=1 w1=1",
+    "w0=2 w2=1",
+    "r0=1 r2=1",
+    "r0=2 r1=1",
   ],
   ["a stale read", "strict-serializable", "registers", "w0=1", "then w0=2", "then r0=1"],
   ["a stale list", "strict-serializable", "lists", "a0=1", "then r0="],
@@ -99,7 +102,7 @@ Deno.test("a cycle is told step by step, with its transactions", () => {
     "no order explains these transactions: T1 had ended before T2 began; " +
       "T2 read 1 from key 0, which T1 replaced with 2",
   );
-  assert.match(advice!, /T1 is \[\["w",0,2\]\], asked of n0 at 0.100 s. T2 is \[\["r",0,1\]\]/);
+  assert.match(advice!, /T1 is \[\["w",0,2\]\], sent to n0 at 0.100 s. T2 is \[\["r",0,1\]\]/);
 });
 
 function perform(steps, data: Map<number, unknown>) {
@@ -177,7 +180,8 @@ function hasOrder(requests, isStrict: boolean, data = new Map()): boolean {
 
 for (const data of ["registers", "lists"] as const) {
   Deno.test(`of ${data}, no history that has an order is called wrong, and few others right`, () => {
-    let [wrong, missed] = [0, 0];
+    let wrong = 0;
+    let missed = 0;
     for (let seed = 0; seed < effort(400); seed++) {
       const script = simulate(ISOLATION_LEVELS[1 + seed % 3]!, data, 6, new Random(seed));
       const findings = checkIsolation(script.record, data, "strict-serializable");

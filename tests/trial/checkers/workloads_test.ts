@@ -11,8 +11,8 @@ Deno.test("a transaction that reads 0 from an empty key is told of null", () => 
   const { reason } = new Script()
     .ask(0, { type: "txn", txn: [["r", 3, null]] }, { txn: [["r", 3, 0]] })
     .judge("txn-rw-register");
-  assert.equal(reason!.sentence, "T1 read 0 from key 3, which nobody had written");
-  assert.match(reason!.advice!, /^A key that has nothing is read as null\. /);
+  assert.equal(reason!.sentence, "T1 read 0 from key 3, which no transaction had written");
+  assert.match(reason!.advice!, /^A key without a value must be read as null\. /);
 });
 
 Deno.test("ids are compared as JSON values", () => {
@@ -34,8 +34,8 @@ Deno.test("a set may have or lack what may have been added, but all must agree",
       .ask(0, READ, { value: one }).ask(1, READ, { value: other }).verdict("g-set");
   assert.equal(ending([1], [1]), "right");
   assert.equal(ending([1, 2], [2, 1, 1]), "right");
-  assert.match(ending([1], []), /^validity: n0 acknowledged 1 at 0.015 s, but n1 lacks it/);
-  assert.match(ending([1, 2], [1]), /^agreement: n0 showed 2 .* but n1 lacks it/);
+  assert.match(ending([1], []), /^validity: n0 acknowledged 1 at 0.015 s, but n1 is missing it/);
+  assert.match(ending([1, 2], [1]), /^agreement: n0 showed 2 .* but n1 is missing it/);
   assert.match(ending([1, 3], [1, 3]), /^integrity: n0 showed 3 .* refused it with error 11/);
   assert.match(ending([1, 4], [1, 4]), /^integrity: n0 showed 4 .* no client had given/);
 });
@@ -56,7 +56,7 @@ Deno.test("a node that answers no read in the end is wrong", () => {
   assert.match(script.verdict("g-set"), /^validity: n1 answered no read/);
 });
 
-Deno.test("an element is stale until the last read begins that lacks it", () => {
+Deno.test("an element is stale until the last read begins that is missing it", () => {
   const { record } = new Script().ask(0, add(1)).ask(1, READ, { value: [] }).ask(0, add(2))
     .ask(0, READ, { value: [1, 2] }).ask(2, READ, { value: [2] }).ask(2, READ, { value: [1, 2] });
   assert.deepEqual(staleTimes(record, SET_WORDS["g-set"]), [35, 0]);
@@ -110,12 +110,12 @@ const LIST = { type: "list_committed_offsets", keys: ["0"] };
 const COMMIT = { type: "commit_offsets", offsets: { 0: 10 } };
 
 const WRONG_LOGS: [script: Script, verdict: RegExp][] = [
-  [log().ask(1, poll(21), msgs([21, 9])), /^integrity: .* nobody sent that there/],
+  [log().ask(1, poll(21), msgs([21, 9])), /^integrity: .* no client sent it there/],
   [log().ask(1, poll(21), msgs([21, 4])), /^integrity: .* refused it with error 30/],
   [log().ask(1, poll(21), msgs([21, 2])), /^integrity: one message has two offsets/],
   [log().ask(1, poll(20), msgs([20, 3])), /^uniqueness: one offset has two messages/],
-  [log().ask(1, poll(0), msgs([20, 2], [10, 1])), /^order: .* behind offset 20/],
-  [log().ask(1, poll(11), msgs([10, 1])), /^order: .* asked to begin at 11/],
+  [log().ask(1, poll(0), msgs([20, 2], [10, 1])), /^order: .* after offset 20/],
+  [log().ask(1, poll(11), msgs([10, 1])), /^order: .* asked to start at 11/],
   [log().ask(0, send(5), { offset: 15 }), /^order: .* next message at 15/],
   [log().ask(1, poll(0), msgs([20, 2])), /^completeness: n0 put 1 at offset 10 .* n1 left it out/],
   [

@@ -51,7 +51,10 @@ Deno.test("with a workload on the command line, lines have only a name and a com
     ["ada", "kafka", "--", "java", "-cp", "a:b", "Node"],
     ["ben", "kafka", "--", "./node"],
   ]);
-  await assert.rejects(read("ada kafka ./node", "kafka"), /class.txt:1: the file names workloads/);
+  await assert.rejects(
+    read("ada kafka ./node", "kafka"),
+    /class.txt:1: the file names the workloads/,
+  );
 });
 
 const WRONG: Readonly<Record<string, RegExp>> = {

@@ -47,7 +47,9 @@ for (const [options, program] of Object.entries(RIGHT)) {
       const runs = Math.min(10, effort(1) - done);
       const { code, stderr, verdict } = await test(
         `${options} ${usual} --seed ${done + 1} --runs ${runs} --jobs 4`,
-        ...[...PYTHON, `${PROGRAMS}/${file}`, ...args],
+        ...PYTHON,
+        `${PROGRAMS}/${file}`,
+        ...args,
       );
       assert.deepEqual([code, verdict.verdict, verdict.runs], [0, "right", runs], stderr);
       if (runs > 1) assert.ok(verdict.inconclusiveRuns < runs / 2, stderr);

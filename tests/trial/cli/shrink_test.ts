@@ -70,7 +70,8 @@ Deno.test("a run that only fails for lack of time to settle doesn't count", asyn
 
 Deno.test("what a seed plans can be stated by options, has each kind, and leaves a majority", () => {
   for (let seed = 0; seed < effort(200); seed++) {
-    const [nodes, time] = [1 + seed % 7, ["20ms", "2s", "5m"][seed % 3]];
+    const nodes = 1 + seed % 7;
+    const time = ["20ms", "2s", "5m"][seed % 3];
     const test = testOf(
       `g-set --nodes ${nodes} --time ${time} --faults cut,stop,crash,restart`,
       seed,

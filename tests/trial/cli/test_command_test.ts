@@ -144,8 +144,15 @@ for (const end of ["--max-time", "SIGINT", "SIGKILL"] as const) {
     const tag = new ProcessTag();
     const options = `--nodes 2 --time 10m --rate 20 --stop 1@0s-9m ${PATIENT} --trace --json`;
     await using running = RunningProcess.start([
-      ...["test", "echo", ...options.split(" "), ...end === "--max-time" ? [end, "2s"] : []],
-      ...["--", "sh", "-c", FAMILY, `${PROGRAMS}/echo.py`],
+      "test",
+      "echo",
+      ...options.split(" "),
+      ...end === "--max-time" ? [end, "2s"] : [],
+      "--",
+      "sh",
+      "-c",
+      FAMILY,
+      `${PROGRAMS}/echo.py`,
     ], { env: { ...tag.env, TMPDIR: `${folder}` } });
     if (end !== "--max-time") {
       await running.output(/"type":"echo_ok"/);
@@ -181,8 +188,16 @@ pythonTest(
       ].join("\r\n"),
     );
     const { code, events, stderr } = await runToEnd([
-      ...["test", "--grade", `${folder}/class.csv`, "--timeout", "60s", "--time", "200ms"],
-      ...["--report", `${folder}/pages`, "--json"],
+      "test",
+      "--grade",
+      `${folder}/class.csv`,
+      "--timeout",
+      "60s",
+      "--time",
+      "200ms",
+      "--report",
+      `${folder}/pages`,
+      "--json",
     ]);
     assert.deepEqual(
       events.map(({ name, workload, verdict }) => `${name} ${workload} ${verdict}`).sort(),
@@ -207,7 +222,8 @@ pythonTest(
 
 pythonTest("grading again leaves no old page, and writes over nothing else", async () => {
   using folder = new TemporaryFolder();
-  const [file, page] = [`${folder}/class.txt`, `${folder}/ada-echo.html`];
+  const file = `${folder}/class.txt`;
+  const page = `${folder}/ada-echo.html`;
   const words = ["test", "--grade", file, "--report", `${folder}`];
   Deno.writeTextFileSync(file, "ada echo ./nothing");
   Deno.writeTextFileSync(page, "mine");

@@ -18,38 +18,38 @@ const MISTAKES = new Map(
     .map(([, name, options]) => [name!, options!]),
 );
 
-const SENT_AGAIN = /is a message sent again until it is acknowledged/;
+const SENT_AGAIN = /is a message retransmitted until it is acknowledged/;
 
 const SAID: Readonly<Record<string, readonly [property: string, said: RegExp]>> = {
   EchoesTheFirst: ["echo", /asked to echo "Please echo 1", and answered "Please echo 0"/],
   EchoesTheBody: ["echo", /and answered \{"type":"echo"/],
   CountsAlone: ["uniqueness", /is a node's name part of its ids/],
-  CountsAgainAfterARestart: ["uniqueness", /gave it out again.*was killed, and started again/],
+  CountsAgainAfterARestart: ["uniqueness", /gave it out again.*was killed, and restarted/],
   TakesTheTime: ["uniqueness", /^(n\d) gave out the id .* and \1 gave it out again/],
-  SendsOnce: ["validity", /lacks it.*The network dropped \d+ messages/],
+  SendsOnce: ["validity", /is missing it.*The network dropped \d+ messages/],
   ForgetsAtACut: ["validity", SENT_AGAIN],
-  AcknowledgesBeforeItStores: ["validity", /does it store what it knows before it answers/],
-  TurnsNumbersIntoText: ["integrity", /has it become a text/],
-  CountsTwice: ["integrity", /unless one is counted twice. The network doubled/],
+  AcknowledgesBeforeItStores: ["validity", /does it persist its state before it answers/],
+  TurnsNumbersIntoText: ["integrity", /was it converted to a string/],
+  CountsTwice: ["integrity", /unless one is counted twice. The network duplicated/],
   LosesDeltas: ["validity", SENT_AGAIN],
   KeepsTheLargestSum: ["validity", /or a late message a newer one/],
   OverwritesTheTotal: ["validity", /can one node's add overwrite another one's/],
   OrdersByArrival: ["fifo", /multicast earlier. Messages overtake each other/],
   AnswersBeforeTheQuestion: ["causal", /An answer can overtake its question/],
-  BreaksNoTies: ["total", /first. .* held back until its place is certain/],
-  DeliversTwice: ["integrity", /twice. The network doubled/],
+  BreaksNoTies: ["total", /first. .* held back until its position is certain/],
+  DeliversTwice: ["integrity", /twice. The network duplicated/],
   NeverRepairs: ["agreement", SENT_AGAIN],
   DeliversWhatOnlyItHas: ["agreement", /^n0 delivered n0:1, but n1 never did. n0 crashed/],
   KeepsItsOwnLogs: ["uniqueness", /one offset has two messages/],
   PollsBehindTheOffset: ["completeness", /left it out of a poll from offset/],
-  CommitsWhatWasSent: ["resumption", /but nobody had committed offset/],
-  ReadsItsOwnCopy: ["linearizability", /from a copy that is out of date/],
-  NeedsNoMajority: ["linearizability", /before enough others have a write/],
-  DeniesWhatMayHappen: ["linearizability", /which says that nothing has happened|out of date/],
+  CommitsWhatWasSent: ["resumption", /but no client had committed offset/],
+  ReadsItsOwnCopy: ["linearizability", /from a stale copy/],
+  NeedsNoMajority: ["linearizability", /before enough other nodes have a write/],
+  DeniesWhatMayHappen: ["linearizability", /which means that the request had no effect|stale copy/],
   WritesWithoutComparing: ["snapshot-isolation", /A lost update|A read skew/],
   ReadsThePast: ["strict-serializable", /had ended before.*A stale read/],
   AbortsAfterWriting: ["read-committed", /which wrote it, aborted/],
-  KeepsItsOwnLists: ["read-uncommitted", /neither is the beginning of the other/],
+  KeepsItsOwnLists: ["read-uncommitted", /neither is a prefix of the other/],
 };
 
 Deno.test("each workload has several mistakes, and each mistake is tried", () => {

@@ -21,13 +21,15 @@ Deno.test("lin-kv reads, writes and compares, with any JSON for keys and values"
 });
 
 Deno.test("seq-kv may be stale, but no node goes back, on any key, or misses its own write", () => {
-  const [store, random] = [services()["seq-kv"], new Random(2)];
+  const store = services()["seq-kv"];
+  const random = new Random(2);
   // Write i has the value i. What a node reads tells how far it has come at least.
   const keyOf = [-1];
   const reached = [0, 0, 0];
   let stale = 0;
   for (let i = 0; i < 5000; i++) {
-    const [node, key] = [random.below(3), random.below(3)];
+    const node = random.below(3);
+    const key = random.below(3);
     if (random.chance(0.3)) {
       store({ type: "write", key, value: reached[node] = keyOf.push(key) - 1 }, `n${node}`);
       continue;

@@ -212,7 +212,7 @@ const TROUBLES: [does: string, act: (turn: Turn) => void, said: RegExp][] = [
   ["has a wrong type", ({ reply }) => reply({ type: "echo" }), /needs "type": "echo_ok"/],
   ["fails without a code", ({ reply }) => reply({ type: "error" }), /needs a "code"/],
   ["names no request", ({ reply }) => reply({ in_reply_to: "2" }), /needs "in_reply_to".*: 2$/],
-  ["writes to nobody", ({ send }) => send("n3", {}), /to "n3", but nobody has this name/],
+  ["writes to nobody", ({ send }) => send("n3", {}), /to "n3", which is not a known name/],
   ["has no name", ({ send }) => send("n0", {}, ""), /with "src": "".*keep the "node_id"/],
   ["never answers", () => {}, /^n\d didn't answer echo within 5 s.*flush/],
   ["floods a client", ({ send, src, name }) => send(src, {}, name, 110_000), /floods c\d with/],
@@ -370,7 +370,7 @@ Deno.test("a program may refuse to poll a log that nobody has sent to", () => {
   }
 });
 
-Deno.test("nothing is judged while the last messages are on their way", () => {
+Deno.test("nothing is judged while the last messages are in flight", () => {
   const { flights, record, beganAt } = virtualTrial(gossip, {
     workload: "broadcast",
     link: { delayMs: 300 },

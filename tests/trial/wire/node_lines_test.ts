@@ -8,7 +8,8 @@ const MESSAGE = '{"src": "n0", "dest": "c0", "body": {"type": "hi"}}';
 Deno.test("lines are the same wherever the text is cut", () => {
   const text = "one\n\ntwo\r\nthree";
   for (let cut = 0; cut <= text.length; cut++) {
-    const [splitter, lines] = [new LineSplitter(), [] as string[]];
+    const splitter = new LineSplitter();
+    const lines = [] as string[];
     for (const part of [text.slice(0, cut), text.slice(cut)]) {
       splitter.push(part, (line) => lines.push(line) > 0);
     }

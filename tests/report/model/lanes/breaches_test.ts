@@ -18,12 +18,12 @@ function shown(place: BreachPlace | null, isPromised = true) {
   return shownBreaches(run, MESSAGES);
 }
 
-/** Which message it is about, and where it is marked. */
+/** Returns the violation's message and where it is marked. */
 function placesOf(place: BreachPlace) {
   return shown(place).map(({ message, at, places }) => ({ message, at, places }));
 }
 
-Deno.test("a violation is where a message came to somebody, or else when it was sent", () => {
+Deno.test("a violation is located at the message's arrival, or else where it was sent", () => {
   const at = null;
   assert.deepEqual(placesOf({ message: "b", processes: [1], at }), [
     { message: 1, at: 29, places: [[1, 29]] },
@@ -36,22 +36,24 @@ Deno.test("a violation is where a message came to somebody, or else when it was 
   ]);
 });
 
-Deno.test("a time that is known counts, also without a message", () => {
-  const [at, places] = [50, [[1, 50]]];
+Deno.test("an explicit time is used, even without a message", () => {
+  const at = 50;
+  const places = [[1, 50]];
   assert.deepEqual(placesOf({ message: "b", processes: [1], at }), [{ message: 1, at, places }]);
   assert.deepEqual(placesOf({ message: null, processes: [1], at }), [
     { message: null, at, places },
   ]);
 });
 
-Deno.test("what has no place, or a message that isn't there, is told alone", () => {
+Deno.test("a violation without a location or a known message isn't marked", () => {
   assert.deepEqual(shown(null), []);
   assert.deepEqual(shown({ message: "c", processes: [1], at: null }), []);
 });
 
-Deno.test("what nobody promised is no alarm", () => {
+Deno.test("an unpromised property isn't shown as an alarm", () => {
   const place = { message: "b", processes: [0], at: null };
-  const [promised, other] = [shown(place), shown(place, false)];
+  const promised = shown(place);
+  const other = shown(place, false);
   const colorOf = (some: typeof promised) => breachMarks(some, (process) => process)[0]!.color;
   assert.notEqual(colorOf(promised), colorOf(other));
   assert.deepEqual(breachRules([...promised, ...other]), [

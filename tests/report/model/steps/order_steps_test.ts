@@ -6,14 +6,28 @@ import type { OrderReport, ReportedVerdict } from "../../../../src/report/report
 import { columnsOf } from "../columns.ts";
 
 const EVENTS = columnsOf(
-  ...["m0:1@0 0", "d0:1@0 0", "r0:1@1 5", "d0:1@1 5", "m1:1@1 8", "r1:1@2 12", "r0:1@2 30"],
-  ...["d0:1@2 30", "d1:1@2 30"],
+  "m0:1@0 0",
+  "d0:1@0 0",
+  "r0:1@1 5",
+  "d0:1@1 5",
+  "m1:1@1 8",
+  "r1:1@2 12",
+  "r0:1@2 30",
+  "d0:1@2 30",
+  "d1:1@2 30",
 );
 
 function flight(change: Partial<Flight>): Flight {
   return {
-    ...{ from: 0, to: 2, sender: 0, seq: 1, sentAt: 0, arrivedAt: null },
-    ...{ fate: "lost" as const, isRetransmission: false, isDuplicate: false },
+    from: 0,
+    to: 2,
+    sender: 0,
+    seq: 1,
+    sentAt: 0,
+    arrivedAt: null,
+    fate: "lost" as const,
+    isRetransmission: false,
+    isDuplicate: false,
     ...change,
   };
 }
@@ -28,8 +42,12 @@ const flights = [
 ];
 const pause: TracedFault = { kind: "pause", process: 2, links: [], at: 13, end: 30 };
 const total: ReportedVerdict = {
-  ...{ property: "total", outcome: "violated", isPromised: true, sentence: "so it was" },
-  ...{ reason: null, sightings: [{ process: 2, position: 0, message: "0:1" }] },
+  property: "total",
+  outcome: "violated",
+  isPromised: true,
+  sentence: "so it was",
+  reason: null,
+  sightings: [{ process: 2, position: 0, message: "0:1" }],
 };
 
 const scene = makeScene(
@@ -43,7 +61,7 @@ const scene = makeScene(
   EVENTS,
 );
 
-Deno.test("a run is told step by step, with the fates of messages and with faults", () => {
+Deno.test("the steps of a run include the fates of messages, and faults", () => {
   const isShown = new Uint8Array(scene.index.messages).fill(1);
   const steps = orderSteps({ scene, isShown, layout: { shown: [0, 1, 2] } });
   assert.deepEqual(steps.map(({ at, words }) => `${at} ${words}`), [
@@ -55,13 +73,13 @@ Deno.test("a run is told step by step, with the fates of messages and with fault
     "13 p2 was paused",
     "20 p0 sent 0:1 to p2 again",
     "21 p0 sent 0:1 to p2 again",
-    "30 p2 went on after a pause",
+    "30 p2 resumed",
     "30 the network healed",
     "30 p2 received 0:1, and delivered it",
     "30 ✗ total was violated: so it was",
     "30 p2 delivered 1:1, held back for 18.0 ms",
     "30 ✗ liveness was violated: so it was",
-    "31 p2 received 0:1 once more, and ignored it",
+    "31 p2 received 0:1 again, and ignored it",
   ]);
 });
 

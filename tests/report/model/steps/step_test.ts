@@ -9,7 +9,7 @@ function step(at: number, change: Partial<Step> = {}): Step {
 const plain = Array.from({ length: 20 }, (_, at) => step(at));
 const broken = [...plain, step(20, { kind: "violation" }), step(21)];
 
-Deno.test("a walk begins shortly before the first violation, or at the beginning", () => {
+Deno.test("the cursor starts shortly before the first violation, or at the start", () => {
   assert.equal(new StepWalk(plain).place, 0);
   assert.equal(new StepWalk(broken).place, 14);
   assert.equal(new StepWalk(broken.slice(17)).place, 0);
@@ -19,7 +19,7 @@ Deno.test("a walk begins shortly before the first violation, or at the beginning
   assert.deepEqual([none.place, none.present, none.slice(-3, 9)], [0, null, []]);
 });
 
-Deno.test("a walk goes to times and violations, and stays within the run", () => {
+Deno.test("the cursor moves to times and violations, and stays within the run", () => {
   const walk = new StepWalk([...broken, step(30, { kind: "violation" })]);
   walk.go(99);
   assert.equal(walk.present!.at, 30);
@@ -33,7 +33,7 @@ Deno.test("a walk goes to times and violations, and stays within the run", () =>
   assert.equal(walk.place, 0);
 });
 
-Deno.test("a filter keeps the place in time", () => {
+Deno.test("a filter keeps the cursor's time", () => {
   const steps = [
     step(0, { kind: "routine" }),
     step(1, { processes: [1, 0] }),
@@ -52,7 +52,7 @@ Deno.test("a filter keeps the place in time", () => {
   assert.deepEqual([shown(), walk.present!.at], [[4], 4], "what is about all concerns everybody");
 });
 
-Deno.test("steps of the same time keep their order", () => {
+Deno.test("steps with the same time keep their order", () => {
   const words = ["b", "a", "c"];
   const steps = [...words.map((each) => step(1, { words: each })), step(0, { words: "first" })];
   assert.deepEqual(inOrder(steps).map((each) => each.words), ["first", ...words]);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { orderSteps } from "../../../../src/report/model/steps/order_steps.ts";
 import { CHANGED, sceneOf } from "../../changed_group.ts";
 
-Deno.test("views begin after what was delivered before, and before what was sent in them", () => {
+Deno.test("a view's steps follow the old view's deliveries and precede the new view's messages", () => {
   const scene = sceneOf(CHANGED);
   const isShown = new Uint8Array(scene.index.messages).fill(1);
   const steps = orderSteps({ scene, isShown, layout: { shown: [0, 1, 2, 3] } });
@@ -14,20 +14,20 @@ Deno.test("views begin after what was delivered before, and before what was sent
     [
       "39 routine: p1 received 2:1",
       "60 fault: View 2: p0",
-      "60 routine: p0 stood still for 20.0 ms before view 2",
-      "62 routine: p1 stood still for 20.0 ms before view 2",
-      "70 usual: p0 delivered 0:2",
-      "72 usual: p1 delivered 0:2",
-      "100 usual: View 3: p0",
-      "100 routine: p0 stood still for 5.0 ms before view 3",
-      "101 routine: p1 stood still for 5.0 ms before view 3",
-      "105 routine: p2 again (3) came with view 3",
-      "110 usual: p0 multicast 0:3",
+      "60 routine: p0 stalled for 20.0 ms before view 2",
+      "62 routine: p1 stalled for 20.0 ms before view 2",
+      "70 normal: p0 delivered 0:2",
+      "72 normal: p1 delivered 0:2",
+      "100 normal: View 3: p0",
+      "100 routine: p0 stalled for 5.0 ms before view 3",
+      "101 routine: p1 stalled for 5.0 ms before view 3",
+      "105 routine: p2 again (3) joined in view 3",
+      "110 normal: p0 multicast 0:3",
       "115 routine: p1 received 0:3",
       "116 routine: p2 again (3) received 0:3",
-      "120 usual: p0 delivered 0:3",
-      "121 usual: p1 delivered 0:3",
-      "122 usual: p2 again (3) delivered 0:3",
+      "120 normal: p0 delivered 0:3",
+      "121 normal: p1 delivered 0:3",
+      "122 normal: p2 again (3) delivered 0:3",
     ],
   );
 });

@@ -9,7 +9,12 @@ import {
 
 function geometry(shape: Partial<MatrixShape> = {}): MatrixGeometry {
   return new MatrixGeometry({
-    ...{ processes: 6, columns: 300, gutter: 50, width: 1250, zoom: 1, scrolled: 0 },
+    processes: 6,
+    columns: 300,
+    gutter: 50,
+    width: 1250,
+    zoom: 1,
+    scrolled: 0,
     ...shape,
   });
 }
@@ -28,7 +33,8 @@ Deno.test("a whole run fits the box; zoomed, only what is seen counts", () => {
 Deno.test("a point is in the cell whose edges are around it", () => {
   const zoomed = geometry({ zoom: 4, scrolled: 1608 });
   for (const cell of [{ process: 0, column: 101 }, { process: 5, column: 150 }]) {
-    const [x, y] = [zoomed.left(cell.column), zoomed.top(cell.process)];
+    const x = zoomed.left(cell.column);
+    const y = zoomed.top(cell.process);
     assert.deepEqual(zoomed.cellAt(x, y), cell);
     assert.deepEqual(zoomed.cellAt(x + 15.9, y + zoomed.rowHeight - 0.1), cell);
   }

@@ -16,12 +16,13 @@ const REPORT: PersistentReport = {
   messages: [],
   messagesLeft: 0,
   acknowledged: [],
+  otherSeqs: {},
   stays: [],
   atOnce: 0,
   later: 0,
 };
 
-Deno.test("a time offline is drawn in two parts: what is missed of it, and what is kept", () => {
+Deno.test("an offline period is drawn in two parts: messages missed, and messages kept", () => {
   const stay = { member: 0, state: "offline", from: 100, to: 900 } as const;
   const partsOf = (missesUntil: number | null) =>
     persistentLanes({ ...REPORT, stays: [{ ...stay, missesUntil }] }, null, () => {})
@@ -31,7 +32,7 @@ Deno.test("a time offline is drawn in two parts: what is missed of it, and what 
   assert.deepEqual(partsOf(900), [["missed", 100, 900]]);
 });
 
-/** The first message comes later to A, and the others at once. */
+/** A delivers the first message late, and the others immediately. */
 const MESSAGES = [1, 2, 3].map((seq) => ({
   seq,
   sender: 0,
@@ -40,7 +41,7 @@ const MESSAGES = [1, 2, 3].map((seq) => ({
   deliveries: [[0, seq === 1 ? 301 : 100 * seq + 1]] as const,
 }));
 
-Deno.test("what came later lies above what came at once, and what is chosen above all", () => {
+Deno.test("late deliveries are painted above immediate ones, and the selection above both", () => {
   const paintedFor = (chosen: number | null) =>
     persistentLanes({ ...REPORT, messages: MESSAGES }, chosen, () => {})
       .marks.filter(({ symbol }) => symbol !== "tick").map(({ tip }) =>
@@ -51,9 +52,11 @@ Deno.test("what came later lies above what came at once, and what is chosen abov
   assert.deepEqual(paintedFor(0), ["2", "3", "1"]);
 });
 
-Deno.test("all messages that a violation names stay visible with it", () => {
+Deno.test("both messages of a violation are highlighted", () => {
   const property = {
-    ...{ property: "order", meaning: "", isPromised: true },
+    property: "order",
+    meaning: "",
+    isPromised: true,
     sentence: "A got message 1 after message 3",
     place: { message: "1", processes: [0], at: null },
   };
