@@ -21,7 +21,7 @@ function paths(limits: Readonly<Record<string, PathLimit>>): RunPath[] {
   });
 }
 
-Deno.test("a path's numbers have the digits that people need", () => {
+Deno.test("a path's numbers have a readable precision", () => {
   assert.deepEqual(pathCells(PATH), ["path", "12.3 MB/s", "73.0 ms", "1.2 %", "1,400 B"]);
   assert.deepEqual(pathCells({ ...PATH, roundTripMs: null, lostRate: 0 }).slice(2, 4), [
     "–",
@@ -35,48 +35,48 @@ Deno.test("a path's numbers have the digits that people need", () => {
   ]);
 });
 
-Deno.test("one member is the slowest if all others wait for it, and for nobody else", () => {
+Deno.test("a member is the slowest if all others wait for it, and for no other", () => {
   assert.equal(slowestOf(paths({})), null);
   assert.equal(slowestOf(paths({ "0>2": "path", "1>2": "receiver" })), 2);
-  // A slow line is slow in both directions.
+  // A slow link is slow in both directions.
   assert.equal(slowestOf(paths({ "0>2": "path", "1>2": "path", "2>0": "path", "2>1": "path" })), 2);
   assert.equal(slowestOf(paths({ "0>2": "path" })), null);
   assert.equal(slowestOf(paths({ "0>2": "path", "1>2": "path", "0>1": "path" })), null);
-  // Those that multicast nothing wait for nobody.
+  // Processes that multicast nothing don't wait.
   const fromFirst = paths({ "0>2": "path" })
     .map((path) => ({ ...path, bytesPerSecond: path.from === 0 ? 1000 : 0 }));
   assert.equal(slowestOf(fromFirst), 2);
 });
 
-Deno.test("a sentence says what kept a run from being faster", () => {
-  const tell = (limits: Readonly<Record<string, PathLimit>>, more: Partial<RunEvent> = {}) => {
+Deno.test("a sentence describes the bottleneck of a run", () => {
+  const describe = (limits: Readonly<Record<string, PathLimit>>, more: Partial<RunEvent> = {}) => {
     const known = paths(limits);
     const slowest = slowestOf(known);
     const run = { order: "fifo", paths: known, deliveredPerSecond: 5, ...more };
     return tellLimit({ ...run, ...(slowest === null ? {} : { slowest }) } as RunEvent)[0];
   };
   assert.equal(
-    tell({ "0>2": "receiver", "1>2": "path" }),
+    describe({ "0>2": "receiver", "1>2": "path" }),
     "fifo: process 2 was the slowest, and the others waited for it: it couldn't keep up.",
   );
   assert.match(
-    tell({ "0>2": "path", "1>2": "path" })!,
-    /: the network to it couldn't take more\.$/,
+    describe({ "0>2": "path", "1>2": "path" })!,
+    /: the network to it was saturated\.$/,
   );
   assert.equal(
-    tell({ "0>1": "path", "1>2": "path", "2>0": "receiver" }),
+    describe({ "0>1": "path", "1>2": "path", "2>0": "receiver" }),
     "fifo: the network was saturated on 2 of 6 paths, and the receiver couldn't keep up on " +
       "1 of 6 paths.",
   );
   assert.equal(
-    tell({ "0>1": "start", "1>2": "start" }),
+    describe({ "0>1": "start", "1>2": "start" }),
     "fifo: the run ended before the network's capacity was known.",
   );
-  assert.equal(tell({}), "fifo: the senders were the limit, and not their paths.");
+  assert.equal(describe({}), "fifo: the senders were the limit, and not their paths.");
   assert.equal(
-    tell({}, { busyRates: [0.95, 0.97, null] }),
+    describe({}, { busyRates: [0.95, 0.97, null] }),
     "fifo: the processors were the limit: the processes were busy for 96 % of the time.",
   );
-  // Who sends now and then doesn't wonder about speed.
-  assert.equal(tell({ "0>1": "path" }, { deliveredPerSecond: null }), undefined);
+  // A run that isn't at full speed has no bottleneck to report.
+  assert.equal(describe({ "0>1": "path" }, { deliveredPerSecond: null }), undefined);
 });

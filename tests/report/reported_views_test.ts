@@ -12,14 +12,14 @@ function viewsOf(...journals: readonly ReturnType<typeof journalOf>[]) {
   return reportedViews(run, new LinearOrder(run, true));
 }
 
-Deno.test("views tell who came and went, and what it meant to each member", () => {
+Deno.test("views record who joined and left, and the cost to each member", () => {
   const order = new LinearOrder(CHANGED, true);
   const [first, second, third, ...others] = reportedViews(CHANGED, order)!;
   assert.deepEqual(others, []);
   assert.deepEqual(first!.starts.map(({ process, at }) => [process, at]), [[0, 0], [1, 0], [2, 0]]);
   assert.deepEqual([second!.members, second!.came], [[0, 1], []]);
   assert.deepEqual(second!.left, [{ process: 2, why: "ended" }]);
-  // Message 2:1 had come to process 1, but nobody could deliver it.
+  // Message 2:1 had arrived at process 1, but no process could deliver it.
   assert.deepEqual(second!.starts.map(({ place: _, ...start }) => start), [
     {
       process: 0,
@@ -81,17 +81,17 @@ Deno.test("views tell who came and went, and what it meant to each member", () =
   }
 });
 
-Deno.test("deliveries that came with the group's state happened when the view began", () => {
+Deno.test("deliveries by state transfer get the time of their view", () => {
   const { process, at } = new LinearOrder(CHANGED, true).columns();
   assert.deepEqual([...at.filter((_, event) => process[event] === 3)], [105, 105, 116, 122]);
 });
 
-Deno.test("without a change there is nothing to tell", () => {
+Deno.test("without a membership change there are no views", () => {
   assert.equal(viewsOf(journalOf(0, {}, "m0:1 0"), journalOf(1, {}, "r0:1 5")), null);
   assert.equal(viewsOf(journalOf(0, "m0:1 0")), null);
 });
 
-Deno.test("if members disagree, each version is there; of reasons, the most certain", () => {
+Deno.test("if members disagree, each version is listed, with the most certain reason", () => {
   const left = (why: "ended" | "silent") => [{ process: 2, why }];
   const views = viewsOf(
     journalOf(0, {}, { number: 2, members: [1, 0], left: left("ended"), since: 5 }),
@@ -106,7 +106,7 @@ Deno.test("if members disagree, each version is there; of reasons, the most cert
   assert.deepEqual(views[1]!.left, left("ended"));
 });
 
-Deno.test("who missed the view with which it was let in comes with the next one", () => {
+Deno.test("a process that missed the view that admitted it joins with the next one", () => {
   const left = [{ process: 2, why: "silent" as const }];
   const views = viewsOf(
     journalOf(

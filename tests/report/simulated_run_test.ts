@@ -44,13 +44,13 @@ Deno.test("a property holds unless a violation says otherwise", () => {
   ]);
 });
 
-Deno.test("the place of a violation has a time in whole microseconds", () => {
+Deno.test("a violation's time is rounded to microseconds", () => {
   const place = { ...PLACE, at: 105.0004 };
   const [property] = judgedProperties({}, [{ property: "live", witness: "", place }], []);
   assert.equal(property?.place?.at, 105);
 });
 
-Deno.test("what nobody promised is told as that", () => {
+Deno.test("an unpromised property is marked as such", () => {
   const properties = judgedProperties({ everywhere: "All have all" }, [], [
     { property: "everywhere", witness: "node 2 has nothing" },
   ]);
@@ -58,7 +58,7 @@ Deno.test("what nobody promised is told as that", () => {
   assert.equal(properties[0]?.sentence, "node 2 has nothing");
 });
 
-Deno.test("what is broken is told in sentences", () => {
+Deno.test("violations are described in sentences", () => {
   const run = { seed: 1, runs: 1, failedRuns: 1, counts: [] };
   const meanings = { safe: "Nothing bad happens", live: "Something good does" };
   const held = judgedProperties(meanings, [], []);
@@ -74,7 +74,7 @@ Deno.test("what is broken is told in sentences", () => {
   ]);
 });
 
-Deno.test("an excerpt is a part without a gap, and says where it is from", () => {
+Deno.test("an excerpt is contiguous, and records where it starts", () => {
   const all = Array.from({ length: 100 }, (_, i) => i);
   assert.deepEqual(excerpt(all, 100), { items: all, total: 100, first: 0 });
   assert.deepEqual(excerpt(all, 4), { items: [0, 1, 2, 3], total: 100, first: 0 });
@@ -85,7 +85,7 @@ Deno.test("an excerpt is a part without a gap, and says where it is from", () =>
   assert.deepEqual(excerpt(all, 4, () => false).first, 0);
 });
 
-Deno.test("times are in whole microseconds, and what never came has none", () => {
+Deno.test("times are rounded to microseconds, and Infinity becomes null", () => {
   assert.equal(timeOrNull(1.23456), 1.235);
   assert.equal(timeOrNull(Infinity), null);
   const span = { kind: "pause", process: 1, links: [], at: 0.00049, end: null } as const;
@@ -94,7 +94,7 @@ Deno.test("times are in whole microseconds, and what never came has none", () =>
   assert.deepEqual([keepFaults(many).faults.length, keepFaults(many).faultsLeft], [2000, 1]);
 });
 
-Deno.test("of a long text the beginning is kept, and no character is cut in two", () => {
+Deno.test("a long text is truncated without splitting a character", () => {
   assert.equal(beginningOf("short"), "short");
   assert.equal(beginningOf("a".repeat(81)), "a".repeat(80));
   assert.equal(beginningOf("a" + "🎲".repeat(100)), "a" + "🎲".repeat(79));

@@ -12,7 +12,7 @@ Deno.test("a table without rows is its header", () => {
   assert.equal(formatTable(["a", "bc"], []), "a  bc");
 });
 
-Deno.test("styles take no room", () => {
+Deno.test("styles take no space", () => {
   const table = formatTable(["a", "b"], [["\x1b[32mholds\x1b[39m", "1"], ["no", "2"]], {
     styleHeader: (text) => `\x1b[1m${text}\x1b[22m`,
   });
@@ -22,7 +22,7 @@ Deno.test("styles take no room", () => {
   );
 });
 
-Deno.test("a table that is too wide goes on below, with its first column", () => {
+Deno.test("a table that is too wide continues below, with its first column", () => {
   const header = ["", "none", "fifo", "causal"];
   const row = ["lost", "1", "22", "333"];
   const table = (maxWidth: number) =>

@@ -3,18 +3,20 @@ import type { Departed } from "../../src/core/history/view_changes.ts";
 import type { RunEvent } from "../../src/report/run_event.ts";
 import { tellViews } from "../../src/report/view_words.ts";
 
-function told(count: number, departures: readonly Departed[]): string[] {
+function describe(count: number, departures: readonly Departed[]): string[] {
   const views = { count, departures, longestStandstillMs: null, longestWaitMs: null };
   return tellViews({ order: "lamport", views } as unknown as RunEvent);
 }
 
 const crash: Departed = { process: 2, why: "ended", view: 2, returned: null };
 
-Deno.test("it is said who went, why, and who came back", () => {
+Deno.test("the summary says which processes left, why, and which rejoined", () => {
   assert.deepEqual(tellViews({ order: "lamport" } as RunEvent), []);
-  assert.deepEqual(told(2, [crash]), ["lamport: the membership changed once: process 2 crashed."]);
+  assert.deepEqual(describe(2, [crash]), [
+    "lamport: the membership changed once: process 2 crashed.",
+  ]);
   assert.deepEqual(
-    told(6, [
+    describe(6, [
       { ...crash, returned: 5 },
       { process: 3, why: "silent", view: 4, returned: 3 },
       { process: 4, why: "silent", view: 5, returned: null },
@@ -25,14 +27,14 @@ Deno.test("it is said who went, why, and who came back", () => {
       "process 3 fell silent and rejoined; process 4 fell silent and was excluded; process 1 left.",
     ],
   );
-  assert.deepEqual(told(1, []), [], "somebody who came was never let in");
+  assert.deepEqual(describe(1, []), [], "a joiner was never admitted");
   assert.deepEqual(
-    told(2, []),
+    describe(2, []),
     ["lamport: the group was interrupted once, and is complete again."],
   );
 });
 
-Deno.test("of many changes the first ones are named", () => {
-  const [sentence] = told(51, Array(50).fill(crash));
+Deno.test("of many changes, only the first are listed", () => {
+  const [sentence] = describe(51, Array(50).fill(crash));
   assert.match(sentence!, /process 2 crashed; and so on, 44 more times\.$/);
 });

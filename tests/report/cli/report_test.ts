@@ -388,7 +388,7 @@ ioTest(
       assert.equal(await Deno.readTextFile(thesis), "\\documentclass{book}");
       assert.equal(await Deno.readTextFile(`${logs}/lamport/0.jsonl`), events.join(""));
 
-      for (const _ of ["anew", "again"]) {
+      for (const _ of ["first", "again"]) {
         assert.equal((await report("--out", page, "--shiviz", shiviz)).code, 0);
       }
       assertRefused(

@@ -71,7 +71,10 @@ browserTest(
     await page.mouse.down();
     await page.mouse.up();
     assert.equal(await page.locator(".diagram-details").innerText(), `${tip}.`);
-    assert.match(await pointAt(page, "p2 again", 105), / joined in view 3, and recovered 2 missed deliveries /);
+    assert.match(
+      await pointAt(page, "p2 again", 105),
+      / joined in view 3, and recovered 2 missed deliveries /,
+    );
   },
 );
 

@@ -9,7 +9,7 @@ import { RunningProcess } from "../../core/cli/processes.ts";
 import { browserTest } from "./browser.ts";
 import { LivePage, runOver } from "./live_feed.ts";
 
-/** What a person would have seen on the live page, each text once and in order. */
+/** The texts that the live page showed, in order and without repeats. */
 interface Seen {
   readonly statuses: string[];
   readonly diagrams: string[];
@@ -17,7 +17,7 @@ interface Seen {
   readonly orders: string[];
 }
 
-/** Notes what is to be seen, whenever that changes. */
+/** Records the page's texts whenever they change. */
 const WATCH = `
   globalThis.seen = { statuses: [], diagrams: [], processes: [], orders: [] };
   const note = (texts, selector, attribute) => {
@@ -36,66 +36,74 @@ const WATCH = `
   });
 `;
 
-browserTest("a lab is seen from the first registration to the report", async (browser) => {
-  await using lab = RunningProcess.start([
-    "lab",
-    "--live",
-    "--json",
-    "--peers",
-    "3",
-    "--messages",
-    "40",
-    "--interval",
-    "20-40ms",
-    "--order",
-    "none,lamport",
-  ]);
-  const { url } = await lab.event("live");
-  const page = await browser.open("data:text/html,<p>waits</p>");
-  await using _watch = await page.addInitScript({ content: WATCH });
-  await page.goto(String(url));
-  await page.locator("#verdict").waitFor();
-  const { statuses, diagrams, processes, orders }: Seen = await page.evaluate("seen");
+browserTest(
+  "the live page follows a lab from the first registration to the report",
+  async (browser) => {
+    await using lab = RunningProcess.start([
+      "lab",
+      "--live",
+      "--json",
+      "--peers",
+      "3",
+      "--messages",
+      "40",
+      "--interval",
+      "20-40ms",
+      "--order",
+      "none,lamport",
+    ]);
+    const { url } = await lab.event("live");
+    const page = await browser.open("data:text/html,<p>waits</p>");
+    await using _watch = await page.addInitScript({ content: WATCH });
+    await page.goto(String(url));
+    await page.locator("#verdict").waitFor();
+    const { statuses, diagrams, processes, orders }: Seen = await page.evaluate("seen");
 
-  const isInOrder = (wanted: readonly string[], all: readonly string[]) =>
-    assert.deepEqual(all.filter((each) => wanted.includes(each)), wanted, all.join("\n"));
-  isInOrder(
-    [
-      "Connecting ...",
-      "Waiting for processes: 0 of 3 registered",
-      "Running none",
-      "Running lamport",
-    ],
-    statuses,
-  );
-  assert.ok(processes.some((text) => /registered/.test(text)));
-  assert.ok(processes.some((text) => /p0us-east-1.*p1us-west-2.*p2sa-east-1/.test(text)));
-  assert.ok(orders.some((text) => /none.* of 360 delivered.*lamportwaiting/.test(text)));
-  assert.ok(orders.some((text) => /nonefinished\d+ of 120.*✓ holds.*lamport/.test(text)));
-  for (const order of ["none", "lamport"]) {
-    const labels = diagrams.filter((label) => label.includes(`run with ${order}: 3 lanes (p0, p1`));
-    assert.ok(labels.length > 0, `there is a diagram of ${order}: ${diagrams.join("\n")}`);
-  }
+    const isInOrder = (wanted: readonly string[], all: readonly string[]) =>
+      assert.deepEqual(all.filter((each) => wanted.includes(each)), wanted, all.join("\n"));
+    isInOrder(
+      [
+        "Connecting ...",
+        "Waiting for processes: 0 of 3 registered",
+        "Running none",
+        "Running lamport",
+      ],
+      statuses,
+    );
+    assert.ok(processes.some((text) => /registered/.test(text)));
+    assert.ok(processes.some((text) => /p0us-east-1.*p1us-west-2.*p2sa-east-1/.test(text)));
+    assert.ok(orders.some((text) => /none.* of 360 delivered.*lamportwaiting/.test(text)));
+    assert.ok(orders.some((text) => /nonefinished\d+ of 120.*✓ holds.*lamport/.test(text)));
+    for (const order of ["none", "lamport"]) {
+      const labels = diagrams.filter((label) =>
+        label.includes(`run with ${order}: 3 lanes (p0, p1`)
+      );
+      assert.ok(labels.length > 0, `there is a diagram of ${order}: ${diagrams.join("\n")}`);
+    }
 
-  // What is left is the report, and nothing of the live page.
-  assert.equal(await page.locator(".live").count(), 0);
-  const headlines = await page.locator("h2").allInnerTexts();
-  for (const headline of ["Verdict", "Space-time diagram", "Delivery matrix", "Reproduce this"]) {
-    assert.ok(headlines.includes(headline), headlines.join(", "));
-  }
-  assert.match(await page.locator("#verdict").innerText(), /none\s+lamport[^]*total\s+✗ violated/);
-  assert.match(await page.title(), /^3 processes, 40 messages each - mpcomm$/);
-  assert.equal((await lab.end()).code, 0);
-  // The report needs no server any more.
-  await page.getByRole("tab", { name: "lamport" }).click();
-  await page.locator("#diagram").getByText("lamport", { exact: true }).waitFor();
-  assert.deepEqual(
-    [...new Set(browser.requests.map((request) => new URL(request).pathname))],
-    ["/", "/events"],
-  );
-});
+    // The report has replaced the live page.
+    assert.equal(await page.locator(".live").count(), 0);
+    const headlines = await page.locator("h2").allInnerTexts();
+    for (const headline of ["Verdict", "Space-time diagram", "Delivery matrix", "Reproduce this"]) {
+      assert.ok(headlines.includes(headline), headlines.join(", "));
+    }
+    assert.match(
+      await page.locator("#verdict").innerText(),
+      /none\s+lamport[^]*total\s+✗ violated/,
+    );
+    assert.match(await page.title(), /^3 processes, 40 messages each - mpcomm$/);
+    assert.equal((await lab.end()).code, 0);
+    // The report no longer needs the server.
+    await page.getByRole("tab", { name: "lamport" }).click();
+    await page.locator("#diagram").getByText("lamport", { exact: true }).waitFor();
+    assert.deepEqual(
+      [...new Set(browser.requests.map((request) => new URL(request).pathname))],
+      ["/", "/events"],
+    );
+  },
+);
 
-/** Tells the page that a run of ada and ben begins. */
+/** Sends the start of a run of ada and ben to the page. */
 function beginRun(live: LivePage): void {
   const processes = ["ada", "ben"].map((name) => ({ name, region: null }));
   live.tell(
@@ -104,7 +112,7 @@ function beginRun(live: LivePage): void {
   );
 }
 
-browserTest("the live diagram grows with what happens", async (browser) => {
+browserTest("the live diagram grows as events arrive", async (browser) => {
   await using live = await LivePage.open();
   const page = await browser.open(live.url);
   beginRun(live);
@@ -131,7 +139,7 @@ const INK_BETWEEN_LANES = `new Promise((done) => requestAnimationFrame(() =>
     done(data.filter((blue, i) => i % 4 === 2 && blue - data[i - 2] > 60).length);
   })))`;
 
-browserTest("messages are seen on their way while a run grows", async (browser) => {
+browserTest("messages in transit are shown while a run grows", async (browser) => {
   await using live = await LivePage.open();
   const page = await browser.open(live.url);
   beginRun(live);
@@ -143,8 +151,11 @@ browserTest("messages are seen on their way while a run grows", async (browser) 
   assert.ok(ink > 0, "a line leaves the multicast");
 });
 
-/** Ten processes with long names and many messages, three runs over and the fourth going on. */
-function tellMuch(live: LivePage): void {
+/**
+ * Sends ten processes with long names and many messages, with three runs finished and the fourth in
+ * progress.
+ */
+function publishLargeExperiment(live: LivePage): void {
   const orders = ["none", "fifo", "causal", "lamport", "sequencer"];
   const processes = Array.from({ length: 10 }, (_, process) => ({
     name: `a-long-name-of-process-${process}`,
@@ -171,7 +182,7 @@ function tellMuch(live: LivePage): void {
   );
 }
 
-/** Whether all of a table is to be seen, and whether the name of a line is when it is scrolled. */
+/** Whether a table is fully visible, and whether its row names stay visible when it is scrolled. */
 const VISIBLE = `(selector) => {
   const table = document.querySelector(selector);
   const box = table.parentElement;
@@ -187,7 +198,7 @@ const VISIBLE = `(selector) => {
   };
 }`;
 
-browserTest("everything of a usual lab is on a projector's screen", async (browser) => {
+browserTest("a default lab fits on a projector's screen", async (browser) => {
   await using live = await LivePage.open();
   const page = await browser.open(live.url);
   const processes = Array.from({ length: 12 }, (_, i) => ({ name: `p${i}`, region: "eu-west-1" }));
@@ -213,10 +224,10 @@ browserTest("everything of a usual lab is on a projector's screen", async (brows
   }
 });
 
-browserTest("the live page fits, and says what it doesn't know", async (browser) => {
+browserTest("the live page fits every width, and mentions its limitations", async (browser) => {
   await using live = await LivePage.open();
   const page = await browser.open(live.url);
-  tellMuch(live);
+  publishLargeExperiment(live);
   await page.getByText("98,009", { exact: true }).waitFor();
   assert.equal(await page.locator("h1").innerText(), "10 processes, 10,000 messages each");
   assert.equal(

@@ -1,9 +1,8 @@
 /**
- * The page of a report, in a browser.
+ * Browser tests of a report's page.
  *
- * The other tests in a browser are imported here: to start one costs as much as five tests.
- *
- * @module
+ * The other browser tests are imported here, because starting a browser costs as much as five
+ * tests.
  */
 
 import assert from "node:assert/strict";
@@ -29,9 +28,11 @@ const report = await simulatedReport({
 });
 const [none, causal, lamport] = report.orders;
 
-/** Of `none`, another property was demanded and messages didn't come everywhere; `lamport` did not come
- * to its end. */
-function judgedReport(): ReportData {
+/**
+ * A report in which `none` is checked for total order and has undelivered messages, and `lamport`
+ * didn't finish.
+ */
+function checkedReport(): ReportData {
   const demanded = none!.verdicts.map((verdict) =>
     verdict.property === "total" ? { ...verdict, isDemanded: true } : verdict
   );
@@ -65,7 +66,7 @@ async function chosen(page: Page): Promise<string> {
   return await page.getByRole("tab", { selected: true }).innerText();
 }
 
-/** What counts of a box that scrolls. */
+/** The dimensions of a scrolling box. */
 interface Box {
   scrollWidth: number;
   clientWidth: number;
@@ -80,23 +81,23 @@ function boxOf(locator: Locator): Promise<Box> {
   }));
 }
 
-/** From where to where elements reach, from left to right. */
+/** Returns the horizontal extents of elements, from left to right. */
 async function boxes(locator: Locator): Promise<{ left: number; right: number }[]> {
   const all = await Promise.all((await locator.all()).map((one) => one.boundingBox()));
   return all.map((box) => ({ left: box!.x, right: box!.x + box!.width }))
     .sort((a, b) => a.left - b.left);
 }
 
-/** Whether the page is wider than the screen, once what is drawn has got its width. */
+/** Whether the page is wider than the screen, once the charts have their final width. */
 async function isTooWide(page: Page): Promise<boolean> {
   await hasPainted(page);
   return await page.evaluate("document.documentElement.scrollWidth > innerWidth") as boolean;
 }
 
 browserTest(
-  "the verdict stands side by side, and its witnesses lead to the place",
+  "verdicts are shown side by side, and their witnesses link to the event",
   async (browser) => {
-    const page = await browser.openReport(judgedReport());
+    const page = await browser.openReport(checkedReport());
     assert.ok((none?.event.roundsOutOfOrder ?? 0) > 0, "the run must have disorder");
 
     assert.deepEqual(
@@ -134,7 +135,7 @@ browserTest(
     );
     for (const sentence of report.story) await page.getByText(sentence).waitFor();
 
-    // Of the second run: the first is what is looked at in the beginning.
+    // Use the second run, because the first is selected initially.
     const total = causal!.verdicts.find(({ property }) => property === "total")!;
     assert.equal(total.outcome, "violated");
     const [{ process, position, message }] = total.sightings as [typeof total.sightings[0]];
@@ -151,10 +152,10 @@ browserTest(
   },
 );
 
-browserTest("an order is chosen with keys, and its matrix read with them", async (browser) => {
+browserTest("an order can be selected, and its matrix read, with the keyboard", async (browser) => {
   const page = await browser.openReport(report);
   const matrices = page.locator("#matrix canvas");
-  const words = page.locator("#matrix [role=status]");
+  const status = page.locator("#matrix [role=status]");
   const first = matrices.nth(0);
   const second = matrices.nth(1);
   assert.match((await first.getAttribute("aria-label"))!, /^none: \d+ of 100 rounds out of order$/);
@@ -167,7 +168,7 @@ browserTest("an order is chosen with keys, and its matrix read with them", async
 
   await second.focus();
   for (const key of ["ArrowDown", "ArrowRight", "ArrowRight"]) await page.keyboard.press(key);
-  assert.match(await words.innerText(), /^lamport, round 3, in order: p1 delivered \d:\d+$/);
+  assert.match(await status.innerText(), /^lamport, round 3, in order: p1 delivered \d:\d+$/);
   await page.keyboard.press("Enter");
   assert.equal(await chosen(page), "lamport");
   assert.equal(await matrices.count(), 2, "what was beside it stays");
@@ -185,12 +186,12 @@ browserTest("an order is chosen with keys, and its matrix read with them", async
   assert.ok(scrollWidth > 1.5 * clientWidth);
   await first.focus();
   await page.keyboard.press("End");
-  assert.match(await words.innerText(), /round 100,/);
+  assert.match(await status.innerText(), /round 100,/);
   assert.ok((await boxOf(box)).scrollLeft > scrollWidth / 3, "the end came into view");
 });
 
 browserTest(
-  "a cell of the matrix has its sender's colour, and is found by a click",
+  "a matrix cell has its sender's colour, and a click selects it",
   async (browser) => {
     const page = await browser.openReport(report);
     const canvas = page.locator("#matrix canvas").first();
@@ -230,7 +231,7 @@ browserTest(
       );
     }
 
-    // All cells that contradict each other are outlined, though only one is selected.
+    // All conflicting cells are outlined, although only one is selected.
     await page.locator("#verdict [data-property=total] .witness").first().click();
     await hasPainted(page);
     const { sightings } = none!.verdicts.find(({ property }) => property === "total")!;
@@ -246,9 +247,9 @@ browserTest(
 /** The colours at places of the first matrix, as `#rrggbb`. */
 async function pixelsAt(
   page: Page,
-  places: readonly { readonly x: number; readonly y: number }[],
+  points: readonly { readonly x: number; readonly y: number }[],
 ): Promise<unknown> {
-  const list = JSON.stringify(places.map(({ x, y }) => [x, y]));
+  const list = JSON.stringify(points.map(({ x, y }) => [x, y]));
   return await page.evaluate(`(() => {
     const canvas = document.querySelector("#matrix canvas");
     const copy = new OffscreenCanvas(canvas.width, canvas.height)
@@ -263,26 +264,26 @@ async function pixelsAt(
   })()`);
 }
 
-browserTest("latency and cost are plotted, and are there as tables", async (browser) => {
+browserTest("latency and cost are plotted, and available as tables", async (browser) => {
   const page = await browser.openReport(report);
-  const figures = page.locator("#latency figure");
-  assert.deepEqual(await figures.locator("h3").allInnerTexts(), [
+  const charts = page.locator("#latency figure");
+  assert.deepEqual(await charts.locator("h3").allInnerTexts(), [
     "Time from multicast to the last delivery",
     "Time from multicast to the sender's own delivery",
     "Datagrams per message",
     "Bytes per message",
     "Latency from sender to receiver",
   ]);
-  await figures.locator("svg[class^=plot]").nth(4).waitFor();
-  const label = await figures.first().locator("[role=img]").first()
+  await charts.locator("svg[class^=plot]").nth(4).waitFor();
+  const label = await charts.first().locator("[role=img]").first()
     .getAttribute("aria-label");
   assert.match(label!, /all acknowledgements received: 20\.0 ms/);
   assert.match(
-    await figures.nth(1).innerText(),
+    await charts.nth(1).innerText(),
     /none and causal coincide: .* Times below 0\.01 ms are drawn at ≤ 0\.01\./,
   );
-  await figures.nth(1).getByText("≤ 0.01", { exact: true }).waitFor();
-  const pairsPlot = figures.nth(4).locator("svg[class^=plot]");
+  await charts.nth(1).getByText("≤ 0.01", { exact: true }).waitFor();
+  const pairsPlot = charts.nth(4).locator("svg[class^=plot]");
   const colors = await pairsPlot.locator("circle").evaluateAll((dots) =>
     dots.map((dot) =>
       (dot as unknown as { getAttribute(name: string): string }).getAttribute("fill")
@@ -293,17 +294,17 @@ browserTest("latency and cost are plotted, and are there as tables", async (brow
   numbers.slice(1).forEach((box, i) =>
     assert.ok(numbers[i]!.right + 4 <= box.left, `numbers ${i} and ${i + 1} of the axis`)
   );
-  const { height } = (await figures.nth(4).getByText("As a table").boundingBox())!;
+  const { height } = (await charts.nth(4).getByText("As a table").boundingBox())!;
   assert.ok(height >= 24, "there is room for a finger");
-  await figures.nth(4).getByText("As a table").click();
+  await charts.nth(4).getByText("As a table").click();
   const pairs = lamport!.latency!.pairs.length * report.orders.length;
-  const rows = figures.nth(4).locator("tbody tr");
-  await rows.first().waitFor(); // The table is made when it is asked for.
+  const rows = charts.nth(4).locator("tbody tr");
+  await rows.first().waitFor(); // The table is built on demand.
   assert.equal(await rows.count(), pairs);
 });
 
 browserTest(
-  "paths are a table, which is open if the processes went as fast as they could",
+  "the table of paths starts open if the processes ran at full speed",
   async (browser) => {
     const path: RunPath = {
       from: 0,
@@ -354,7 +355,7 @@ browserTest("long names leave room for the plot of pairs on a phone", async (bro
   const names = plot.locator("[aria-label='y-axis tick label'] text");
   const one = (await names.allTextContents()).find((text) => !text.startsWith("p0 "))!;
   assert.match(one, /p\d[^ ]*….* → /);
-  assert.ok(one.includes(long), "the whole name is there for whoever points at it");
+  assert.ok(one.includes(long), "the full name is available as a tooltip");
   assert.ok((await boxes(names)).every(({ left }) => left >= 0));
 });
 
@@ -420,7 +421,7 @@ browserTest(
   },
 );
 
-browserTest("a report without pictures shows its findings", async (browser) => {
+browserTest("a report without charts shows its findings", async (browser) => {
   const story = ["one-sequence was violated.", "0.027 s: a starts."];
   const page = await browser.openReport({ ...report, orders: [], story });
   assert.deepEqual(await page.locator("#verdict p").allInnerTexts(), story);

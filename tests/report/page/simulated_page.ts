@@ -1,8 +1,6 @@
 /**
- * Tests of the pictures of a token ring, gossip and a persistent multicast, in a browser: all on one page,
- * made of real runs.
- *
- * @module
+ * Browser tests of the token ring, gossip and persistent multicast sections, all on one page and
+ * from real simulations.
  */
 
 import type { GossipReport } from "../../../src/gossip/report/gossip_report.ts";
@@ -36,7 +34,10 @@ import { epidemicRow } from "../../../src/gossip/cli/epidemics.ts";
 
 const CAMPAIGN = { seed: 1, runs: 3, failedRuns: 1, counts: [["token hops", 1234]] } as const;
 
-/** The first part that fits, of the runs that seeds draw. What a seed means may change. */
+/**
+ * Returns the first seed's report part that matches. Searching keeps the test valid if the meaning
+ * of seeds changes.
+ */
 function firstOf<P>(part: (seed: number) => P, fits: (part: P) => boolean): P {
   for (let seed = 1; seed <= 200; seed++) {
     const made = part(seed);
@@ -46,11 +47,11 @@ function firstOf<P>(part: (seed: number) => P, fits: (part: P) => boolean): P {
 }
 
 /** Whether a run violates a property. */
-function breaks(world: SimulatedWorld | null, property: string): boolean {
+function violates(world: SimulatedWorld | null, property: string): boolean {
   return world!.run.properties.some((one) => one.property === property && one.sentence !== null);
 }
 
-/** A ring with a mistake. */
+/** A ring with a planted bug. */
 function ringPart(bug: string, seed: number) {
   const options = { ...drawRingRun(seed), makeRing: RING_BUGS.get(bug)!.makeRing };
   const result = finish(new RingSimulation(options));
@@ -77,11 +78,11 @@ function gossipPart(seed: number, bug: string | null) {
 
 const report = makeReport();
 
-/** A ring with a mistake, so that something is wrong; the others are as they should be. */
+/** Only the ring has a planted bug, so that there is a violation to show. */
 function makeReport(): ReportData {
   const ring = firstOf((seed) => ringPart("start-twice", seed), (part) => {
     const { requests } = part.ring as RingReport;
-    return breaks(part.ring!, "fencing") && !breaks(part.ring!, "served") &&
+    return violates(part.ring!, "fencing") && !violates(part.ring!, "served") &&
       requests.total > 50 && requests.total < 500 && requests.items.some((use) =>
         use.grantedAt === use.askedAt
       );
@@ -104,7 +105,7 @@ function makeReport(): ReportData {
   });
 }
 
-/** Beside figures of a paper, one of which is far from ours. */
+/** Results compared with a paper's, one of which deviates too far. */
 function epidemics() {
   const nodes = 100;
   const rows = [1, 2, 9].map((k) => {
@@ -126,7 +127,7 @@ function epidemics() {
   return { nodes, tables: [{ title: "push, feedback, counter", rows }], summary: "So near." };
 }
 
-/** What a table below a picture says, once it is opened. */
+/** Opens the table below a chart, and returns its rows. */
 async function tableOf(page: Page, title: RegExp): Promise<string[]> {
   const figure = page.locator("figure", { has: page.getByRole("heading", { name: title }) });
   await figure.locator("summary").click();
@@ -134,7 +135,7 @@ async function tableOf(page: Page, title: RegExp): Promise<string[]> {
   return await figure.locator("tbody tr").allInnerTexts();
 }
 
-/** Where each text of a section's plots is, plot by plot; what is told to a pointer is not among them. */
+/** Returns the bounding box of each text in a plot, excluding tooltips. */
 const TEXT_BOXES = `(plot) => Array.from(plot.querySelectorAll("text"))
   .filter((text) => text.childElementCount === 0 && text.textContent !== "")
   .map((text) => {
@@ -150,7 +151,7 @@ interface TextBox {
   readonly bottom: number;
 }
 
-/** Texts in the plots of a section that stand on other ones. */
+/** Returns the texts in a section's plots that overlap others. */
 async function overlapping(page: Page, section: string): Promise<string[]> {
   const plots = await page.evaluate(
     `Array.from(document.querySelectorAll("${section} .plot svg"), ${TEXT_BOXES})`,
@@ -158,19 +159,19 @@ async function overlapping(page: Page, section: string): Promise<string[]> {
   assert.ok(plots.every((boxes) => boxes.length > 5));
   return plots.flatMap((boxes) =>
     boxes.flatMap((one, i) =>
-      boxes.slice(i + 1).filter((other) => isOn(one, other))
+      boxes.slice(i + 1).filter((other) => overlaps(one, other))
         .map(({ name }) => `${one.name} / ${name}`)
     )
   );
 }
 
-/** By more than what is empty around letters, in pixels. */
-function isOn(one: TextBox, other: TextBox): boolean {
+/** Whether two boxes overlap by more than the padding around letters. */
+function overlaps(one: TextBox, other: TextBox): boolean {
   return Math.min(one.right, other.right) - Math.max(one.left, other.left) > 1 &&
     Math.min(one.bottom, other.bottom) - Math.max(one.top, other.top) > 3;
 }
 
-/** Which part of the time a picture shows. */
+/** Returns the time window that a timeline shows. */
 function windowOf(page: Page, section: string): Promise<string> {
   return page.locator(`${section} .window output`).innerText();
 }
@@ -179,7 +180,7 @@ browserTest("three kinds of runs are shown on one page", async (browser) => {
   const page = await browser.openReport(report);
   await page.locator("#persistent .plot svg").first().waitFor();
 
-  // The verdict comes first: what is broken, with its sentence.
+  // The verdict comes first, with the description of each violation.
   const ring = page.locator("#ring");
   assert.match(await ring.innerText(), /\d violations:/);
   const fencing = ring.locator("tr[data-property=fencing]");
@@ -188,7 +189,7 @@ browserTest("three kinds of runs are shown on one page", async (browser) => {
   assert.match(await ring.innerText(), /token hops\s*1,234/);
   assert.match(await page.locator("#persistent").innerText(), /No violations\./);
 
-  // A picture opens where it went wrong; it is moved and scaled by buttons and keys.
+  // A timeline opens at the violation, and can be panned and zoomed with buttons and keys.
   assert.match(await ring.locator(".plot").first().innerText(), /✗ violation/);
   const opened = await windowOf(page, "#ring");
   assert.deepEqual(await overlapping(page, "#ring"), []);
@@ -209,20 +210,20 @@ browserTest("three kinds of runs are shown on one page", async (browser) => {
   assert.match(await windowOf(page, "#ring"), /^the whole run, /);
   assert.deepEqual(await overlapping(page, "#ring"), []);
 
-  // Numbers are explained, and zeros that no scale of powers of ten has.
+  // Fencing numbers are explained, and so are zeros, which a logarithmic scale can't show.
   assert.match(await ring.innerText(), /\d,000,000,\d{3} is grant \d+ of epoch \d/);
   assert.match(
     await ring.innerText(),
     /\d of \d+ took less than 0\.01 ms, and are drawn at ≤ 0\.01/,
   );
 
-  // Each picture has a table that tells the same.
+  // Each chart has a table of the same data.
   const { requests, nodes } = report.ring as RingReport;
   const grants = requests.items.filter(({ grantedAt }) => grantedAt !== null);
   assert.equal((await tableOf(page, /Fencing numbers/)).length, grants.length);
   assert.equal((await tableOf(page, /Waiting time for the lock/)).length, nodes.length);
 
-  // Epidemics: figures beside the paper's, and a curve for each k.
+  // Epidemics: the results beside the paper's, and a curve for each k.
   const gossip = page.locator("#gossip");
   const rows = await gossip.locator("table.data").first().locator("tbody tr").allInnerTexts();
   assert.equal(rows.length, 3);
@@ -241,7 +242,7 @@ browserTest("three kinds of runs are shown on one page", async (browser) => {
     `${ticks}`,
   );
 
-  // A chosen rumor is told of.
+  // The selected rumor is described.
   const { rumors } = (report.gossip as GossipReport).swarm!;
   const rumor = gossip.locator("select").first();
   assert.equal(await rumor.locator("option").count(), 1 + rumors.length);
@@ -251,15 +252,15 @@ browserTest("three kinds of runs are shown on one page", async (browser) => {
     /^Heard by \d of 4 other nodes: /,
   );
 
-  // A message that is clicked on tells who got it when.
+  // Clicking a message lists its deliveries.
   const persistent = page.locator("#persistent");
   const { messages, members } = report.persistent as PersistentReport;
   await persistent.locator(".plot .clickable").last().dispatchEvent("click");
   assert.equal(await persistent.locator(".chosen tbody tr").count(), members.length);
   await persistent.locator("select").first().selectOption("0");
   assert.match(await persistent.innerText(), /will get the messages that it[^]*will never get/);
-  const told = await persistent.locator(".chosen tbody tr").allInnerTexts();
-  const got = told.filter((text) => /at once|later/.test(text));
+  const deliveryRows = await persistent.locator(".chosen tbody tr").allInnerTexts();
+  const got = deliveryRows.filter((text) => /immediate|later/.test(text));
   assert.equal(got.length, messages[0]!.deliveries.length);
   assert.deepEqual(browser.requests, []);
 });
@@ -272,38 +273,41 @@ async function isOnScreen(page: Page, selector: string): Promise<boolean> {
   })()`) as boolean;
 }
 
-browserTest("the sentence of a violation leads to its message in the picture", async (browser) => {
-  const page = await browser.openReport({
-    ...report,
-    ...firstOf(
-      (seed) => persistentPart(seed, "seconds-instead-of-milliseconds"),
-      (part) => breaks(part.persistent!, "forbidden"),
-    ),
-    gossip: firstOf(
-      (seed) => gossipPart(seed, "forgets-seen"),
-      (part) => breaks(part.swarm, "once"),
-    ),
-  });
-  const persistent = page.locator("#persistent");
-  const marks = persistent.locator("figure").first();
-  assert.match(await marks.innerText(), /✗ forbidden/);
-  const forbidden = persistent.getByRole("button", { name: /got message .* shouldn't get/ })
-    .first();
-  const [, message] = /got message (\d+),/.exec(await forbidden.innerText())!;
-  await forbidden.click();
-  const chosen = await persistent.locator(".chosen").innerText();
-  assert.ok(chosen.includes(`when message ${message} was stored`), chosen);
-  assert.ok(await isOnScreen(page, "#persistent figure .plot"));
+browserTest(
+  "the description of a violation links to its message in the timeline",
+  async (browser) => {
+    const page = await browser.openReport({
+      ...report,
+      ...firstOf(
+        (seed) => persistentPart(seed, "seconds-instead-of-milliseconds"),
+        (part) => violates(part.persistent!, "forbidden"),
+      ),
+      gossip: firstOf(
+        (seed) => gossipPart(seed, "forgets-seen"),
+        (part) => violates(part.swarm, "once"),
+      ),
+    });
+    const persistent = page.locator("#persistent");
+    const marks = persistent.locator("figure").first();
+    assert.match(await marks.innerText(), /✗ forbidden/);
+    const forbidden = persistent.getByRole("button", { name: /got message .* shouldn't get/ })
+      .first();
+    const [, message] = /got message (\d+),/.exec(await forbidden.innerText())!;
+    await forbidden.click();
+    const chosen = await persistent.locator(".chosen").innerText();
+    assert.ok(chosen.includes(`when message ${message} was stored`), chosen);
+    assert.ok(await isOnScreen(page, "#persistent figure .plot"));
 
-  const gossip = page.locator("#gossip");
-  const sentence = gossip.getByRole("button", { name: /^Node \d+ heard rumor .* again/ });
-  const [, rumor, node] = / rumor (\d+) of node (\d+) /.exec(await sentence.innerText())!;
-  await sentence.click();
-  const selected = await gossip.locator("select option:checked").first().innerText();
-  assert.ok(selected.startsWith(`n${node}'s rumor ${rumor}`), selected);
-  assert.match(await gossip.locator("figure").last().innerText(), /✗ once/);
-  assert.ok(await isOnScreen(page, "#gossip figure:last-of-type .plot"));
-});
+    const gossip = page.locator("#gossip");
+    const sentence = gossip.getByRole("button", { name: /^Node \d+ heard rumor .* again/ });
+    const [, rumor, node] = / rumor (\d+) of node (\d+) /.exec(await sentence.innerText())!;
+    await sentence.click();
+    const selected = await gossip.locator("select option:checked").first().innerText();
+    assert.ok(selected.startsWith(`n${node}'s rumor ${rumor}`), selected);
+    assert.match(await gossip.locator("figure").last().innerText(), /✗ once/);
+    assert.ok(await isOnScreen(page, "#gossip figure:last-of-type .plot"));
+  },
+);
 
 browserTest("a run is stepped through by buttons, keys and a slider", async (browser) => {
   const page = await browser.openReport(report);
@@ -330,12 +334,12 @@ browserTest("a run is stepped through by buttons, keys and a slider", async (bro
   await steps.getByLabel("Show").selectOption("1");
   assert.ok(Number(await slider.getAttribute("max")) < Number(all));
 
-  // The sentence of a violation leads there, too.
+  // The description of a violation also moves the stepper there.
   await ring.locator("tr[data-property=fencing]").getByRole("button").click();
   assert.match(await present(), /✗ fencing was violated/);
 });
 
-browserTest("who got a message twice is listed twice", async (browser) => {
+browserTest("a member that delivered a message twice is listed twice", async (browser) => {
   const persistent = report.persistent as PersistentReport;
   const [message, ...others] = persistent.messages;
   const [member, at] = message!.deliveries[0]!;
@@ -345,13 +349,17 @@ browserTest("who got a message twice is listed twice", async (browser) => {
     persistent: { ...persistent, messages: [twice, ...others] } as PersistentReport,
   });
   await page.locator("#persistent select").first().selectOption("0");
-  const told = await page.locator("#persistent .chosen tbody tr").allInnerTexts();
+  const deliveryRows = await page.locator("#persistent .chosen tbody tr").allInnerTexts();
   const name = persistent.members[member]!;
-  assert.equal(told.filter((row) => row.startsWith(`${name}\t`)).length, 2, told.join("\n"));
+  assert.equal(
+    deliveryRows.filter((row) => row.startsWith(`${name}\t`)).length,
+    2,
+    deliveryRows.join("\n"),
+  );
 });
 
-browserTest("the pictures fit a phone, in the dark", async (browser) => {
-  // Much happens at a time in this ring.
+browserTest("the charts fit a phone in the dark theme", async (browser) => {
+  // This ring has many simultaneous events.
   const crowded = { ...report, ...ringPart("no-lease", 15) };
   const page = await browser.openReport(crowded, { width: 375, theme: "dark" });
   await page.locator("#persistent .plot svg").first().waitFor();

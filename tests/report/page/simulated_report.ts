@@ -1,8 +1,4 @@
-/**
- * Reports of simulated runs, the same each time.
- *
- * @module
- */
+/** Deterministic reports of simulated runs. */
 
 import { judge } from "../../../src/multicast/checkers/judge.ts";
 import { runEvent } from "../../../src/multicast/cli/judge_run.ts";
@@ -12,7 +8,6 @@ import type { OrderReport, ReportData } from "../../../src/report/report_data.ts
 import { NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 
-/** What is simulated. */
 export interface SimulatedReport {
   readonly orders: readonly Order[];
   readonly processes: number;

@@ -1,8 +1,4 @@
-/**
- * The report of a trial, in a browser.
- *
- * @module
- */
+/** Browser tests of a test run's report. */
 
 import assert from "node:assert/strict";
 import { REPORT_FORMAT } from "../../../src/report/report_data.ts";
@@ -22,7 +18,7 @@ const report = {
 } as const;
 
 browserTest(
-  "a trial's page opens at the violation, with stderr beside it as text",
+  "a test run's page opens at the violation, with stderr beside it as text",
   async (browser) => {
     const page = await browser.openReport(report);
     assert.match(await page.locator('[data-property="validity"]').innerText(), /violated/);
@@ -44,7 +40,7 @@ browserTest(
 );
 
 browserTest(
-  "a trial's diagram leads through the violation, and can be narrowed",
+  "a test run's diagram steps through the violation, and can be filtered",
   async (browser) => {
     const page = await browser.openReport(report, { width: 400 });
     const detail = page.locator("#messages .tester-text");
@@ -59,7 +55,7 @@ browserTest(
     );
     await page.locator(".tester-view").press("ArrowDown");
     await page.locator(".tester-view").press("ArrowDown");
-    assert.match(await detail.innerText(), /gets from n\d after 5\.0 ms/);
+    assert.match(await detail.innerText(), /receives from n\d after 5\.0 ms/);
     assert.equal(await page.evaluate("document.documentElement.scrollWidth > innerWidth"), false);
   },
 );

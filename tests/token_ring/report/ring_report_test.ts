@@ -43,7 +43,7 @@ function granted(at: number, node: number, request: number, fence: number): Ring
   return { event: "granted", at, node, request, fence };
 }
 
-Deno.test("a token stays at a node until it comes to another one", () => {
+Deno.test("a token's visit lasts until it arrives at another node", () => {
   const { stays } = reportOf([arrived(10, 0, 1, 1), arrived(20, 1, 1, 2), arrived(35, 0, 1, 3)]);
   assert.deepEqual(stays.items.map(({ node, from, to }) => [node, from, to]), [
     [0, 10, 20],
@@ -53,7 +53,7 @@ Deno.test("a token stays at a node until it comes to another one", () => {
   assert.ok(stays.items.every(({ isLast }) => !isLast));
 });
 
-Deno.test("a token that was lost is seen last where it was, until there is another one", () => {
+Deno.test("a lost token's last visit lasts until its replacement appears", () => {
   const { stays } = reportOf([arrived(10, 0, 1, 1), arrived(20, 1, 1, 2), arrived(70, 2, 2, 1)]);
   assert.deepEqual(stays.items.map(({ epoch, to, isLast }) => [epoch, to, isLast]), [
     [1, 20, false],
@@ -62,7 +62,7 @@ Deno.test("a token that was lost is seen last where it was, until there is anoth
   ]);
 });
 
-Deno.test("tokens of two epochs may be at two nodes at a time", () => {
+Deno.test("tokens of two epochs may be at two nodes simultaneously", () => {
   const { stays } = reportOf([
     arrived(10, 0, 1, 1),
     arrived(30, 2, 2, 1),
@@ -77,7 +77,7 @@ Deno.test("tokens of two epochs may be at two nodes at a time", () => {
   ]);
 });
 
-Deno.test("a request is asked, granted and ended, or given up, or left waiting", () => {
+Deno.test("a request is granted and ended, or withdrawn, or still waiting", () => {
   const { requests, focusAt } = reportOf([
     { event: "asked", at: 1, node: 0, request: 1 },
     { event: "asked", at: 2, node: 1, request: 2 },
@@ -95,7 +95,7 @@ Deno.test("a request is asked, granted and ended, or given up, or left waiting",
   assert.equal(focusAt, null);
 });
 
-Deno.test("a grant while another one uses the lock is wrong, and is looked at first", () => {
+Deno.test("a grant while the lock is held is a violation, and gets the focus", () => {
   const { requests, focusAt } = reportOf([
     { event: "asked", at: 1, node: 0, request: 1 },
     { event: "asked", at: 2, node: 1, request: 2 },
@@ -108,7 +108,7 @@ Deno.test("a grant while another one uses the lock is wrong, and is looked at fi
   assert.equal(focusAt, 7);
 });
 
-Deno.test("a fencing number that isn't higher is wrong", () => {
+Deno.test("a fencing number that doesn't increase is a violation", () => {
   const { requests, focusAt } = reportOf([
     { event: "asked", at: 1, node: 0, request: 1 },
     granted(2, 0, 1, 9),
@@ -120,12 +120,12 @@ Deno.test("a fencing number that isn't higher is wrong", () => {
   assert.equal(focusAt, 5);
 });
 
-Deno.test("a second token in an epoch is looked at where it shows", () => {
+Deno.test("a duplicate token in an epoch gets the focus where it appears", () => {
   const { focusAt } = reportOf([arrived(10, 0, 1, 1), arrived(20, 1, 1, 2), arrived(30, 2, 1, 2)]);
   assert.equal(focusAt, 30);
 });
 
-Deno.test("of a long run a part is kept, around what is wrong", () => {
+Deno.test("of a long run, the part around the violation is kept", () => {
   const uses = Array.from({ length: 6000 }, (_, i): RingEvent[] => [
     { event: "asked", at: i, node: 0, request: i },
     granted(i, 0, i, i === 5500 ? 1 : i + 1),
@@ -139,7 +139,7 @@ Deno.test("of a long run a part is kept, around what is wrong", () => {
   assert.equal(requests.items[0]?.askedAt, 1000);
 });
 
-Deno.test("what never came to pass has no time, and faults come along", () => {
+Deno.test("times that were never reached are null, and faults are included", () => {
   const never = { settledAt: Infinity, quietAt: Infinity, endAt: 12 };
   const report = reportOf([], never, {
     spans: [{ kind: "crash", process: 0, links: [], at: 3, end: null }],
@@ -155,7 +155,7 @@ Deno.test("what never came to pass has no time, and faults come along", () => {
   assert.deepEqual([report.run.seed, report.run.counts], [7, [["hops", 3]]]);
 });
 
-Deno.test("each property that is checked has a meaning, in the order of the verdicts", () => {
+Deno.test("each checked property has a description, in verdict order", () => {
   assert.deepEqual(Object.keys(RING_MEANINGS), [
     "exclusion",
     "fencing",

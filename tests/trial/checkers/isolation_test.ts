@@ -18,8 +18,10 @@ function asked(steps) {
   };
 }
 
-/** Transactions such as "r0=1 w0=2", or "a0=2 r0=1,2" on lists. All overlap in time, unless one begins
- * with "then"; one that begins with "failed" has. */
+/**
+ * Parses transactions such as "r0=1 w0=2", or "a0=2 r0=1,2" on lists. All overlap in time, unless
+ * one starts with "then". One that starts with "failed" aborts.
+ */
 function history(data: string, transactions: readonly string[]): Script {
   const script = new Script();
   let askedAt = 0;
@@ -46,7 +48,7 @@ const ANOMALIES: [
   data: "registers" | "lists",
   ...transactions: string[],
 ][] = [
-  ["a value of nobody", "read-uncommitted", "registers", "r0=1"],
+  ["a value that was never written", "read-uncommitted", "registers", "r0=1"],
   ["a value from the future", "read-uncommitted", "registers", "r0=1", "then w0=1"],
   ["a cycle of writes", "read-uncommitted", "registers", "w0=1 r1=1 w1=2", "w1=1 r0=1 w0=2"],
   ["a cycle of appends", "read-uncommitted", "lists", "a0=1 a1=2", "a1=1 a0=2", "r0=1,2 r1=1,2"],
@@ -94,7 +96,7 @@ for (const [name, level, data, ...transactions] of ANOMALIES) {
   });
 }
 
-Deno.test("a cycle is told step by step, with its transactions", () => {
+Deno.test("a cycle is explained step by step, with its transactions", () => {
   const script = history("registers", ["w0=1", "then w0=2", "then w1=1", "then r0=1"]);
   const { sentence, advice } = script.judge("txn-rw-register").reason!;
   assert.equal(
@@ -113,7 +115,7 @@ function perform(steps, data: Map<number, unknown>) {
   });
 }
 
-/** What clients see of a database that keeps a level, and no more. Some answers are lost. */
+/** Simulates the clients of a database that guarantees exactly one level. Some answers are lost. */
 function simulate(level: string, data: string, count: number, random: Random): Script {
   const script = new Script();
   const states = [new Map<number, unknown>()];
@@ -151,7 +153,7 @@ function simulate(level: string, data: string, count: number, random: Random): S
 
 for (const data of ["registers", "lists"] as const) {
   for (const [place, level] of [...ISOLATION_LEVELS.entries()].slice(1)) {
-    Deno.test(`${data} that are ${level} are never said to be less, and the next level is missed`, () => {
+    Deno.test(`${data} that are ${level} pass that level, and sometimes fail the next`, () => {
       const seeds = effort(20);
       const found = Array.from(
         { length: seeds },
@@ -164,7 +166,7 @@ for (const data of ["registers", "lists"] as const) {
   }
 }
 
-/** Deliberately dumb: tries all orders, with and without those that have no answer. */
+/** Deliberately dumb: tries all orders, with and without the unanswered transactions. */
 function hasOrder(requests, isStrict: boolean, data = new Map()): boolean {
   if (requests.every(({ outcome }) => outcome !== "ok")) return true;
   return requests.some((next) => {
@@ -179,7 +181,7 @@ function hasOrder(requests, isStrict: boolean, data = new Map()): boolean {
 }
 
 for (const data of ["registers", "lists"] as const) {
-  Deno.test(`of ${data}, no history that has an order is called wrong, and few others right`, () => {
+  Deno.test(`on ${data}, no serializable history fails, and few others pass`, () => {
     let wrong = 0;
     let missed = 0;
     for (let seed = 0; seed < effort(400); seed++) {

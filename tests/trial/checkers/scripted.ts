@@ -1,8 +1,4 @@
-/**
- * Records of trials, written down by hand.
- *
- * @module
- */
+/** Hand-written records of test runs. */
 
 import { NO_PLAN } from "../../../src/core/protocol/fault_plan.ts";
 import { judgeTrial } from "../../../src/trial/checkers/judge_trial.ts";
@@ -10,7 +6,7 @@ import { judgeTrial } from "../../../src/trial/checkers/judge_trial.ts";
 // deno-lint-ignore no-explicit-any
 type Any = any;
 
-/** A record in which each request is answered before the next one is asked, unless it says. */
+/** Builds a record in which, by default, each request is answered before the next is sent. */
 export class Script {
   readonly requests: Any[] = [];
   readonly deliveries: Any[] = [];
@@ -54,7 +50,7 @@ export class Script {
     return this;
   }
 
-  /** What follows is asked in the end. */
+  /** Marks the following requests as final. */
   finally() {
     this.#isFinal = true;
     return this;
@@ -75,8 +71,8 @@ export class Script {
   }
 
   judge(workload: string, claims = {}) {
-    const usual = { order: ["total"], isolation: "strict-serializable", timeoutMs: 5000 };
-    return judgeTrial(this.record, { workload, availability: 0, ...usual, ...claims } as Any);
+    const defaults = { order: ["total"], isolation: "strict-serializable", timeoutMs: 5000 };
+    return judgeTrial(this.record, { workload, availability: 0, ...defaults, ...claims } as Any);
   }
 
   /** "right", or the property that decides, and its sentence. */

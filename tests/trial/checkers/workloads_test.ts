@@ -7,7 +7,7 @@ import { Script } from "./scripted.ts";
 const READ = { type: "read" };
 const add = (element: number) => ({ type: "add", element });
 
-Deno.test("a transaction that reads 0 from an empty key is told of null", () => {
+Deno.test("a transaction that reads 0 from an empty key gets advice about null", () => {
   const { reason } = new Script()
     .ask(0, { type: "txn", txn: [["r", 3, null]] }, { txn: [["r", 3, 0]] })
     .judge("txn-rw-register");
@@ -28,7 +28,7 @@ Deno.test("ids are compared as JSON values", () => {
   );
 });
 
-Deno.test("a set may have or lack what may have been added, but all must agree", () => {
+Deno.test("a set may or may not have indeterminate elements, but all nodes must agree", () => {
   const ending = (one: number[], other: number[]) =>
     new Script().ask(0, add(1)).ask(0, add(2), null).ask(0, add(3), 11).finally()
       .ask(0, READ, { value: one }).ask(1, READ, { value: other }).verdict("g-set");
@@ -37,17 +37,17 @@ Deno.test("a set may have or lack what may have been added, but all must agree",
   assert.match(ending([1], []), /^validity: n0 acknowledged 1 at 0.015 s, but n1 is missing it/);
   assert.match(ending([1, 2], [1]), /^agreement: n0 showed 2 .* but n1 is missing it/);
   assert.match(ending([1, 3], [1, 3]), /^integrity: n0 showed 3 .* refused it with error 11/);
-  assert.match(ending([1, 4], [1, 4]), /^integrity: n0 showed 4 .* no client had given/);
+  assert.match(ending([1, 4], [1, 4]), /^integrity: n0 showed 4 .* no client had added/);
 });
 
-Deno.test("what a node takes with it when it crashes for good is missed only if it is uniform", () => {
+Deno.test("losing a crashed node's writes is a violation only if the program is uniform", () => {
   const script = new Script().ask(0, add(1)).ask(1, add(2)).crash(0).finally()
     .ask(1, READ, { value: [2] });
   assert.equal(script.verdict("g-set"), "right");
   assert.match(script.verdict("g-set", { uniform: true }), /^validity: n0 acknowledged 1/);
 });
 
-Deno.test("a node that answers no read in the end is wrong", () => {
+Deno.test("a node that answers no final read fails", () => {
   const script = new Script().ask(0, add(1)).finally().ask(0, READ, { value: [1] }).ask(
     1,
     READ,
@@ -56,13 +56,13 @@ Deno.test("a node that answers no read in the end is wrong", () => {
   assert.match(script.verdict("g-set"), /^validity: n1 answered no read/);
 });
 
-Deno.test("an element is stale until the last read begins that is missing it", () => {
+Deno.test("an element is stale until the start of the last read that misses it", () => {
   const { record } = new Script().ask(0, add(1)).ask(1, READ, { value: [] }).ask(0, add(2))
     .ask(0, READ, { value: [1, 2] }).ask(2, READ, { value: [2] }).ask(2, READ, { value: [1, 2] });
   assert.deepEqual(staleTimes(record, SET_WORDS["g-set"]), [35, 0]);
 });
 
-Deno.test("a counter may end with exactly the sums that its open adds allow", () => {
+Deno.test("a counter may end with exactly the sums that its indeterminate adds allow", () => {
   for (let seed = 0; seed < effort(60); seed++) {
     const random = new Random(seed);
     const open = Array.from({ length: random.below(9) }, () => [-4, 3, 3, 5][random.below(4)]!);
@@ -138,7 +138,7 @@ Deno.test("a committed offset may be the last one that was processed, or the nex
   }
 });
 
-Deno.test("that a key is missing, or has another value, is an answer like any other", () => {
+Deno.test("a missing key or a failed precondition is checked like any other answer", () => {
   const written = () => new Script().ask(0, { type: "write", key: 0, value: 1 });
   const result = { outcome: "ok" };
   assert.match(
@@ -152,7 +152,7 @@ Deno.test("that a key is missing, or has another value, is an answer like any ot
 
 const multicast = (message: string) => ({ type: "multicast", message });
 
-Deno.test("an order is judged only if it is claimed", () => {
+Deno.test("an order is checked only if it is claimed", () => {
   const script = new Script().ask(0, multicast("n0:1")).ask(0, multicast("n0:2"));
   for (const node of [0, 1, 2]) script.deliver(node, "n0:2", "n0:1");
   assert.equal(script.verdict("multicast", { order: ["total"] }), "right");
@@ -162,7 +162,7 @@ Deno.test("an order is judged only if it is claimed", () => {
   );
 });
 
-Deno.test("only what a node had delivered when it was asked is a cause", () => {
+Deno.test("only deliveries before a multicast's request are its causes", () => {
   const ending = (script: Script) =>
     script.deliver(0, "n0:1", "n1:1").deliver(1, "n1:1").deliver(2, "n1:1", "n0:1")
       .verdict("multicast", { order: ["causal"] });
@@ -196,13 +196,13 @@ Deno.test("a multicast that was refused is no gap, and must not be delivered", (
   assert.match(script.deliver(1, 7).verdict("multicast"), /^integrity: n1 delivered 7 /);
 });
 
-Deno.test("that a cas finds no key is judged like a read", () => {
+Deno.test("a cas that finds no key is checked like a read", () => {
   const script = new Script().ask(0, { type: "write", key: 0, value: 1 })
     .ask(1, { type: "cas", key: 0, from: 5, to: 2 }, 20, { outcome: "ok" });
   assert.match(script.verdict("lin-kv"), /^linearizability: c1@n1 found nothing at key:0/);
 });
 
-Deno.test("what only a crashed node has shown of a log may be lost", () => {
+Deno.test("log entries that only a crashed node returned may be lost", () => {
   const script = new Script().ask(0, send(1), null).ask(0, poll(0), msgs([5, 1])).crash(0)
     .ask(1, send(2), { offset: 0 }).finally().ask(1, poll(0), msgs([0, 2], [1, 1]));
   assert.equal(script.verdict("kafka"), "right");

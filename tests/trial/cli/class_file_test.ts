@@ -5,9 +5,9 @@ import { command } from "../../../src/trial/cli/test_command.ts";
 import { testWords } from "../../../src/trial/cli/test_options.ts";
 import { ioTest } from "../../permissions.ts";
 
-/** Each test of a file as its name and its words. */
-async function read(text: string, ...words: string[]): Promise<string[][]> {
-  const options = parseOptions(command, [...words, "--grade", "class.txt"]);
+/** Returns each test of a file as its name and its arguments. */
+async function read(text: string, ...args: string[]): Promise<string[][]> {
+  const options = parseOptions(command, [...args, "--grade", "class.txt"]);
   const assignments = await parseClass(text, "class.txt", options.workload, options);
   return assignments.map(({ name, test }) => [name, ...testWords(test).slice(1)]);
 }
@@ -37,7 +37,7 @@ for (const [form, text] of Object.entries(FORMS)) {
   });
 }
 
-Deno.test("a line adds to the options of the command line, which count where they mean something", async () => {
+Deno.test("a line adds to the command line's options, which apply where they are relevant", async () => {
   const text = "ada echo,multicast ./a\nben multicast --order fifo --nodes 2 -- ./b -- x";
   assert.deepEqual(await read(text, "--order", "causal", "--nodes", "3"), [
     ["ada", "echo", "--nodes", "3", "--", "./a"],
@@ -69,15 +69,15 @@ const WRONG: Readonly<Record<string, RegExp>> = {
   "ada echo ./a\n\nada echo ./b": /^class.txt:3: "ada" has echo on line 1, too$/,
 };
 
-Deno.test("what is wrong with a class is said with its line", async () => {
+Deno.test("errors in a class file name their line", async () => {
   for (const [text, message] of Object.entries(WRONG)) {
     await assert.rejects(read(text), { message });
   }
 });
 
 /** The names and commands of a file, and the warnings. */
-async function readNoting(text: string, ...words: string[]) {
-  const options = parseOptions(command, [...words, "--grade", "f"]);
+async function readWithWarnings(text: string, ...args: string[]) {
+  const options = parseOptions(command, [...args, "--grade", "f"]);
   const warnings: string[] = [];
   const all = await parseClass(text, "f", options.workload, options, (each) => warnings.push(each));
   return { found: all.map(({ name, test }) => `${name}: ${test.command.join(" ")}`), warnings };
@@ -96,11 +96,17 @@ Deno.test("a # in a name that a spreadsheet saved is part of the name", async ()
         `"${name}" echo ./a`,
         JSON.stringify([{ name, workload: "echo", command: "./a" }]),
       ]
-    ) assert.deepEqual(await readNoting(text), { found: [`${name}: ./a`], warnings: [] }, text);
+    ) {
+      assert.deepEqual(
+        await readWithWarnings(text),
+        { found: [`${name}: ./a`], warnings: [] },
+        text,
+      );
+    }
   }
-  assert.deepEqual((await readNoting("#42,echo,./a")).found, ["#42: ./a"]);
-  assert.deepEqual((await readNoting('[["#42", "echo", "./a"]]')).found, ["#42: ./a"]);
-  const spaced = await readNoting("name,workload,command\nTeam # 3,echo,./a");
+  assert.deepEqual((await readWithWarnings("#42,echo,./a")).found, ["#42: ./a"]);
+  assert.deepEqual((await readWithWarnings('[["#42", "echo", "./a"]]')).found, ["#42: ./a"]);
+  const spaced = await readWithWarnings("name,workload,command\nTeam # 3,echo,./a");
   assert.deepEqual(spaced.found, ["Team # 3: ./a"]);
 });
 
@@ -111,12 +117,12 @@ Deno.test("comments stay comments", async () => {
       "#name,workload,command\n# teams 1,2 and 3 are late\nada,echo,./a",
       "# made by hand, on Monday, at night\nname,workload,command # title\nada,echo,./a # late",
     ]
-  ) assert.deepEqual(await readNoting(text), { found: ["ada: ./a"], warnings: [] }, text);
+  ) assert.deepEqual(await readWithWarnings(text), { found: ["ada: ./a"], warnings: [] }, text);
 });
 
-Deno.test("what is left out although it may be data is named in a warning", async () => {
+Deno.test("an ignored line that may be data causes a warning", async () => {
   const title = "name,workload,command\n";
-  const cases: readonly (readonly [text: string, warning: RegExp, ...words: string[]])[] = [
+  const cases: readonly (readonly [text: string, warning: RegExp, ...args: string[]])[] = [
     ["ada echo ./a\n#42 echo ./b", /^f:2: "#42 echo .\/b" is taken for a comment: if it isn't one/],
     [`${title}ada,echo,./a\n#ben,echo,./b`, /^f:3: "#ben,echo,.\/b" is taken/],
     [`${title}ada,echo,./a\n# 42,echo,./b`, /^f:3: "# 42,echo,.\/b" is taken/],
@@ -129,15 +135,15 @@ Deno.test("what is left out although it may be data is named in a warning", asyn
     [`ben echo ./b\n${title}ada,echo,./a`, /^f:1: .* taken for a heading$/],
     [`${title}ada,echo,./a\nben,kafka,./b`, /^f:3: "ben" has no program for echo/, "echo"],
   ];
-  for (const [text, warning, ...words] of cases) {
-    const { found, warnings } = await readNoting(text, ...words);
+  for (const [text, warning, ...args] of cases) {
+    const { found, warnings } = await readWithWarnings(text, ...args);
     assert.deepEqual([found, warnings.length], [["ada: ./a"], 1], text);
     assert.match(warnings[0]!, warning);
   }
 });
 
 Deno.test("an entry is neither taken for a title nor lost above one", async () => {
-  const { found } = await readNoting("team ./run\nben ./b", "echo");
+  const { found } = await readWithWarnings("team ./run\nben ./b", "echo");
   assert.deepEqual(found, ["team: ./run", "ben: ./b"]);
   await assert.rejects(
     read("ada\techo\t./a\nname\tworkload\tcommand\nben\techo\t./b"),
@@ -146,7 +152,7 @@ Deno.test("an entry is neither taken for a title nor lost above one", async () =
   await assert.rejects(read('name;workload;command\nada;",";./a'), /:2: expected a workload/);
 });
 
-Deno.test("a line that begins with # and a number is graded, or named in a warning", async () => {
+Deno.test("a line that starts with # and a number is graded, or causes a warning", async () => {
   const lines = [
     "#42 Smith,echo,./b",
     "#42,ecko,./b",
@@ -161,7 +167,7 @@ Deno.test("a line that begins with # and a number is graded, or named in a warni
     for (const separator of [",", ";", "\t", " "]) {
       for (const line of lines) {
         const text = `${title}ada,echo,./a\n${line}\n`.replaceAll(",", separator);
-        const { found, warnings } = await readNoting(text);
+        const { found, warnings } = await readWithWarnings(text);
         const mentions = [...found, ...warnings].filter((each) => /# ?42/.test(each));
         assert.equal(mentions.length, 1, text);
       }
@@ -169,7 +175,7 @@ Deno.test("a line that begins with # and a number is graded, or named in a warni
   }
 });
 
-Deno.test("a comment that begins with a number doesn't become a student", async () => {
+Deno.test("a comment that starts with a number doesn't become a student", async () => {
   for (
     const text of [
       "#2026, winter term\nada ./a",
@@ -181,12 +187,12 @@ Deno.test("a comment that begins with a number doesn't become a student", async 
       "name;command\n#2 groups; Tuesday\nada;./a",
     ]
   ) {
-    const { found, warnings } = await readNoting(text, "echo");
+    const { found, warnings } = await readWithWarnings(text, "echo");
     assert.deepEqual(found, ["ada: ./a"], text);
     assert.match(warnings.join(), /^f:\d: "#2.*" is taken for a comment/, text);
   }
   for (const title of ["", "name,command\n"]) {
-    const { found } = await readNoting(`${title}#42,./b\nada,./a`, "echo");
+    const { found } = await readWithWarnings(`${title}#42,./b\nada,./a`, "echo");
     assert.deepEqual(found, ["#42: ./b", "ada: ./a"]);
   }
 });

@@ -19,7 +19,7 @@ function findPython(): string {
   return new TextDecoder().decode(new Deno.Command("sh", { args }).outputSync().stdout).trim();
 }
 
-/** Without variables, which may turn its buffer off, and without files of byte code. */
+/** Ignores environment variables, which may disable buffering, and writes no byte code. */
 export const PYTHON = [PATH, "-E", "-B"];
 
 /** Long enough for a busy machine. */
@@ -30,7 +30,7 @@ export function pythonTest(name: string, fn: () => Promise<void>): void {
   ioTest({ name, ignore: PATH === "", fn });
 }
 
-/** Runs `mpcomm test` with --json; `verdict` is its last word. */
+/** Runs `mpcomm test` with --json. `verdict` is its final event. */
 export async function test(options: string, ...command: string[]) {
   const ending = await runToEnd(["test", ...options.split(" "), "--json", "--", ...command]);
   // deno-lint-ignore no-explicit-any

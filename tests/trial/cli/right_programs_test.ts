@@ -1,8 +1,6 @@
 /**
- * The example's programs are right under all faults that they are made for: with one seed each here, and
- * with fifty in `deno task campaigns programs`.
- *
- * @module
+ * The example programs pass under all faults that they are designed for: with one seed each here,
+ * and with fifty in `deno task campaigns programs`.
  */
 
 import assert from "node:assert/strict";
@@ -41,12 +39,12 @@ Deno.test("each workload has a right program", () => {
 for (const [options, program] of Object.entries(RIGHT)) {
   pythonTest(`${program} is right: ${options}`, async () => {
     const [file, ...args] = program.split(" ");
-    const usual = `${LINK} ${PATIENT} --settle 60s --time 2s --no-shrink`;
-    // Ten at a time, which is over within the time that tests allow a process.
+    const common = `${LINK} ${PATIENT} --settle 60s --time 2s --no-shrink`;
+    // Run ten at a time, to stay within the tests' time limit for a process.
     for (let done = 0; done < effort(1); done += 10) {
       const runs = Math.min(10, effort(1) - done);
       const { code, stderr, verdict } = await test(
-        `${options} ${usual} --seed ${done + 1} --runs ${runs} --jobs 4`,
+        `${options} ${common} --seed ${done + 1} --runs ${runs} --jobs 4`,
         ...PYTHON,
         `${PROGRAMS}/${file}`,
         ...args,

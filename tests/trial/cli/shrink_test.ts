@@ -17,7 +17,7 @@ function testOf(options: string, seed = 1) {
   );
 }
 
-/** Shrinks with runs that fail as a function says: it names the property, if any. */
+/** Shrinks a test whose runs fail as `violated` decides: it returns the property, if any. */
 async function shrunk(options: string, violated: (test) => string | false, mayMend = false) {
   const run = (test) => {
     checkTest(test);
@@ -38,37 +38,37 @@ async function shrunk(options: string, violated: (test) => string | false, mayMe
 
 const requests = (test) => sizeOf(test).rate * sizeOf(test).timeMs / 1000;
 
-Deno.test("only what it takes to fail is left", async () => {
+Deno.test("shrinking keeps only what is needed to fail", async () => {
   const options = "g-set --topology lan --link delay=5ms,loss=1%,duplicate=1% --stop 0@1s-2s " +
     "--cut 0,1/2,3,4@2s-3s,1/2@4s-5s --crash 4@1s --restart 4@2s";
-  const words = await shrunk(
+  const args = await shrunk(
     options,
     (test) =>
       test.cuts.length > 0 && test.link?.duplicateRate > 0 && requests(test) >= 4 && "validity",
   );
   assert.match(
-    words!,
+    args!,
     /^--nodes 2 (--rate \d+ )?--time \d+ms --link duplicate=1% --cut 0\/1@\S+ --seed 1$/,
   );
-  assert.ok(requests(testOf(`g-set ${words!.replace(" --seed 1", "")}`)) < 8);
+  assert.ok(requests(testOf(`g-set ${args!.replace(" --seed 1", "")}`)) < 8);
 });
 
 Deno.test("a smaller run that fails in another way doesn't count", async () => {
-  const words = await shrunk("g-set", (test) => sizeOf(test).nodes >= 3 ? "validity" : "integrity");
-  assert.match(words!, /^--nodes 3 /);
+  const args = await shrunk("g-set", (test) => sizeOf(test).nodes >= 3 ? "validity" : "integrity");
+  assert.match(args!, /^--nodes 3 /);
 });
 
 Deno.test("a run that only fails for lack of time to settle doesn't count", async () => {
-  const words = await shrunk(
+  const args = await shrunk(
     "g-set --link loss=1%",
     (test) => (test.link !== undefined || test.settleMs !== undefined) && "validity",
     true,
   );
-  assert.match(words!, /--link loss=1%/);
-  assert.doesNotMatch(words!, /--settle/);
+  assert.match(args!, /--link loss=1%/);
+  assert.doesNotMatch(args!, /--settle/);
 });
 
-Deno.test("what a seed plans can be stated by options, has each kind, and leaves a majority", () => {
+Deno.test("a seed's faults can be written as options, include each kind, and leave a majority", () => {
   for (let seed = 0; seed < effort(200); seed++) {
     const nodes = 1 + seed % 7;
     const time = ["20ms", "2s", "5m"][seed % 3];

@@ -23,7 +23,7 @@ function changed(from: string | RegExp, to: string): string[] {
   return [...PYTHON, "-c", ECHO.replace(from, to)];
 }
 
-const MISBEHAVING: [does: string, options: string, command: string[], said: RegExp][] = [
+const MISBEHAVING: [does: string, options: string, command: string[], expected: RegExp][] = [
   [
     "prints a line that isn't JSON",
     PATIENT,
@@ -40,7 +40,7 @@ const MISBEHAVING: [does: string, options: string, command: string[], said: RegE
     "buffers its output",
     "--timeout 2s",
     changed(PRINT, "print($1)"),
-    /^n0 didn't answer init within 4 s; only after its input was closed came .*init_ok.*Flush stdout/,
+    /^n0 didn't answer init within 4 s; only after its input was closed did it print .*init_ok.*Flush stdout/,
   ],
   [
     "never answers",
@@ -49,12 +49,12 @@ const MISBEHAVING: [does: string, options: string, command: string[], said: RegE
     /^n0 didn't answer init within 0.4 s\. .* --timeout$/,
   ],
   [
-    "ends at once",
+    "exits immediately",
     PATIENT,
     ["true"],
-    /^n0 ended with exit code 0 before .* reads stdin, line by line/,
+    /^n0 exited with code 0 before .* reads stdin, line by line/,
   ],
-  ["is killed", PATIENT, ["sh", "-c", "kill -SEGV $$"], /^n0 was ended by SIGSEGV/],
+  ["is killed", PATIENT, ["sh", "-c", "kill -SEGV $$"], /^n0 was killed by SIGSEGV/],
   [
     "prints one endless line",
     PATIENT,
@@ -71,26 +71,29 @@ const MISBEHAVING: [does: string, options: string, command: string[], said: RegE
     "has a child that takes too much memory",
     `${PATIENT} --max-memory 60MiB`,
     ["sh", "-c", `${PYTHON.join(" ")} -c 'x = b"x" * 10**8; input(); input()'; true`],
-    /^n0 took \d+ MiB of memory, and may have 60\. /,
+    /^n0 used \d+ MiB of memory, but the limit is 60\. /,
   ],
 ];
 
-for (const [does, options, command, said] of MISBEHAVING) {
-  pythonTest(`a program that ${does} is told so`, async () => {
+for (const [does, options, command, expected] of MISBEHAVING) {
+  pythonTest(`a program that ${does} gets a diagnostic`, async () => {
     const run = await test(`echo ${options}`, ...command);
     assert.deepEqual([run.code, run.verdict.property], [3, "protocol"], run.stderr);
-    assert.match(run.said, said);
+    assert.match(run.said, expected);
   });
 }
 
-pythonTest("of a crash, the end of stderr is shown, and it stays text", async () => {
-  const command = changed(ANSWER, "raise Exception('\\x1b[2J')");
-  const { code, stdout } = await runToEnd(["test", "echo", "--timeout", "60s", "--", ...command]);
-  assert.equal(code, 3);
-  assert.match(stdout, /^Wrong: n0 ended with exit code 1 after its first line\.$/m);
-  assert.match(stdout, /^ {2}Exception: \\u001b\[2J$/m);
-  assert.ok(!stdout.includes("\x1b"));
-});
+pythonTest(
+  "after a crash, the end of stderr is shown, with control characters escaped",
+  async () => {
+    const command = changed(ANSWER, "raise Exception('\\x1b[2J')");
+    const { code, stdout } = await runToEnd(["test", "echo", "--timeout", "60s", "--", ...command]);
+    assert.equal(code, 3);
+    assert.match(stdout, /^Wrong: n0 exited with code 1 after its first line\.$/m);
+    assert.match(stdout, /^ {2}Exception: \\u001b\[2J$/m);
+    assert.ok(!stdout.includes("\x1b"));
+  },
+);
 
 pythonTest("--trace has all messages and stderr, and --report makes a page", async () => {
   using folder = new TemporaryFolder();
@@ -120,7 +123,7 @@ pythonTest("a multicast's report has the deliveries, too", async () => {
 });
 
 pythonTest(
-  "a run that fails is made smaller, and the command that is printed repeats it",
+  "a failing run is shrunk, and the printed command repeats it",
   async () => {
     const command = [...PYTHON, `${PROGRAMS}/mistakes.py`, "CountsAlone"];
     const options =
@@ -135,7 +138,9 @@ pythonTest(
 );
 
 /** A node with a child, a child in a session of its own, and a daemon. */
-const FAMILY = `sleep 600 & setsid sleep 600 & (setsid sleep 600 &); exec ${PYTHON.join(" ")} "$0"`;
+const PROCESS_TREE = `sleep 600 & setsid sleep 600 & (setsid sleep 600 &); exec ${
+  PYTHON.join(" ")
+} "$0"`;
 
 for (const end of ["--max-time", "SIGINT", "SIGKILL"] as const) {
   pythonTest(`nothing is left of nodes and their children after ${end}`, async () => {
@@ -151,7 +156,7 @@ for (const end of ["--max-time", "SIGINT", "SIGKILL"] as const) {
       "--",
       "sh",
       "-c",
-      FAMILY,
+      PROCESS_TREE,
       `${PROGRAMS}/echo.py`,
     ], { env: { ...tag.env, TMPDIR: `${folder}` } });
     if (end !== "--max-time") {
@@ -170,7 +175,7 @@ for (const end of ["--max-time", "SIGINT", "SIGKILL"] as const) {
 }
 
 pythonTest(
-  "a class gets a table, and a program that hangs or is missing holds up nobody",
+  "a class gets a table, and a program that hangs or is missing doesn't block the others",
   async () => {
     using folder = new TemporaryFolder();
     Deno.mkdirSync(`${folder}/ada`);
@@ -210,7 +215,7 @@ pythonTest(
       ],
     );
     assert.match(stderr, /^Ada Lovelace +right +wrong +- +1 of 2$/m);
-    assert.match(stderr, /^\.\.\/ben, echo --max-time 500ms: its time of 500ms was over/m);
+    assert.match(stderr, /^\.\.\/ben, echo --max-time 500ms: its time limit of 500ms was reached/m);
     assert.match(stderr, /^cem, echo: Command not found: \.\/nothing\.$/m);
     assert.deepEqual(
       [...Deno.readDirSync(`${folder}/pages`)].map(({ name }) => name).sort(),
@@ -220,17 +225,17 @@ pythonTest(
   },
 );
 
-pythonTest("grading again leaves no old page, and writes over nothing else", async () => {
+pythonTest("grading again removes old pages, and overwrites nothing else", async () => {
   using folder = new TemporaryFolder();
   const file = `${folder}/class.txt`;
   const page = `${folder}/ada-echo.html`;
-  const words = ["test", "--grade", file, "--report", `${folder}`];
+  const args = ["test", "--grade", file, "--report", `${folder}`];
   Deno.writeTextFileSync(file, "ada echo ./nothing");
   Deno.writeTextFileSync(page, "mine");
-  await refuses(words, /ada-echo\.html already exists and is not an mpcomm report/);
+  await refuses(args, /ada-echo\.html already exists and is not an mpcomm report/);
   assert.equal(Deno.readTextFileSync(page), "mine");
   Deno.writeTextFileSync(page, HTML_BEGINNING);
-  assert.equal((await runToEnd(words)).code, 3);
+  assert.equal((await runToEnd(args)).code, 3);
   assert.throws(() => Deno.statSync(page), Deno.errors.NotFound);
 });
 
@@ -239,7 +244,7 @@ pythonTest("a crash kills a node's daemons, too", async () => {
   const tag = new ProcessTag();
   const options = `echo --nodes 2 --time 10m --crash 1@0s ${PATIENT} --trace --json`.split(" ");
   await using running = RunningProcess.start(
-    ["test", ...options, "--", "sh", "-c", FAMILY, `${PROGRAMS}/echo.py`],
+    ["test", ...options, "--", "sh", "-c", PROCESS_TREE, `${PROGRAMS}/echo.py`],
     { env: tag.env },
   );
   await running.output(/"type":"echo_ok"/);
@@ -264,7 +269,7 @@ pythonTest("the time in which mpcomm is suspended doesn't count against the prog
   const stall =
     "import os, time; os.kill(os.getppid(), 19); time.sleep(4); os.kill(os.getppid(), 18)";
   const command = changed(ANSWER, `${ANSWER}\n        if body["msg_id"] == 2: ${stall}`);
-  if (Deno.build.os !== "linux") return; // The numbers of the signals are its own.
+  if (Deno.build.os !== "linux") return; // The signal numbers are Linux's.
   const { code, stderr } = await test("echo --timeout 3s", ...command);
   assert.equal(code, 0, stderr);
 });
@@ -298,7 +303,7 @@ pythonTest("a missing program is named also where stdout and stderr are the same
   );
 });
 
-pythonTest("an exception that a node has survived is shown beside what is wrong", async () => {
+pythonTest("an exception that a node survived is shown with the violation", async () => {
   const thread =
     "import threading; t = threading.Thread(target=lambda: 1 / 0); t.start(); t.join()";
   const { stderr } = await test(
@@ -311,7 +316,7 @@ pythonTest("an exception that a node has survived is shown beside what is wrong"
   );
 });
 
-ioTest("while a node is silent, progress is told, and its time goes on", async () => {
+ioTest("while a node is silent, progress is reported and time advances", async () => {
   const options = parseOptions(testCommand, ["echo", "--timeout", "60s", "--", "sleep", "600"]);
   const stop = new AbortController();
   const run = runnerFor(null, {
@@ -342,7 +347,7 @@ const WRONG_USAGE: Readonly<Record<string, RegExp>> = {
 };
 
 ioTest("wrong usage is refused in one line", async () => {
-  for (const [line, said] of Object.entries(WRONG_USAGE)) {
-    await refuses(["test", ...line.split(" ").filter(Boolean)], said);
+  for (const [line, expected] of Object.entries(WRONG_USAGE)) {
+    await refuses(["test", ...line.split(" ").filter(Boolean)], expected);
   }
 });

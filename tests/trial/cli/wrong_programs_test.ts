@@ -1,8 +1,6 @@
 /**
- * Each of the example's mistakes is caught, by the test that its own first line names, and what is said
- * names the mistake.
- *
- * @module
+ * Each buggy example program is caught by the test that its docstring names, with a message that
+ * points to the bug.
  */
 
 import assert from "node:assert/strict";
@@ -13,14 +11,14 @@ import { PATIENT, PROGRAMS, PYTHON, pythonTest, test } from "./python.ts";
 const FILE = `${PROGRAMS}/mistakes.py`;
 
 /** The options of each class. */
-const MISTAKES = new Map(
+const BUGGY_PROGRAMS = new Map(
   source.matchAll(/^class (\w+).*\n +"""(.*)"""/gm)
     .map(([, name, options]) => [name!, options!]),
 );
 
 const SENT_AGAIN = /is a message retransmitted until it is acknowledged/;
 
-const SAID: Readonly<Record<string, readonly [property: string, said: RegExp]>> = {
+const EXPECTED: Readonly<Record<string, readonly [property: string, expected: RegExp]>> = {
   EchoesTheFirst: ["echo", /asked to echo "Please echo 1", and answered "Please echo 0"/],
   EchoesTheBody: ["echo", /and answered \{"type":"echo"/],
   CountsAlone: ["uniqueness", /is a node's name part of its ids/],
@@ -52,22 +50,25 @@ const SAID: Readonly<Record<string, readonly [property: string, said: RegExp]>> 
   KeepsItsOwnLists: ["read-uncommitted", /neither is a prefix of the other/],
 };
 
-Deno.test("each workload has several mistakes, and each mistake is tried", () => {
-  assert.deepEqual([...MISTAKES.keys()], Object.keys(SAID));
+Deno.test("each workload has several buggy programs, and each is tested", () => {
+  assert.deepEqual([...BUGGY_PROGRAMS.keys()], Object.keys(EXPECTED));
   for (const workload of WORKLOADS) {
-    const own = [...MISTAKES.values()].filter((options) => options.split(" ")[0] === workload);
+    const own = [...BUGGY_PROGRAMS.values()].filter((options) =>
+      options.split(" ")[0] === workload
+    );
     assert.ok(own.length >= 2, workload);
   }
 });
 
-for (const [name, options] of MISTAKES) {
+for (const [name, options] of BUGGY_PROGRAMS) {
   pythonTest(`${name} is caught: ${options}`, async () => {
-    const [property, said] = SAID[name]!;
-    // What never comes right would take all of a long time.
+    const [property, expected] = EXPECTED[name]!;
+    // A program that never converges would use up a long settling time.
     const settle = property === "validity" || property === "agreement" ? "500ms" : "60s";
-    const usual = `${PATIENT} --settle ${settle} --time 1s --seed 1 --runs 30 --jobs 1 --no-shrink`;
-    const run = await test(`${options} ${usual}`, ...PYTHON, FILE, name);
+    const common =
+      `${PATIENT} --settle ${settle} --time 1s --seed 1 --runs 30 --jobs 1 --no-shrink`;
+    const run = await test(`${options} ${common}`, ...PYTHON, FILE, name);
     assert.deepEqual([run.code, run.verdict.property], [3, property], run.stderr);
-    assert.match(run.said, said);
+    assert.match(run.said, expected);
   });
 }

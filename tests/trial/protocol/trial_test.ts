@@ -7,12 +7,12 @@ const isNode = (name: string) => /^n\d/.test(name);
 const between = (flights: ReturnType<typeof virtualTrial>["flights"]) =>
   flights.filter(({ from, to }) => isNode(from) && isNode(to));
 
-/** A program that does something with each `echo`, in place of answering it. */
+/** A program that handles each `echo` with `act` instead of answering it. */
 function onEcho(act: (turn: Turn) => void) {
   return () => (turn: Turn) => turn.body.type === "echo" && act(turn) || undefined;
 }
 
-Deno.test("each node is told who it is, and then who its neighbours are, before any request", () => {
+Deno.test("each node receives init and then its neighbours, before any request", () => {
   const { lines } = virtualTrial(gossip, { workload: "broadcast", neighbours: "line" });
   assert.deepEqual(JSON.parse(lines[1]), {
     id: 1,
@@ -25,7 +25,7 @@ Deno.test("each node is told who it is, and then who its neighbours are, before 
   assert.equal(bodies.findLastIndex(({ type }) => type === "topology"), 5);
 });
 
-Deno.test("a node hears of no other one before it has printed something itself", () => {
+Deno.test("a node receives no peer message before it has printed something itself", () => {
   const heard: string[] = [];
   const { lines, verdict } = virtualTrial(() => {
     let init: Turn;
@@ -63,7 +63,7 @@ Deno.test("neighbours are arranged as Maelstrom arranges them", () => {
   assert.deepEqual(neighboursIn("line", 1), { n0: [] });
 });
 
-Deno.test("clients ask at the rate, for the time", () => {
+Deno.test("clients send requests at the given rate, for the given time", () => {
   const { record: { requests } } = virtualTrial(echo, { rate: 1000, timeMs: 4000 });
   assert.ok(Math.abs(requests.length - 4000) < 200, `${requests.length}`);
   assert.ok(requests.at(-1)!.askedAt <= 4000 && requests.at(-1)!.askedAt > 3980);
@@ -76,7 +76,7 @@ Deno.test("a seed decides all requests and the fate of each message", () => {
   assert.notEqual(run(7), run(8));
 });
 
-Deno.test("links lose and double messages until the requests end, and delay them throughout", () => {
+Deno.test("links lose and duplicate messages until the requests end, and delay them throughout", () => {
   const { flights, record, beganAt, verdict } = virtualTrial(gossip, {
     workload: "broadcast",
     link: BAD_LINK,
@@ -97,7 +97,7 @@ Deno.test("links lose and double messages until the requests end, and delay them
   assert.equal(verdict, "right");
 });
 
-Deno.test("a cut stops what is sent across it, and what is on its way, and nothing else", () => {
+Deno.test("a cut drops exactly the messages that are sent across it or in flight", () => {
   const cuts = [{ parts: [[0], [1]], fromMs: 300, untilMs: 600 }];
   const options = { workload: "broadcast", link: { delayMs: 50 }, plan: { cuts } };
   const { flights, beganAt } = virtualTrial(gossip, options);
@@ -108,7 +108,7 @@ Deno.test("a cut stops what is sent across it, and what is on its way, and nothi
   }
 });
 
-Deno.test("services are delayed, but never lost, doubled or cut off", () => {
+Deno.test("services are delayed, but never lost, duplicated or cut off", () => {
   const { flights } = virtualTrial(
     onEcho(({ send, reply, body }) => {
       send("lin-tso", { type: "ts", msg_id: 1 });
@@ -124,7 +124,7 @@ Deno.test("services are delayed, but never lost, doubled or cut off", () => {
   );
 });
 
-Deno.test("nodes are stopped, killed and started again as planned, and the dead hear nothing", () => {
+Deno.test("nodes are paused, killed and restarted as planned, and dead nodes receive nothing", () => {
   const plan = {
     stops: [{ process: 0, fromMs: 100, untilMs: 300 }, { process: 0, fromMs: 200, untilMs: 400 }],
     crashes: [{ process: 1, atMs: 500 }],
@@ -143,7 +143,7 @@ Deno.test("nodes are stopped, killed and started again as planned, and the dead 
   assert.deepEqual(since.slice(back, back + 2).map(({ body }) => body.type), ["init", "topology"]);
 });
 
-Deno.test("a request that a node passes on may be answered by another one", () => {
+Deno.test("a request that a node forwards may be answered by another one", () => {
   const forwarding = onEcho(({ name, src, body, send, reply }) =>
     name === "n0" ? reply({ echo: body.echo }) : send("n0", body, src)
   );
@@ -151,7 +151,7 @@ Deno.test("a request that a node passes on may be answered by another one", () =
   assert.equal(verdict, "right");
 });
 
-Deno.test("an answer counts although its client has gone on, but not beyond the timeout", () => {
+Deno.test("an answer counts after its client has moved on, but not beyond the timeout", () => {
   const slow = (options: object) =>
     virtualTrial(echo, {
       timeMs: 3000,
@@ -172,7 +172,7 @@ Deno.test("an answer counts although its client has gone on, but not beyond the 
   assert.match(late.reason!.sentence!, /didn't succeed in time.* and answered only at 0\.300 s$/);
 });
 
-Deno.test("a program that has settled isn't kept waiting, and one that hasn't gets all its time", () => {
+Deno.test("a program that has converged finishes early, and one that hasn't gets all its time", () => {
   const quick = virtualTrial(gossip, { workload: "broadcast" });
   assert.ok(quick.verdict === "right" && quick.record.endedAt < 1500);
   const catchingUp = (afterMs: number) => () => {
@@ -185,7 +185,7 @@ Deno.test("a program that has settled isn't kept waiting, and one that hasn't ge
   assert.equal(Math.round(never.record.endedAt), 11_000);
 });
 
-Deno.test("to be right once in the end isn't enough", () => {
+Deno.test("one correct final round isn't enough", () => {
   const forgetting = () => {
     const inner = gossip();
     return (turn: Turn) =>
@@ -207,12 +207,12 @@ Deno.test("a node is asked for its next multicast only when it has answered the 
   assert.ok(own.slice(1).every(({ askedAt }, i) => askedAt >= own[i]!.answeredAt));
 });
 
-const TROUBLES: [does: string, act: (turn: Turn) => void, said: RegExp][] = [
+const NODE_ERRORS: [does: string, act: (turn: Turn) => void, expected: RegExp][] = [
   ["forgets a field", ({ reply }) => reply(), /^n\d answered .* needs a field "echo"/],
   ["has a wrong type", ({ reply }) => reply({ type: "echo" }), /needs "type": "echo_ok"/],
   ["fails without a code", ({ reply }) => reply({ type: "error" }), /needs a "code"/],
   ["names no request", ({ reply }) => reply({ in_reply_to: "2" }), /needs "in_reply_to".*: 2$/],
-  ["writes to nobody", ({ send }) => send("n3", {}), /to "n3", which is not a known name/],
+  ["writes to an unknown name", ({ send }) => send("n3", {}), /to "n3", which is not a known name/],
   ["has no name", ({ send }) => send("n0", {}, ""), /with "src": "".*keep the "node_id"/],
   ["never answers", () => {}, /^n\d didn't answer echo within 5 s.*flush/],
   ["floods a client", ({ send, src, name }) => send(src, {}, name, 110_000), /floods c\d with/],
@@ -223,11 +223,11 @@ const TROUBLES: [does: string, act: (turn: Turn) => void, said: RegExp][] = [
   ],
 ];
 
-for (const [does, act, said] of TROUBLES) {
-  Deno.test(`a program that ${does} is told so`, () => {
+for (const [does, act, expected] of NODE_ERRORS) {
+  Deno.test(`a program that ${does} gets a diagnostic`, () => {
     const { verdict, reason } = virtualTrial(onEcho(act));
     assert.deepEqual([verdict, reason!.property], ["wrong", "protocol"]);
-    assert.match(`${reason!.sentence}. ${reason!.advice}`, said);
+    assert.match(`${reason!.sentence}. ${reason!.advice}`, expected);
   });
 }
 
@@ -237,7 +237,7 @@ Deno.test("a node that doesn't answer init is named after twice the timeout", ()
   assert.equal(Math.round(record.endedAt), 10_000);
 });
 
-Deno.test("a program that only fails isn't right, and one that knows nothing is wrong", () => {
+Deno.test("a program that only fails is inconclusive, and one that supports nothing is wrong", () => {
   const failing = (code: number) =>
     virtualTrial(onEcho(({ reply }) => reply({ type: "error", code })));
   assert.equal(failing(11).verdict, "inconclusive");
@@ -256,7 +256,7 @@ Deno.test("requests that a crash has hit don't count against availability", () =
   assert.equal(verdict, "right");
 });
 
-Deno.test("a node that is started again is told its neighbours only after it has answered init", () => {
+Deno.test("a restarted node receives its neighbours only after it has answered init", () => {
   const plan = { crashes: [{ process: 1, atMs: 500 }], restarts: [{ process: 1, atMs: 700 }] };
   const { flights, beganAt } = virtualTrial(gossip, { workload: "broadcast", plan });
   const types = flights.filter(({ from, to, endedAt }) =>
@@ -265,7 +265,7 @@ Deno.test("a node that is started again is told its neighbours only after it has
   assert.deepEqual(types.slice(0, 4), ["init", "init_ok", "topology", "topology_ok"]);
 });
 
-Deno.test("a request that has died with its node isn't owed by the next one", () => {
+Deno.test("a request lost in a crash isn't expected of the restarted node", () => {
   const plan = {
     stops: [{ process: 0, fromMs: 0, untilMs: 100 }],
     crashes: [{ process: 0, atMs: 99 }],
@@ -274,7 +274,7 @@ Deno.test("a request that has died with its node isn't owed by the next one", ()
   assert.equal(virtualTrial(echo, { nodes: 1, timeMs: 300, plan }).verdict, "inconclusive");
 });
 
-Deno.test("a cut that is shorter than a message's way stops it, too", () => {
+Deno.test("a cut that is shorter than a message's delay still drops it", () => {
   const plan = { cuts: [{ parts: [[0], [1, 2]], fromMs: 500, untilMs: 510 }] };
   const { flights, beganAt } = virtualTrial(gossip, {
     workload: "broadcast",
@@ -287,7 +287,7 @@ Deno.test("a cut that is shorter than a message's way stops it, too", () => {
   assert.ok(across.length > 10 && across.every(({ fate }) => fate === "cut"));
 });
 
-Deno.test("a service answers the client whose request a node has passed on", () => {
+Deno.test("a service answers the client whose request a node has forwarded", () => {
   const { verdict, record } = virtualTrial(
     () => ({ src, body, send }) => body.type !== "init" && send("lin-kv", body, src) || undefined,
     { workload: "lin-kv", availability: 1, link: { delayMs: 5 } },
@@ -321,7 +321,7 @@ Deno.test("a program doesn't get away with answering only its first multicast", 
   assert.match(refusing.reason!.sentence!, /^only 1 of \d+ requests succeeded/);
 });
 
-Deno.test("a program that is still catching up in the end is told of --settle", () => {
+Deno.test("a program that is still converging at the end gets advice about --settle", () => {
   const slow = () => {
     const messages: number[] = [];
     return ({ body, now, reply }: Turn) => {
@@ -349,7 +349,7 @@ Deno.test("the same elements in another order are no sign of catching up", () =>
   assert.equal(reason!.advice, "The nodes never sent each other a message");
 });
 
-Deno.test("a program may refuse to poll a log that nobody has sent to", () => {
+Deno.test("a program may refuse to poll a log that no client has sent to", () => {
   const strict = () => {
     const logs = new Map<string, number[][]>();
     return ({ body: { type, key, msg, offsets }, reply }: Turn) => {
@@ -370,7 +370,7 @@ Deno.test("a program may refuse to poll a log that nobody has sent to", () => {
   }
 });
 
-Deno.test("nothing is judged while the last messages are in flight", () => {
+Deno.test("nothing is checked while the last messages are in flight", () => {
   const { flights, record, beganAt } = virtualTrial(gossip, {
     workload: "broadcast",
     link: { delayMs: 300 },

@@ -1,8 +1,4 @@
-/**
- * Runs a trial in virtual time, with nodes that are functions.
- *
- * @module
- */
+/** Executes a test run in virtual time, with functions as nodes. */
 
 import { LinkFate } from "../../../src/core/host/links/link_fate.ts";
 import { PERFECT_LINK } from "../../../src/core/host/links/link_spec.ts";
@@ -26,10 +22,12 @@ export interface Turn {
   reply(body?: object): void;
 }
 
-/** Makes a node, which gets all messages; `init` is answered for it unless it returns false. */
+/**
+ * Creates a node, which receives all messages. `init` is answered for it unless it returns false.
+ */
 export type VirtualProgram = () => (turn: Turn) => unknown;
 
-/** Runs it to its end, and judges it. Each step takes a microsecond. */
+/** Executes a test run to its end, and checks it. Each step takes a microsecond. */
 export function virtualTrial(program: VirtualProgram, options: Any = {}) {
   const { nodes = 3, seed = 1, link = {}, workload = "echo", plan = {} } = options;
   const spec = { ...PERFECT_LINK, ...link };
@@ -46,7 +44,7 @@ export function virtualTrial(program: VirtualProgram, options: Any = {}) {
   const [flights, controls, lines]: Any[][] = [[], [], []];
   const [inboxes, handlers, stopped]: [string[][], Any[], Set<number>] = [[], [], new Set()];
   let now = 0;
-  const trial = new Trial({
+  const testRun = new Trial({
     ...claims,
     nodes,
     seed,
@@ -71,7 +69,7 @@ export function virtualTrial(program: VirtualProgram, options: Any = {}) {
       lines.push(line);
     },
     control(node, action) {
-      controls.push([Math.round(now - trial.beganAt!), action, node]);
+      controls.push([Math.round(now - testRun.beganAt!), action, node]);
       if (action === "start") handlers[node] = program();
       if (action === "start" || action === "kill") inboxes[node] = [];
       stopped[action === "stop" ? "add" : "delete"](node);
@@ -82,7 +80,7 @@ export function virtualTrial(program: VirtualProgram, options: Any = {}) {
     const name = names[node]!;
     const send = (dest: string, body: object, src: unknown = name, times = 1) => {
       const message = parseLine(JSON.stringify({ src, dest, body }));
-      for (let i = 0; i < times; i++) trial.take(node, message as Any, now);
+      for (let i = 0; i < times; i++) testRun.take(node, message as Any, now);
     };
     const reply = (more = {}) =>
       send(src, { type: `${body.type}_ok`, in_reply_to: body.msg_id, ...more });
@@ -90,18 +88,18 @@ export function virtualTrial(program: VirtualProgram, options: Any = {}) {
     const result = handlers[node]({ name, others, src, body, now, send, reply });
     if ((body.type === "init" || body.type === "topology") && result !== false) reply();
   };
-  trial.start();
-  while (!trial.isOver) {
+  testRun.start();
+  while (!testRun.isOver) {
     const node = inboxes.findIndex((inbox, node) => inbox.length > 0 && !stopped.has(node));
-    now = Math.max(now + 0.001, node < 0 ? trial.deadline : 0);
-    if (now === Infinity) throw new Error("The trial waits for nothing");
+    now = Math.max(now + 0.001, node < 0 ? testRun.deadline : 0);
+    if (now === Infinity) throw new Error("The test run has nothing to wait for");
     if (node >= 0) handle(node, inboxes[node]!.shift()!);
-    trial.tick(now);
+    testRun.tick(now);
   }
-  const { record } = trial;
+  const { record } = testRun;
   return {
     record,
-    beganAt: trial.beganAt!,
+    beganAt: testRun.beganAt!,
     flights,
     controls,
     lines,
@@ -114,7 +112,7 @@ export const echo: VirtualProgram = () => ({ body, reply }) => {
   if (body.type === "echo") reply({ echo: body.echo });
 };
 
-/** For `broadcast`: tells all others all that it has, whenever a client asks anything. */
+/** For `broadcast`: sends its whole set to all other nodes on every client request. */
 export const gossip: VirtualProgram = () => {
   const messages = new Set();
   return ({ body, others, send, reply }) => {

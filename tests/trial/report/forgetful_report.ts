@@ -1,8 +1,4 @@
-/**
- * The report of a broadcast that sends each message once, and so forgets some at a cut.
- *
- * @module
- */
+/** The report of a broadcast that sends each message once, and so loses some at a cut. */
 
 import { trialReport } from "../../../src/trial/report/trial_report.ts";
 import { summarize, tellSummary } from "../../../src/trial/report/trial_summary.ts";
@@ -11,7 +7,7 @@ import { type VirtualProgram, virtualTrial } from "../protocol/virtual_trial.ts"
 /** What n1 writes to stderr. */
 export const REMARK = "<img src=x onerror=alert(1)> </script> is only text";
 
-/** It shows what it has only from some time on, since long answers take long. */
+/** Reads return the set only after `shownAt`, because long answers slow the test down. */
 const forgetful = (shownAt: number): VirtualProgram => () => {
   const messages: number[] = [];
   return ({ body: { type, message }, others, now, send, reply }) => {
@@ -26,7 +22,7 @@ const forgetful = (shownAt: number): VirtualProgram => () => {
   };
 };
 
-/** Makes the trial's record, and its part of a report. */
+/** Builds the run's record and its part of a report. */
 export function forgetfulReport({ rate = 100, timeMs = 1000, cutAt = 500 } = {}) {
   const plan = { cuts: [{ parts: [[0], [1, 2]], fromMs: cutAt, untilMs: cutAt + 200 }] };
   const options = { workload: "broadcast", link: { delayMs: 5 }, settleMs: 200 };

@@ -5,23 +5,23 @@ import { forgetfulReport } from "./forgetful_report.ts";
 
 const ALL = { hidden: new Set<never>(), lane: null, search: "" };
 
-Deno.test("events are in the order of time, and each message has its two ends", () => {
+Deno.test("events are in time order, and each message has its two ends", () => {
   const { events } = forgetfulReport().trial;
   assert.ok(events.every(({ at }, i) => i === 0 || events[i - 1].at <= at));
-  for (const [place, { kind, twin, fate, lane, other }] of events.entries()) {
+  for (const [index, { kind, twin, fate, lane, other }] of events.entries()) {
     if (kind !== "send") continue;
     assert.equal(twin !== undefined, fate === "arrived");
     if (twin === undefined) continue;
-    assert.ok(twin > place);
+    assert.ok(twin > index);
     assert.deepEqual([events[twin].twin, events[twin].lane, events[twin].other], [
-      place,
+      index,
       other,
       lane,
     ]);
   }
 });
 
-Deno.test("the witnesses are the request whose message is missed, and the read that misses it", () => {
+Deno.test("the witnesses are the request whose message is missing, and the read that misses it", () => {
   const { lanes, events } = forgetfulReport().trial;
   const witnesses = events.filter(({ isWitness }) => isWitness);
   assert.deepEqual(witnesses.map(({ kind }) => kind), [
@@ -37,8 +37,8 @@ Deno.test("the witnesses are the request whose message is missed, and the read t
 
 Deno.test("a search finds a number as a whole, at both ends of its messages", () => {
   const diagram = forgetfulReport().trial;
-  const found = rowsOf(diagram, { ...ALL, search: '"message":1' }).map((place) =>
-    diagram.events[place]
+  const found = rowsOf(diagram, { ...ALL, search: '"message":1' }).map((index) =>
+    diagram.events[index]
   )
     .filter(({ lane }) => lane >= 0);
   assert.deepEqual(found.map(({ kind }) => kind), [
@@ -50,7 +50,7 @@ Deno.test("a search finds a number as a whole, at both ends of its messages", ()
   ]);
   assert.ok(found.every((event) => /"message":1[,}]/.test(textOf(diagram.events, event))));
   assert.ok(
-    rowsOf(diagram, { ...ALL, search: "[(" }).every((place) => diagram.events[place].lane < 0),
+    rowsOf(diagram, { ...ALL, search: "[(" }).every((index) => diagram.events[index].lane < 0),
   );
 });
 
@@ -62,7 +62,7 @@ Deno.test("of too many events, those around the violation are kept, and all witn
   assert.ok(events[1].at > 1000 && events[1].at < 9000);
 });
 
-Deno.test("the summary counts what was asked, and what it cost, but not the final reads", () => {
+Deno.test("the summary counts requests and their cost, but not the final reads", () => {
   const { record } = forgetfulReport();
   const { requests: [broadcasts, reads], messages, messagesPerRequest } = summarize(record);
   assert.equal(messages, 2 * broadcasts.ok);

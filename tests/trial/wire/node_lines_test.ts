@@ -57,9 +57,9 @@ const WRONG: [line: string, advice: RegExp][] = [
 
 for (const [line, advice] of WRONG) {
   Deno.test(`advice on ${line.slice(0, 60)}: ${advice.source}`, () => {
-    const complaint = parseLine(line);
-    assert.ok(complaint !== null && "sentence" in complaint);
-    assert.ok(complaint.sentence.includes(line.slice(0, 40)));
-    assert.match(complaint.advice!, advice);
+    const diagnostic = parseLine(line);
+    assert.ok(diagnostic !== null && "sentence" in diagnostic);
+    assert.ok(diagnostic.sentence.includes(line.slice(0, 40)));
+    assert.match(diagnostic.advice!, advice);
   });
 }

@@ -19,7 +19,7 @@ function geometry(shape: Partial<MatrixShape> = {}): MatrixGeometry {
   });
 }
 
-Deno.test("a whole run fits the box; zoomed, only what is seen counts", () => {
+Deno.test("a whole run fits the box, and zooming shows only some columns", () => {
   const whole = geometry();
   assert.equal(whole.columnWidth, 4);
   assert.equal(whole.fullWidth, 1250);
@@ -30,7 +30,7 @@ Deno.test("a whole run fits the box; zoomed, only what is seen counts", () => {
   assert.equal(zoomed.left(100), 42, "half of it lies under the names");
 });
 
-Deno.test("a point is in the cell whose edges are around it", () => {
+Deno.test("a point maps to the cell that contains it", () => {
   const zoomed = geometry({ zoom: 4, scrolled: 1608 });
   for (const cell of [{ process: 0, column: 101 }, { process: 5, column: 150 }]) {
     const x = zoomed.left(cell.column);
@@ -52,7 +52,7 @@ Deno.test("short runs have wide columns, and thousands of rounds still fit", () 
   assert.ok(geometry({ processes: 200 }).rowsHeight <= 500);
 });
 
-Deno.test("a column is scrolled to the middle unless it is seen", () => {
+Deno.test("a column is scrolled to the middle unless it is visible", () => {
   const zoomed = geometry({ zoom: 4, scrolled: 1600 });
   assert.equal(zoomed.scrolledTo(100), 1600);
   assert.equal(zoomed.scrolledTo(0), 0);
