@@ -215,7 +215,7 @@ Deno.test("deliveries under another name are neither missing nor ruled out", asy
   const { run, event } = await judged(Object.fromEntries(texts));
   assert.match(
     run.problems[0]!.reason,
-    /^Events called "Deliver" \(1\) are left out: only "multicast"/,
+    /^Events called "Deliver" \(1\) are skipped: only "multicast"/,
   );
   assert.deepEqual([...new Set(Object.values(event.properties))], ["inconclusive"]);
   // Others are about something else.
