@@ -99,7 +99,7 @@ Deno.test("an unknown command gets a suggestion", async () => {
     await refusalOf("morning"),
     /^morning: no command "morning": use join \[port\], .*, quit$/,
   );
-  assert.equal(await refusalOf("quit now"), "quit: quit takes nothing after it");
+  assert.equal(await refusalOf("quit now"), "quit: quit takes no arguments");
 });
 
 Deno.test("help describes each command", async () => {

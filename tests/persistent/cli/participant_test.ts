@@ -91,7 +91,7 @@ ioTest("a command in the wrong state is refused with the reason, and nothing is 
   }
   await refuses("register 70000", /whole number from 0 to 65535/);
   await refuses("register 1 2", /only a port can follow/);
-  await refuses("deregister now", /takes nothing after it/);
+  await refuses("deregister now", /takes no arguments/);
   await refuses("regster", /no command "regster": did you mean register\?/);
   await tell(a, "register", "msend hello");
   await got(a, "hello");

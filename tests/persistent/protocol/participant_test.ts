@@ -109,11 +109,11 @@ for (const state of PARTICIPANT_STATES) {
       const participant = inState(state);
       if ("refused" in row) {
         assert.equal(participant.refusal(command), `A is ${row.refused}`);
-        assert.throws(() => give(participant, command), /isn't refused/);
+        assert.throws(() => give(participant, command), /is allowed in this state/);
         assert.equal(participant.state, state);
       } else if (row.queues) {
         assert.ok(participant.queues);
-        assert.throws(() => give(participant, command), /isn't refused/);
+        assert.throws(() => give(participant, command), /is allowed in this state/);
       } else {
         assert.equal(participant.refusal(command), null);
         give(participant, command);
