@@ -130,9 +130,9 @@ Deno.test("a maximum-length file is refused quickly, whatever separates its word
 
 Deno.test("a value that may have lost its end to a comment gets a warning", async () => {
   const cases: Readonly<Record<string, RegExp>> = {
-    "id=ada\nlog=team #3.log\ncoordinator=h:1": /^f:2: "#3.log" is taken for a comment/,
-    "#42\nada.log\nh\nh:1": /^f:1: "#42" is taken for a comment/,
-    "id=ada\nlog=ada.log,\ncoordinator=h:1": /^f:2: the "," at the end is taken for part/,
+    "id=ada\nlog=team #3.log\ncoordinator=h:1": /^f:2: "#3.log" is treated as a comment/,
+    "#42\nada.log\nh\nh:1": /^f:1: "#42" is treated as a comment/,
+    "id=ada\nlog=ada.log,\ncoordinator=h:1": /^f:2: the "," at the end is treated as part/,
     "#ours\nid=ada # me\nlog='team #3.log'\ncoordinator=h:1 #1": /^$/,
   };
   for (const [text, expected] of Object.entries(cases)) {
