@@ -1,9 +1,4 @@
-/**
- * A campaign of ordered multicasts: its runs, how they are judged, and the command line that repeats
- * each of them.
- *
- * @module
- */
+/** The campaign plan of `simulate order`. */
 
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { inputError } from "../../core/cli/exit_codes.ts";
@@ -55,16 +50,14 @@ import {
   type SimulateOrderOptions,
 } from "./order_knobs.ts";
 
-/** A finished run of ordered multicast. */
 export type OrderRun = FinishedRun<SimulationOptions, SimulationResult>;
 
-/** What other threads make the same plan from. */
+/** The data from which a worker thread recreates the plan. */
 interface PlanData {
   readonly options: SimulateOrderOptions;
   readonly topology: SavedTopology | null;
 }
 
-/** The plan of a campaign of ordered multicasts. */
 export class OrderPlan implements CampaignPlan<OrderRun> {
   readonly #options: SimulateOrderOptions;
   readonly #topology: Topology | null;
@@ -74,10 +67,10 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
   readonly bug: Bug | null;
   readonly isSwarm: boolean;
   readonly isDefault: boolean;
-  /** The properties that a run must have. */
+  /** The properties whose violation fails a run. */
   readonly demanded: readonly Property[];
   readonly notDemanded: readonly Property[];
-  /** Whether the user chose these properties. */
+  /** Whether the user chose these properties with `--check`. */
   readonly isChecked: boolean;
   readonly costs = ORDER_COSTS;
   readonly noCounts = noOrderCounts();
@@ -99,10 +92,12 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
     this.notDemanded = REPORTED_PROPERTIES.filter((property) => !this.demanded.includes(property));
   }
 
-  /** Reads the topology, if there is one.
+  /**
+   * Creates the plan, and reads the topology if there is one.
    *
-   * @param saved The topology of a saved run, which isn't read again.
-   * @throws {UsageError} if that isn't possible. */
+   * @param saved The topology of a saved run, which is used in place of the file.
+   * @throws {UsageError} if the topology can't be read.
+   */
   static async from(
     options: SimulateOrderOptions,
     saved: SavedTopology | null = null,
@@ -119,7 +114,8 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
     sizes: ORDER_SIZES,
     check: checkPlans,
     others: (run) => {
-      const [topology, { check }] = [this.topologyOf(run), this.#options];
+      const topology = this.topologyOf(run);
+      const { check } = this.#options;
       return {
         order: run.order,
         ...(check === undefined ? {} : { check }),
@@ -129,14 +125,14 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
     describe: ({ processes, messages }) =>
       `${counted(processes, "process", "processes")}, ${counted(messages, "message")} each`,
     topology: () => savedTopology(this.#topology),
-    plan: (turned) => {
-      const nothing = { ...ORDER_KNOBS.none(), topology: undefined, swarm: false };
-      const topology = turned.topology === undefined ? null : this.#topology;
-      return new OrderPlan({ ...this.#options, ...nothing, ...turned }, topology);
+    plan: (overrides) => {
+      const unset = { ...ORDER_KNOBS.none(), topology: undefined, swarm: false };
+      const topology = overrides.topology === undefined ? null : this.#topology;
+      return new OrderPlan({ ...this.#options, ...unset, ...overrides }, topology);
     },
   };
 
-  /** The same plan in another thread. */
+  /** Recreates a plan from its data. */
   static again({ options, topology }: PlanData): OrderPlan {
     return new OrderPlan(
       options,
@@ -151,36 +147,36 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
 
   run(seed: number): SimulationOptions {
     const base = this.isSwarm ? this.#drawnRun(seed) : this.#plainRun(seed);
-    const turned = ORDER_KNOBS.turn({ ...base, links: this.#links() }, this.#options);
-    const made = this.bug === null ? turned : {
-      ...turned,
+    const overrides = ORDER_KNOBS.turn({ ...base, links: this.#links() }, this.#options);
+    const withBug = this.bug === null ? overrides : {
+      ...overrides,
       makeGroup: this.bug.makeGroup,
       makeSeal: this.bug.makeSeal,
     };
-    if (this.isSwarm) return made;
+    if (this.isSwarm) return withBug;
     const run = this.#options["--messages"] === undefined
-      ? { ...made, messages: messagesFor(made) }
-      : made;
+      ? { ...withBug, messages: messagesFor(withBug) }
+      : withBug;
     if (this.#options["--fault-period"] !== undefined) return run;
     return { ...run, faultPeriodMs: Math.max(faultPeriodOf(run), planEnd(run)) };
   }
 
   get settings(): string[] {
     return [
-      ...this.#checkWords,
+      ...this.#checkArgs,
       ...(this.isSwarm ? ["--swarm"] : []),
       ...ORDER_KNOBS.formatTurned(this.#options),
       ...(this.#topology === null ? [] : ["--topology", this.#topology.name]),
     ];
   }
 
-  /** The command line that spells out a run in full, without --swarm. */
+  /** Returns the explicit command line of a run, without `--swarm`. */
   spellOut(run: SimulationOptions): string {
-    const words = fewestWords(this.spelling, run);
-    return replayCommand(this, run.seed, [...this.#checkWords, ...words]);
+    const args = fewestWords(this.spelling, run);
+    return replayCommand(this, run.seed, [...this.#checkArgs, ...args]);
   }
 
-  /** The topology of a run; null if it has none, or lost it when it was made smaller. */
+  /** Returns the topology of a run; null if it has none, or if shrinking removed it. */
   topologyOf({ links }: Pick<SimulationOptions, "links">): Topology | null {
     return links === null ? null : this.#topology;
   }
@@ -196,7 +192,7 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
   async keep(kept: KeptRun<OrderRun>, terminal: Terminal): Promise<void> {
     const { run, plan, campaign: { tally }, isShrunk } = kept;
     const { seed, draws } = run.options;
-    // A saved run has random numbers of its own, which no other command line can state.
+    // A saved run has recorded random numbers, which only `--replay` can reproduce.
     const command = draws === undefined ? this.spellOut(run.options) : replayCommand(plan, seed);
     const shown = { run, plan: this, tally, isShrunk, command };
     await keepSimulation(shown, this.#options, terminal);
@@ -208,13 +204,13 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
       ["datagrams too large for a link", faults.swallowed],
       ["processes crashed", faults.crashed],
       ["  paused", faults.paused],
-      ["  started later, or again", faults.started],
-      ["  back at a new address", faults.moved],
-      ["  left out though they lived", faults.excluded],
+      ["  joined or restarted", faults.started],
+      ["  restarted at a new address", faults.moved],
+      ["  excluded while alive", faults.excluded],
       ["partitions", faults.partitions],
       ["one-way faults that never healed", faults.oneWay],
       ["connections refused by firewalls", faults.refused],
-      ["changes of members", faults.views],
+      ["view changes", faults.views],
       ["  phases interrupted", faults.interrupted],
       ["  messages from earlier ballots", faults.stale],
     ];
@@ -225,24 +221,27 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
   }
 
   isUneventful(faults: OrderCounts): boolean {
-    return Object.values(faults).every((happened) => happened === 0);
+    return Object.values(faults).every((count) => count === 0);
   }
 
   get hintIfFailed(): string {
     const { shrink, history, report } = this.#options;
     if (!shrink) return "Repeat it with --shrink to look for a smaller run that still fails.";
-    if (history !== undefined) return `Judge its logs with: mpcomm compare --logs ${history}`;
+    if (history !== undefined) return `Check its logs with: mpcomm compare --logs ${history}`;
     return report === undefined
-      ? "Repeat it with --report FILE.html to see pictures, or --history DIR to keep its logs."
+      ? "Repeat it with --report FILE.html for a report, or --history DIR to keep its logs."
       : "Repeat it with --history DIR to keep its logs.";
   }
 
-  get #checkWords(): string[] {
+  get #checkArgs(): string[] {
     const { check } = this.#options;
     return check === undefined ? [] : ["--check", check.join(",")];
   }
 
-  /** A swarm draws limits that fit the messages it draws; they may be too tight for others. */
+  /**
+   * A swarm draws limits that fit the load that it draws. They may be too tight if options change
+   * the load.
+   */
   #drawnRun(seed: number): SimulationOptions {
     const { "--payload": payload, "--datagram": datagram, "--peers": peers } = this.#options;
     const drawn = drawSwarmRun(seed, this.order);
@@ -250,7 +249,7 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
     return withoutLimits(drawn);
   }
 
-  /** With a topology, links have no delays besides its own. */
+  /** With a topology, links have only the topology's delays. */
   #plainRun(seed: number): SimulationOptions {
     const run = plainRun(seed, this.order);
     if (this.#topology === null) return run;

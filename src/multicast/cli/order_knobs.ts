@@ -32,11 +32,13 @@ import {
 } from "../simulator/order_simulation_options.ts";
 import { several } from "./fault_options.ts";
 
-const { bug, shrink, save, replay, report: _, ...campaignOfAll } = campaignOptions(ORDER_BUGS);
+const { bug, shrink, save, replay, report: _, ...otherCampaignOptions } = campaignOptions(
+  ORDER_BUGS,
+);
 
 const campaign = object("Campaign", {
   order: maybe("--order", order(), `The order: ${ORDERS.join(", ")} (default: lamport)`),
-  ...campaignOfAll,
+  ...otherCampaignOptions,
   check: maybe(
     "--check",
     wordList({ metavar: "PROPERTY", noun: "property", known: PROMISED_PROPERTIES }),
@@ -55,8 +57,7 @@ const campaign = object("Campaign", {
   report: maybe(
     "--report",
     file(),
-    "Write a page with pictures of the run that --history keeps, and of what the network did " +
-      "to it",
+    "Write an HTML report of the run that --history keeps, including the network's faults",
   ),
 });
 
@@ -84,7 +85,6 @@ export const parser = merge(
   outputOptions,
 );
 
-/** The options of `mpcomm simulate order`. */
 export type SimulateOrderOptions = InferValue<typeof parser>;
 
 export const ORDER_KNOBS = new KnobSet<SimulationOptions>(ORDER_LOAD_KNOBS, ORDER_FAULT_KNOBS);
@@ -104,21 +104,25 @@ export function plainRun(seed: number, order: Order): SimulationOptions {
   };
 }
 
-/** How many messages each process multicasts by itself: enough that there is something to deliver
- * whenever something happens that is planned. */
+/**
+ * Returns the default number of messages per process: enough to keep multicasting until all planned
+ * faults are over.
+ */
 export function messagesFor(run: SimulationOptions): number {
   const { messages, intervalMinMs, intervalMaxMs, patienceMs } = run;
   const endMs = planEnd(run);
   if (endMs === 0 || intervalMaxMs === 0) return messages;
-  const lastsMs = endMs + (patienceMs ?? 0);
-  return Math.max(messages, Math.ceil(lastsMs / ((intervalMinMs + intervalMaxMs) / 2)));
+  const durationMs = endMs + (patienceMs ?? 0);
+  return Math.max(messages, Math.ceil(durationMs / ((intervalMinMs + intervalMaxMs) / 2)));
 }
 
-/** Refuses what can't be planned for this many processes.
+/**
+ * Checks that the planned faults are possible with these options.
  *
- * @throws {UsageError} naming the option. */
-export function checkPlans(turned: Turned): void {
-  const run = ORDER_KNOBS.turn(plainRun(0, "lamport"), turned);
+ * @throws {UsageError} naming the option, if they aren't.
+ */
+export function checkPlans(options: Turned): void {
+  const run = ORDER_KNOBS.turn(plainRun(0, "lamport"), options);
   const { crashPlan, restartPlan, stopPlan, cutPlan } = { ...NO_PLANS, ...run };
   const plan = { crashes: crashPlan, restarts: restartPlan, stops: stopPlan, cuts: cutPlan };
   try {
@@ -126,9 +130,11 @@ export function checkPlans(turned: Turned): void {
   } catch (error) {
     throw inputError(error);
   }
-  const isFixed = run.patienceMs === null || turned.order === "none";
+  const isFixed = run.patienceMs === null || options.order === "none";
   if (isFixed && restartPlan.length > 0) {
     const why = run.patienceMs === null ? "--failure-timeout none" : "the order none";
-    throw new UsageError(`--restart: with ${why}, members never change, so nobody comes back`);
+    throw new UsageError(
+      `--restart: with ${why}, the membership is fixed, so no process can rejoin`,
+    );
   }
 }

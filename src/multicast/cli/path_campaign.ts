@@ -1,9 +1,4 @@
-/**
- * A campaign of paths: its runs, how they are judged, and the command line that repeats each of
- * them.
- *
- * @module
- */
+/** The campaign plan of `simulate path`. */
 
 import { UsageError } from "../../core/cli/exit_codes.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
@@ -28,15 +23,15 @@ import { drawPath } from "../simulator/path_swarm.ts";
 import { judgePath } from "./judge_path.ts";
 import { ALL_PATH_KNOBS, PATH_SIZES, plainPath, type SimulatePathOptions } from "./path_knobs.ts";
 
-/** A finished run. */
 export type PathRun = FinishedRun<PathOptions, PathResult>;
 
-/** Plans a campaign as the command line asks for it. */
+/** Returns the plan for these command-line options. */
 export function planPaths(options: SimulatePathOptions): CampaignPlan<PathRun> {
   const { order = "lamport" } = options;
   if (order === "none") {
     throw new UsageError(
-      "--order none: nothing acknowledges its messages, or shows how fast they may leave",
+      "--order none: its messages aren't acknowledged, so it has no congestion control to " +
+        "simulate",
     );
   }
   const bug = PATH_BUGS.get(options.bug ?? "") ?? null;
@@ -56,9 +51,9 @@ export function planPaths(options: SimulatePathOptions): CampaignPlan<PathRun> {
       shrinkingEvents: 10_000_000,
       others: (run) => ({ order: run.order }),
       describe: ({ bytesPerSecond, delayMs }) =>
-        `${formatBitRate(bytesPerSecond)}, ${2 * delayMs} ms there and back`,
-      plan: (turned) =>
-        planPaths({ ...options, ...ALL_PATH_KNOBS.none(), swarm: false, ...turned }),
+        `${formatBitRate(bytesPerSecond)}, ${2 * delayMs} ms round trip`,
+      plan: (overrides) =>
+        planPaths({ ...options, ...ALL_PATH_KNOBS.none(), swarm: false, ...overrides }),
     },
     costs: PATH_COSTS,
     source: { module: import.meta.url, data: options },
@@ -82,40 +77,42 @@ export function planPaths(options: SimulatePathOptions): CampaignPlan<PathRun> {
     rows,
     isUneventful: () => false,
     eventfulOptions: "--swarm",
-    ...(options.seconds ? {} : { hintIfFailed: "Repeat it with --seconds to see how it went." }),
+    ...(options.seconds
+      ? {}
+      : { hintIfFailed: "Repeat it with --seconds to see it second by second." }),
   };
 }
 
 serveRuns(planPaths);
 
-/** Prints what happened in each second. */
+/** Prints the utilization and the queueing delay of each second. */
 function printSeconds(seconds: readonly PathSecond[], terminal: Terminal): void {
-  const tenth = (value: number) => Math.round(10 * value) / 10;
+  const roundToTenth = (value: number) => Math.round(10 * value) / 10;
   const rows = seconds.map(({ used, usedByOther, queueMs }) => ({
-    used: tenth(100 * used),
-    usedByOther: tenth(100 * usedByOther),
-    queueMs: tenth(queueMs),
+    used: roundToTenth(100 * used),
+    usedByOther: roundToTenth(100 * usedByOther),
+    queueMs: roundToTenth(queueMs),
   }));
   terminal.event({ event: "seconds", seconds: rows });
   const cells = rows.map((row, second) => [second, ...Object.values(row)].map(String));
-  const header = ["second", "group, %", "beside it, %", "queue, ms"];
+  const header = ["second", "group, %", "cross traffic, %", "queue, ms"];
   const styles = { alignRight: [0, 1, 2, 3], styleHeader: terminal.bold };
   terminal.result("");
   terminal.result(formatTable(header, cells, styles));
 }
 
-/** The means of all runs, and what happened to datagrams. */
+/** Returns table rows with the means over all runs, and the faults of datagrams. */
 function rows(counts: PathCounts): [string, number][] {
   const mean = (sum: number, runs = counts.paths) => Math.round(10 * sum / Math.max(1, runs)) / 10;
   return [
     ["percent of the rate that the group used", mean(counts.used)],
-    ["percent that was used beside it", mean(counts.usedByOther)],
+    ["percent that the cross traffic used", mean(counts.usedByOther)],
     ["percent of its time that the second process was busy", mean(counts.busy)],
-    ["percent that found no room there", mean(counts.dropped)],
-    ["percent that came for nothing", mean(counts.repeated)],
+    ["percent dropped by its full buffer", mean(counts.dropped)],
+    ["percent received more than once", mean(counts.repeated)],
     ["ms until the rate was reached", mean(counts.reachedMs)],
-    ["ms in the queue, half of the time", mean(counts.queueMedianMs)],
-    ["ms in the queue, a hundredth of the time", mean(counts.queueP99Ms)],
+    ["ms in the queue, median", mean(counts.queueMedianMs)],
+    ["ms in the queue, p99", mean(counts.queueP99Ms)],
     ["ms from the cut to full speed", mean(counts.recoveredMs, counts.cuts)],
     ...datagramRows(counts),
     ["datagrams too large for a link", counts.swallowed],

@@ -26,8 +26,8 @@ export const parser = merge(
     ...campaign,
     seconds: toggle(
       ["--seconds"],
-      "Show the run that --save keeps second by second: who used how much of the rate, and how " +
-        "long the queue was",
+      "Show the run that --save keeps second by second: each flow's share of the rate, and the " +
+        "queueing delay",
     ),
   }),
   object("Path", knobOptions(PATH_KNOBS)),
@@ -38,7 +38,6 @@ export const parser = merge(
   outputOptions,
 );
 
-/** The options of `mpcomm simulate path`. */
 export type SimulatePathOptions = InferValue<typeof parser>;
 
 export const ALL_PATH_KNOBS = new KnobSet<PathOptions>(PATH_KNOBS, PATH_LOAD_KNOBS);

@@ -1,8 +1,4 @@
-/**
- * `mpcomm simulate order`: ordered multicast in a simulated world.
- *
- * @module
- */
+/** `mpcomm simulate order`: simulates ordered multicast. */
 
 import type { Command } from "../../core/cli/command.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
@@ -14,28 +10,30 @@ import { checkPlans, parser, type SimulateOrderOptions } from "./order_knobs.ts"
 export const command: Command<SimulateOrderOptions> = {
   usage: ["simulate order [OPTIONS]", "simulate order --bug list"],
   description: [
-    "Runs the multicast protocols of the peers in virtual time, with faults drawn from a " +
-    "seed, and judges every run. While things go wrong, nothing incorrect may be delivered. " +
-    "Then the network heals, and everything that is due must be delivered.",
+    "Runs the multicast protocols of the peers in virtual time, with faults drawn from a seed, " +
+    "and checks every run. While faults occur, nothing incorrect may be delivered. Then the " +
+    "network heals, and every message that is due must be delivered.",
     ...campaignNotes("group"),
   ],
   parser,
   examples: {
     "simulate order --swarm --runs 1000": "a thousand groups, loads and networks",
     "simulate order --order none --swarm --runs 100": "what goes wrong without an order",
-    "simulate order --bug no-tie-break --shrink": "watch a mistake being caught",
+    "simulate order --bug no-tie-break --shrink": "see a bug being caught",
     "simulate order --peers 5 --messages 200 --loss 20% --partitions 3 --seed 7":
       "one group on a terrible network",
-    "simulate order --peers 5 --messages 200 --crash 2@1s --restart 2@2s": "a crash, and a return",
+    "simulate order --peers 5 --messages 200 --crash 2@1s --restart 2@2s": "a crash and a restart",
     "simulate order --topology aws-2020 --peers 9 --pauses 5 --history logs":
       "around the world, keeping the logs",
-    "simulate order --bug no-tie-break --shrink --report run.html": "a mistake as a picture",
+    "simulate order --bug no-tie-break --shrink --report run.html": "a report of a bug",
   },
   check(options) {
-    const { bug, order: wanted } = options;
+    const { bug, order: requestedOrder } = options;
     const known = ORDER_BUGS.get(bug ?? "");
-    if (known !== undefined && wanted !== undefined && wanted !== known.order) {
-      throw new UsageError(`--bug: ${known.name} is a bug in ${known.order}, not in ${wanted}`);
+    if (known !== undefined && requestedOrder !== undefined && requestedOrder !== known.order) {
+      throw new UsageError(
+        `--bug: ${known.name} is a bug in ${known.order}, not in ${requestedOrder}`,
+      );
     }
     checkDelays(options);
     checkPlans(options);

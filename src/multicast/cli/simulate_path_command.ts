@@ -1,8 +1,4 @@
-/**
- * `mpcomm simulate path`: what a group makes of a path, and of others on it.
- *
- * @module
- */
+/** `mpcomm simulate path`: simulates congestion control on a bottleneck path. */
 
 import type { Command } from "../../core/cli/command.ts";
 import { explainOrRun } from "../../simulation/cli/campaign_options.ts";
@@ -12,8 +8,8 @@ import { parser, type SimulatePathOptions } from "./path_knobs.ts";
 export const command: Command<SimulatePathOptions> = {
   usage: ["simulate path [OPTIONS]", "simulate path --bug list"],
   description: [
-    "Shows whether a group fills a path, and what it does to others there: its processes " +
-    "multicast as much as they may, in virtual time, over links with a rate and a queue.",
+    "Shows whether a group fills a path, and how it affects other traffic there. Its processes " +
+    "multicast as fast as they can, in virtual time, over links with a rate and a queue.",
   ],
   parser,
   examples: {

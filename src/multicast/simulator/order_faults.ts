@@ -1,7 +1,6 @@
 /**
- * What goes wrong in a run of ordered multicast, and when: drawn from the seed, or planned.
- *
- * @module
+ * Schedules the membership faults of an ordered multicast run, whether drawn from the seed or
+ * planned.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -23,14 +22,17 @@ import {
 } from "./order_simulation_options.ts";
 import type { Occasion } from "./simulated_body.ts";
 
-/** The changes of a run, with those that it omits. Without an order, members never change. */
+/**
+ * Returns the changes and plans of a run, with defaults for those that it omits. With the order
+ * none, the membership is fixed.
+ */
 export function changesOf(run: SimulationOptions): Changes & Plans {
   const none: Changes & Plans = { ...NO_CHANGES, ...NO_PLANS };
   const changes = Object.keys(none).flatMap((name) => {
     const value = run[name as keyof typeof none];
     return value === undefined ? [] : [[name, value]];
   });
-  const all = withoutStrangers({ ...none, ...Object.fromEntries(changes) }, run.processes);
+  const all = withoutAbsentProcesses({ ...none, ...Object.fromEntries(changes) }, run.processes);
   if (all.patienceMs !== null && run.order !== "none") return all;
   return {
     ...all,
@@ -43,13 +45,19 @@ export function changesOf(run: SimulationOptions): Changes & Plans {
   };
 }
 
-/** How many addresses a run can use: those of its first members, of joiners, and of moves. */
+/**
+ * Returns the number of addresses that a run can use: for its initial members, its joiners and its
+ * moves.
+ */
 export function countPlaces(size: number, { joins, restarts, moveRate }: Changes): number {
   return size + joins + (moveRate > 0 ? restarts : 0);
 }
 
-/** A swarm draws how many processes there are, so some that are planned for may not exist. */
-function withoutStrangers(changes: Changes & Plans, size: number): Changes & Plans {
+/**
+ * Removes planned faults of processes that don't exist, which can happen because a swarm draws the
+ * group's size.
+ */
+function withoutAbsentProcesses(changes: Changes & Plans, size: number): Changes & Plans {
   const { crashPlan, restartPlan, stopPlan, cutPlan } = changes;
   const exists = ({ process }: { readonly process: number }) => process < size;
   return {
@@ -63,109 +71,118 @@ function withoutStrangers(changes: Changes & Plans, size: number): Changes & Pla
   };
 }
 
-/** When nothing that is planned can happen any more. */
+/** Returns when the last planned fault ends. */
 export function planEnd(run: Partial<Plans>): Millis {
   const { crashPlan, restartPlan, stopPlan, cutPlan } = { ...NO_PLANS, ...run };
   const moments = [...crashPlan, ...restartPlan].map(({ atMs }) => atMs);
   return Math.max(0, ...moments, ...[...stopPlan, ...cutPlan].map(({ untilMs }) => untilMs));
 }
 
-/** After the last planned fault, a group has its patience and this time to get over it. */
+/** After the last planned fault, a group gets its failure timeout plus this time to recover. */
 const SETTLE_MS: Millis = 1000;
 
-/** Before this, a run isn't over: all has to happen that is planned, and the group to get over it. */
+/**
+ * Returns the earliest end of a run: after all planned faults, and the group's recovery from them.
+ */
 export function settledMs(run: Changes & Plans): Millis {
   const endMs = planEnd(run);
   return endMs === 0 ? 0 : endMs + (run.patienceMs === null ? 0 : run.patienceMs + SETTLE_MS);
 }
 
-/** An event, and when it happens. */
-type Planned = readonly [Micros, Occasion];
+/** An event with its time. */
+type TimedEvent = readonly [Micros, Occasion];
 
 /** The share of refusals that come from a proxy, while datagrams still pass. */
 const PROXY_SHARE = 0.3;
 
-/** A run whose members come and go. */
 interface ChangingRun {
   readonly options: SimulationOptions;
   readonly changes: Changes & Plans;
-  /** How many machines there are, with those on which somebody starts later. */
+  /** The number of machines, including those whose processes start later. */
   readonly places: number;
 }
 
-/** Draws or looks up who comes and goes when, and who can't reach whom. */
+/** Returns the run's joins, restarts, leaves, cuts and firewalls, with their times. */
 export function planChanges(
-  { options, changes, places }: ChangingRun,
+  { options, changes, places: slots }: ChangingRun,
   random: Random,
-): readonly Planned[] {
+): readonly TimedEvent[] {
   const { processes: size, faultPeriodMs, faults } = options;
   const { joins, leaves, linkCuts, restartPlan } = changes;
-  const moment = () => Math.floor(random.between(0, faultPeriodMs * 1000));
-  const plan: Planned[] = [];
-  for (let place = size; place < size + joins; place++) {
-    plan.push([moment(), { kind: "start", process: place }]);
+  const drawTime = () => Math.floor(random.between(0, faultPeriodMs * 1000));
+  const plan: TimedEvent[] = [];
+  for (let slot = size; slot < size + joins; slot++) {
+    plan.push([drawTime(), { kind: "start", process: slot }]);
   }
   for (const { process, atMs } of restartPlan) {
     plan.push([micros(atMs), { kind: "start", process }]);
   }
   for (const process of chooseSome(size, Math.min(leaves, size - 1), random)) {
-    plan.push([moment(), { kind: "leave", process }]);
+    plan.push([drawTime(), { kind: "leave", process }]);
   }
-  const cuts = { places, periodMs: faultPeriodMs, maxMs: faults.partitionMaxMs };
+  const cuts = { places: slots, periodMs: faultPeriodMs, maxMs: faults.partitionMaxMs };
   for (const fault of [...drawLinkCuts(linkCuts, cuts, random), ...plannedFaults(changes)]) {
     plan.push([fault.at, { kind: "fault", fault }]);
     if (fault.end !== Infinity) plan.push([fault.end, { kind: "recover", fault }]);
   }
   if (size < 2) return plan;
-  for (let i = 0; i < changes.firewalls; i++) plan.push(...drawFirewall(options, places, random));
+  for (let i = 0; i < changes.firewalls; i++) plan.push(...drawFirewall(options, slots, random));
   for (let i = 0; i < changes.oneWayFaults; i++) {
-    plan.push(...drawOneWayFault(moment(), size, places, random));
+    plan.push(...drawOneWayFault(drawTime(), size, slots, random));
   }
   return plan;
 }
 
-/** Connections between two sides are refused for a while. A firewall drops their datagrams too. */
+/**
+ * Draws a period in which connections between two sides are refused. A firewall drops their
+ * datagrams too.
+ */
 function drawFirewall(
   { faults, faultPeriodMs }: SimulationOptions,
-  places: number,
+  slots: number,
   random: Random,
-): Planned[] {
+): TimedEvent[] {
   const { at, end } = drawSpan(faultPeriodMs, faults.partitionMaxMs, random);
-  const links = cutLinks("symmetric", places, random);
+  const links = cutLinks("symmetric", slots, random);
   const fault: Fault = { kind: "partition", mode: "symmetric", links, at, end };
-  const refusals: Planned[] = [[at, { kind: "reject", fault }], [end, { kind: "unreject", fault }]];
+  const refusals: TimedEvent[] = [[at, { kind: "reject", fault }], [end, {
+    kind: "unreject",
+    fault,
+  }]];
   if (random.chance(PROXY_SHARE)) return refusals;
   return [[at, { kind: "fault", fault }], ...refusals, [end, { kind: "recover", fault }]];
 }
 
-/** For good, a process can only send, or only receive, or can't reach one other. In the last case the
- * group may exclude either of the two. */
-function drawOneWayFault(at: Micros, size: number, places: number, random: Random): Planned[] {
-  const [place, peer] = chooseSome(size, 2, random) as [number, number];
+/**
+ * Draws a permanent fault: a process can only send, can only receive, or can't reach one other
+ * process. In the last case the group may exclude either of the two.
+ */
+function drawOneWayFault(at: Micros, size: number, slots: number, random: Random): TimedEvent[] {
+  const [slot, peer] = chooseSome(size, 2, random) as [number, number];
   const isOneLink = random.chance(1 / 3);
   const isOutgoing = random.chance(0.5);
-  const others = isOneLink ? [peer] : [...Array(places).keys()].filter((other) => other !== place);
+  const others = isOneLink ? [peer] : [...Array(slots).keys()].filter((other) => other !== slot);
   const links = others.map((other) =>
-    isOutgoing ? { from: place, to: other } : { from: other, to: place }
+    isOutgoing ? { from: slot, to: other } : { from: other, to: slot }
   );
   const fault: Fault = { kind: "partition", mode: "one-way", links, at, end: Infinity };
-  const stranded = isOneLink ? [place, peer] : [place];
+  const stranded = isOneLink ? [slot, peer] : [slot];
   return [
     [at, { kind: "fault", fault }],
-    ...stranded.map((process): Planned => [at, { kind: "strand", process }]),
+    ...stranded.map((process): TimedEvent => [at, { kind: "strand", process }]),
   ];
 }
 
 /** Draws which pairs of machines can't reach each other, and when. */
 function drawLinkCuts(
   count: number,
-  { places, periodMs, maxMs }: { places: number; periodMs: Millis; maxMs: Millis },
+  { places: slots, periodMs, maxMs }: { places: number; periodMs: Millis; maxMs: Millis },
   random: Random,
 ): Fault[] {
-  if (places < 2) return [];
+  if (slots < 2) return [];
   return Array.from({ length: count }, () => {
     const { at, end } = drawSpan(periodMs, maxMs, random);
-    return { kind: "partition", mode: "symmetric", links: drawBrokenPair(places, random), at, end };
+    return { kind: "partition", mode: "symmetric", links: drawBrokenPair(slots, random), at, end };
   });
 }
 
@@ -175,7 +192,6 @@ function drawSpan(periodMs: Millis, maxMs: Millis, random: Random): Pick<Fault, 
   return { at, end: Math.min(period, at + 1 + Math.floor(random.between(0, micros(maxMs)))) };
 }
 
-/** The planned faults. */
 function plannedFaults({ crashPlan, stopPlan, cutPlan }: Plans): Fault[] {
   return [
     ...crashPlan.map(({ process, atMs }): Fault => {
@@ -186,8 +202,13 @@ function plannedFaults({ crashPlan, stopPlan, cutPlan }: Plans): Fault[] {
     }),
     ...cutPlan.map(({ parts, fromMs, untilMs }): Fault => {
       const links = linksBetween(parts);
-      const [at, end] = [micros(fromMs), micros(untilMs)];
-      return { kind: "partition", mode: "symmetric", links, at, end };
+      return {
+        kind: "partition",
+        mode: "symmetric",
+        links,
+        at: micros(fromMs),
+        end: micros(untilMs),
+      };
     }),
   ];
 }

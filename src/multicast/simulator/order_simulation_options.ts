@@ -323,10 +323,10 @@ export interface SimulationOptions
   readonly makeSeal?: MakeSeal | undefined;
 }
 
-/** The queue before a link with a rate, if a run doesn't say. */
+/** The default size of the queue of a link with a rate. */
 const QUEUE_BYTES = 64 * 1024;
 
-/** How much the links of a run take; undefined if that is anything. */
+/** Returns the capacity of a run's links; undefined if it is unlimited. */
 export function capacityOf(
   { bytesPerSecond, queueBytes = QUEUE_BYTES, mtuBytes, mtuFromMs = 0 }: Partial<Capacity>,
 ): Capacity | undefined {
@@ -339,39 +339,38 @@ export function capacityOf(
   };
 }
 
-/** The limits that a run sets; the others are the protocol's own. */
+/** Returns the protocol limits that a run overrides. */
 export function limitsOf(run: Partial<GroupLimits>): Partial<GroupLimits> {
   return Object.fromEntries(Object.entries(run).filter(([name]) => name in GROUP_LIMITS));
 }
 
-/** The same run with the protocol's own limits, and with links that carry packets of any size. */
+/** Returns the run with the protocol's default limits, and without an MTU. */
 export function withoutLimits(run: SimulationOptions): SimulationOptions {
   const isLimit = (name: string) => name in GROUP_LIMITS || name === "mtuBytes";
   const others = Object.entries(run).filter(([name]) => !isLimit(name));
   return Object.fromEntries(others) as unknown as SimulationOptions;
 }
 
-/** The actual faults of a run, and what changed in the group. */
+/** The number of faults and membership changes that occurred in a run. */
 export interface OrderCounts extends FaultCounts {
   /** Processes that were started during the run, after a crash or for the first time. */
   started: number;
-  /** Those of them that came back at a new address. */
+  /** The processes that restarted at a new address. */
   moved: number;
-  /** Connections to living processes that were refused. */
+  /** Refused connections to live processes. */
   refused: number;
   /** One-way faults that never healed. */
   oneWay: number;
-  /** How often the others went on without a process that lived. */
+  /** Exclusions of live processes. */
   excluded: number;
   /** Views after the first. */
   views: number;
-  /** Phases of view changes that a fault was aimed at. */
+  /** View change phases that a targeted fault hit. */
   interrupted: number;
-  /** Messages of view changes that were delivered in a later ballot. */
+  /** View change messages that were delivered in a later ballot. */
   stale: number;
 }
 
-/** All counts at zero. */
 export function noOrderCounts(): OrderCounts {
   return {
     ...noFaultCounts(),
@@ -386,20 +385,19 @@ export function noOrderCounts(): OrderCounts {
   };
 }
 
-/** A process that did not finish. */
+/** A process that didn't finish. */
 export interface Unfinished {
   readonly process: ProcessId;
   readonly state: string;
   readonly waitingFor: readonly ProcessId[];
 }
 
-/** The outcome of a run. */
 export interface SimulationResult {
   readonly run: Run;
   readonly crashed: ReadonlySet<ProcessId>;
-  /** The processes that did not finish although they should have. */
+  /** The processes that didn't finish although they should have. */
   readonly stuck: readonly Unfinished[];
-  /** All that did not finish, except those that crashed or left. */
+  /** All processes that didn't finish, except those that crashed or left. */
   readonly unfinished: readonly Unfinished[];
   readonly faults: OrderCounts;
   readonly events: number;
@@ -408,7 +406,7 @@ export interface SimulationResult {
   readonly bytes: number;
   readonly virtualMs: Millis;
   readonly traceHash: string;
-  /** Defects that no history checker sees: garbage on the wire, changed payloads. */
+  /** Defects that no history checker sees: malformed datagrams and corrupted payloads. */
   readonly defects: readonly string[];
   readonly costs: Costs;
   readonly pace: PaceBounds;

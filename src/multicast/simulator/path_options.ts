@@ -35,13 +35,13 @@ import type { Seeded } from "../../simulation/simulator/streams.ts";
 import type { GroupOutbox } from "../protocol/frame.ts";
 import type { GroupOptions, GroupProcess } from "../protocol/group_process.ts";
 
-/** What else can be on the path. */
+/** The kinds of cross traffic. */
 export const COMPANIONS = ["nothing", "tcp", "group"] as const;
 
-/** `tcp`: a TCP connection; `group`: another group of ours. */
+/** `tcp`: a TCP connection; `group`: another mpcomm group. */
 export type Companion = (typeof COMPANIONS)[number];
 
-/** Makes a process, or a variation of it. */
+/** Creates a process, or a variant of it. */
 export type MakeProcess = (options: GroupOptions, outbox: GroupOutbox) => GroupProcess;
 
 /** The path and its cross traffic. */
@@ -134,56 +134,63 @@ export const PLAIN_PATH: Omit<PathOptions, "seed"> = Object.freeze({
   faults: { ...NO_FAULTS, delayMinMs: 0, delayMeanMs: 0 },
 });
 
-/** How long a run lasts if nobody says: TCP takes its time. */
+/** Returns the default duration of a run. TCP needs longer to converge. */
 export function usualMs(beside: Companion): Millis {
   return beside === "tcp" ? 100_000 : 20_000;
 }
 
-/** How much is on its way there and back if the rate is used, without what waits in queues. */
+/** Returns the path's bandwidth-delay product. */
 export function heldBytes({ bytesPerSecond, delayMs }: PathOptions): number {
   return bytesPerSecond * 2 * delayMs / 1000;
 }
 
-/** The queue before each link. It has room for some packets at least. */
+/** Returns the size of each link's queue, which by default holds at least 16 packets. */
 export function queueOf(run: PathOptions): number {
   return run.queueBytes ?? Math.max(16 * run.mtuBytes, Math.round(heldBytes(run)));
 }
 
-/** What was measured on the way from the first process to the second. Shares are from 0 to 1. */
+/** The measurements of the path from the first process to the second. Shares are from 0 to 1. */
 export interface PathMeasures {
-  /** How much of the rate the group used in the steady state. */
+  /** The share of the rate that the group used in the steady state. */
   readonly used: number;
-  /** How much of the group arrived in a second, since the beginning. */
+  /** The group's mean throughput over the whole run. */
   readonly bytesPerSecond: number;
-  /** How much the other flow used. */
+  /** The share of the rate that the cross traffic used. */
   readonly usedByOther: number;
-  /** How soon the group, or both flows together, used most of the rate; Infinity if they never
-   * did. */
+  /**
+   * The time until the group, or both flows together, used most of the rate; Infinity if they never
+   * did.
+   */
   readonly reachedMs: Millis;
-  /** How long datagrams had to wait in the queue. */
+  /** The queueing delay. */
   readonly queueMs: { readonly median: Millis; readonly p99: Millis };
-  /** How busy the second process was, if it is slow, and how much found no room there. */
+  /**
+   * If the second process is slow: the share of time that it was busy, and the share of datagrams
+   * that its buffer dropped.
+   */
   readonly busy: number;
   readonly dropped: number;
-  /** How much came for nothing, because it had come before. */
+  /** The share of data that arrived more than once. */
   readonly repeated: number;
-  /** How soon after the cut the group was as fast as before; Infinity if it never was, null without
-   * a cut. */
+  /**
+   * The time from the end of the cut until the group was as fast as before; Infinity if it never
+   * was, null without a cut.
+   */
   readonly recoveredMs: Millis | null;
-  /** What the first process says about the path, when the load ends; null if it doesn't know any. */
+  /** The first process's estimate of the path at the end of the load; null if it has none. */
   readonly told: PathState | null;
 }
 
-/** What happened in a second: shares of the rate, and how long datagrams had to wait, half of the
- * time. */
+/** The measurements of one second: shares of the rate, and the median queueing delay. */
 export interface PathSecond {
   readonly used: number;
   readonly usedByOther: number;
   readonly queueMs: Millis;
 }
 
-/** What happened to datagrams, and the measures of all runs together, as far as they can be added.
- * Shares are in percent. */
+/**
+ * The faults of datagrams, and the sums of the measurements over all runs. Shares are in percent.
+ */
 export interface PathCounts extends FaultCounts {
   paths: number;
   used: number;
@@ -198,7 +205,6 @@ export interface PathCounts extends FaultCounts {
   recoveredMs: Millis;
 }
 
-/** All counts at zero. */
 export function noPathCounts(): PathCounts {
   return {
     ...noFaultCounts(),
@@ -216,7 +222,6 @@ export function noPathCounts(): PathCounts {
   };
 }
 
-/** The outcome of a run. */
 export interface PathResult {
   readonly measures: PathMeasures;
   readonly seconds: readonly PathSecond[];

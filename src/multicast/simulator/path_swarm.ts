@@ -1,8 +1,6 @@
 /**
- * A swarm of paths: each seed draws its own, from a slow line next door to a fast one around the
- * world.
- *
- * @module
+ * Swarm testing for congestion control: each seed draws its own path, from slow and short to fast
+ * and long.
  */
 
 import type { Order } from "../../core/protocol/process.ts";
@@ -15,20 +13,20 @@ import {
   usualMs,
 } from "./path_options.ts";
 
-/** Distinct from the streams the run itself draws from. */
+/** Distinct from the streams that the run itself uses. */
 const STREAM = 4;
 const CUT_STREAM = 5;
 
-/** No path lets through more than this in a run, so that each takes a second or two. */
+/** The most that a path carries in a run, so that each run takes a second or two. */
 const BYTES_MAX = 150_000_000;
 
-/** Draws a path from its seed, in values that a command line can state exactly. */
+/** Draws a path from its seed, with values that a command line can express exactly. */
 export function drawPath(seed: number, order: Order): PathOptions {
   const random = new Random([seed, STREAM]);
   const isOn = (rate: number) => random.chance(rate);
-  // As many slow paths as fast ones, and as many short ones as long ones.
-  const mbit = whole(2 ** random.below(7) * random.between(1, 2));
-  const delayMs = whole(2 ** random.below(7) * random.between(1, 2));
+  // Rates and delays are roughly log-uniform.
+  const mbit = roundToPositive(2 ** random.below(7) * random.between(1, 2));
+  const delayMs = roundToPositive(2 ** random.below(7) * random.between(1, 2));
   const beside: Companion = isOn(0.5) ? "nothing" : isOn(0.6) ? "tcp" : "group";
   const lastsMs = usualMs(beside);
   const bytesPerSecond = Math.min(mbit * 125_000, BYTES_MAX / lastsMs * 1000);
@@ -46,15 +44,17 @@ export function drawPath(seed: number, order: Order): PathOptions {
     cutMs: isOn(0.25) ? 10_000 : 0,
     isCutOneWay: new Random([seed, CUT_STREAM]).chance(0.5),
   };
-  // A receiver that takes a little less than the path, or far less.
+  // A receiver that is slightly or much slower than the path.
   if (beside === "nothing" && isOn(0.2)) {
     const packetMs = run.maxDatagramBytes / bytesPerSecond * 1000;
-    return { ...run, busyMs: whole(1000 * packetMs * random.between(1.2, 5)) / 1000 };
+    return { ...run, busyMs: roundToPositive(1000 * packetMs * random.between(1.2, 5)) / 1000 };
   }
-  const queueBytes = whole(heldBytes(run) * 2 ** random.below(4) * random.between(0.5, 1));
+  const queueBytes = roundToPositive(
+    heldBytes(run) * 2 ** random.below(4) * random.between(0.5, 1),
+  );
   return isOn(0.5) ? run : { ...run, queueBytes: Math.max(20 * run.mtuBytes, queueBytes) };
 }
 
-function whole(value: number): number {
+function roundToPositive(value: number): number {
   return Math.max(1, Math.round(value));
 }

@@ -1,8 +1,4 @@
-/**
- * A campaign of persistent multicasts: its runs, how they are judged, and what is reported of them.
- *
- * @module
- */
+/** The campaign plan of `simulate persistent`. */
 
 import { counted } from "../../report/model/formats.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
@@ -35,30 +31,29 @@ import {
   type SimulatePersistentOptions,
 } from "./persistent_knobs.ts";
 
-/** A shorter time doesn't count as a delay. */
-const MOMENT_MIN_MS = 100;
-/** Delays with an exponential tail hardly ever exceed the mean this many times. */
-const MEANS = 5;
+/** The report doesn't show a shorter wait as a delay. */
+const NORMAL_DELAY_MIN_MS = 100;
+/** An exponential delay rarely exceeds this multiple of its mean. */
+const TAIL_FACTOR = 5;
 
-/** How many servers there are, unless an option or a swarm says. */
-const USUAL_SERVERS = 3;
+/** The number of servers, unless an option or a swarm sets it. */
+const DEFAULT_SERVERS = 3;
 
-const TIMES = "times, divided by what a message takes on average in that run";
+const TIME_COSTS_HEADING = "times, in units of the run's mean message delay";
 
-/** What the costs of a run are. */
+/** The description of each cost. */
 const PERSISTENT_COSTS = {
-  delivery: `from the store into a member's log, if nothing is wrong (${TIMES})`,
-  slowDelivery: `the same for the slowest 5 % (${TIMES})`,
-  return: `from a member's return until it has caught up (${TIMES})`,
-  restart: `from a restart of the coordinator to the next delivery (${TIMES})`,
-  copies: "messages sent for each delivery",
-  connections: "attempts to connect for each delivery",
+  delivery: `from the store into a member's log, without faults (${TIME_COSTS_HEADING})`,
+  slowDelivery: `the same for the slowest 5 % (${TIME_COSTS_HEADING})`,
+  return: `from a member's reconnection until it has caught up (${TIME_COSTS_HEADING})`,
+  restart: `from a restart of the coordinator to the next delivery (${TIME_COSTS_HEADING})`,
+  copies: "messages sent per delivery",
+  connections: "connection attempts per delivery",
 } as const;
 
-/** A finished run of persistent multicast. */
 type PersistentRun = FinishedRun<PersistentSimulationOptions, PersistentSimulationResult>;
 
-/** Plans a campaign as the command line asks for it. */
+/** Returns the plan for these command-line options. */
 export function planMulticasts(options: SimulatePersistentOptions): CampaignPlan<PersistentRun> {
   const bug = PERSISTENT_BUGS.get(options.bug ?? "") ?? null;
   const isDefault = !PERSISTENT_KNOBS.isAnyTurned(options);
@@ -75,8 +70,8 @@ export function planMulticasts(options: SimulatePersistentOptions): CampaignPlan
       sizes: PERSISTENT_SIZES,
       describe: ({ participants, messages }) =>
         `${counted(participants, "participant")}, ${counted(messages, "message")} each`,
-      plan: (turned) =>
-        planMulticasts({ ...options, swarm: false, ...PERSISTENT_KNOBS.none(), ...turned }),
+      plan: (overrides) =>
+        planMulticasts({ ...options, swarm: false, ...PERSISTENT_KNOBS.none(), ...overrides }),
     },
     landmarks: [...Object.values(PERSISTENT_LANDMARKS), ...Object.values(REPLICATION_LANDMARKS)],
     source: { module: import.meta.url, data: options },
@@ -86,8 +81,8 @@ export function planMulticasts(options: SimulatePersistentOptions): CampaignPlan
         isSwarm,
         hasServers(options, bug) ?? (isSwarm && isDrawnReplicated(seed)),
       );
-      const turned = PERSISTENT_KNOBS.turn(base, options);
-      const run = bug === null ? turned : { ...turned, makers: bug.makers };
+      const overrides = PERSISTENT_KNOBS.turn(base, options);
+      const run = bug === null ? overrides : { ...overrides, makers: bug.makers };
       if (isSwarm || options["--fault-period"] !== undefined) return run;
       return { ...run, faultPeriodMs: faultPeriodOf(run) };
     },
@@ -98,7 +93,7 @@ export function planMulticasts(options: SimulatePersistentOptions): CampaignPlan
     noCounts: noPersistentFaultCounts(),
     rows: (faults) => [
       ["connections broken", faults.broken],
-      ["  with neither side being told", faults.halfOpen],
+      ["  with neither side being notified", faults.halfOpen],
       ["cuts between coordinator and participant", faults.cuts],
       ["firewalls", faults.firewalls],
       ["  that rejected connections", faults.rejectingFirewalls],
@@ -117,7 +112,7 @@ export function planMulticasts(options: SimulatePersistentOptions): CampaignPlan
       ["failed commits", faults.failedCommits],
       ["failures of participants' disks", faults.diskFailures],
       ["second processes with the same ID", faults.twins],
-      ["returns after exactly td", faults.returnsAtTd],
+      ["reconnections after exactly td", faults.returnsAtTd],
       ["changes of leader", faults.takeOvers],
       ["  while the old one still acted", faults.deposed],
       ["coordinators cut off", faults.isolations],
@@ -127,9 +122,9 @@ export function planMulticasts(options: SimulatePersistentOptions): CampaignPlan
       ["elections among servers", faults.elections],
       ["calls to servers that failed", faults.failedCalls],
       ["  appends that were stored later", faults.lateAppends],
-      ["appends refused for one that then failed", faults.vainRefusals],
+      ["appends refused because of one that then failed", faults.vainRefusals],
       ["reads from a server that lagged", faults.staleReads],
-      ["pings that missed a living coordinator", faults.missedPings],
+      ["pings that missed a live coordinator", faults.missedPings],
       ["purges and deletions of the stream", faults.purges],
       ["trims and damaged entries", faults.trims],
       ["losses of the bucket", faults.bucketLosses],
@@ -144,7 +139,10 @@ export function planMulticasts(options: SimulatePersistentOptions): CampaignPlan
 
 serveRuns(planMulticasts);
 
-/** Whether the store is on servers; undefined if nothing says so. */
+/**
+ * Returns whether the store is on servers; undefined if neither the options nor the bug determine
+ * that.
+ */
 function hasServers(
   { "--coordinators": coordinators, "--servers": servers }: SimulatePersistentOptions,
   bug: PersistentBug | null,
@@ -154,24 +152,23 @@ function hasServers(
   return bug === null ? undefined : false;
 }
 
-/** The run of a seed, before knobs are turned. */
+/** Returns the run of a seed, before options are applied. */
 function baseRun(
   seed: number,
   isSwarm: boolean,
   isReplicated: boolean,
 ): PersistentSimulationOptions {
   if (isSwarm) return isReplicated ? drawReplicatedRun(seed) : drawPersistentRun(seed);
-  return { ...plainPersistentRun(seed), ...(isReplicated ? { servers: USUAL_SERVERS } : {}) };
+  return { ...plainPersistentRun(seed), ...(isReplicated ? { servers: DEFAULT_SERVERS } : {}) };
 }
 
-/** Everything that was wrong with a run; empty if nothing was. */
+/** Returns the violations of a run: those in its history, and those that the simulator detected. */
 export function findPersistentViolations(
   result: PersistentSimulationResult,
 ): readonly FoundViolation[] {
   return [...judgePersistent(result.history), ...hiddenViolations(result)];
 }
 
-/** What a report shows of a run. */
 export const PERSISTENT_DOCUMENT: RunDocument<PersistentRun> = {
   title: ({ options: { participants, seed } }) =>
     `Persistent multicast among ${counted(participants, "participant")}, seed ${seed}`,
@@ -182,17 +179,17 @@ export const PERSISTENT_DOCUMENT: RunDocument<PersistentRun> = {
       endAt: result.virtualMs,
       spans: result.spans,
       healedAt: options.faultPeriodMs,
-      momentMs: momentOf(options),
+      momentMs: normalDelayMs(options),
       violations,
       campaign,
     }),
   }),
 };
 
-/** A participant that is online and suffers no fault has a message within this time. */
-function momentOf(
+/** Returns the time within which an online participant receives a message, if there is no fault. */
+function normalDelayMs(
   { faults: { delayMinMs, delayMeanMs }, syncMaxMs }: PersistentSimulationOptions,
 ): number {
-  const wayMs = delayMinMs + MEANS * (delayMeanMs - delayMinMs);
-  return Math.max(MOMENT_MIN_MS, Math.ceil(wayMs + syncMaxMs));
+  const delayMs = delayMinMs + TAIL_FACTOR * (delayMeanMs - delayMinMs);
+  return Math.max(NORMAL_DELAY_MIN_MS, Math.ceil(delayMs + syncMaxMs));
 }

@@ -27,7 +27,6 @@ export const parser = merge(
   outputOptions,
 );
 
-/** The options of `mpcomm simulate persistent`. */
 export type SimulatePersistentOptions = InferValue<typeof parser>;
 
 export const PERSISTENT_KNOBS = new KnobSet<PersistentSimulationOptions>(

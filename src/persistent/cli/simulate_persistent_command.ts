@@ -1,8 +1,4 @@
-/**
- * `mpcomm simulate persistent`: persistent multicast in a simulated world.
- *
- * @module
- */
+/** `mpcomm simulate persistent`: simulates persistent multicast. */
 
 import type { Command } from "../../core/cli/command.ts";
 import { campaignNotes, explainOrRun } from "../../simulation/cli/campaign_options.ts";
@@ -13,12 +9,12 @@ import { parser, type SimulatePersistentOptions } from "./persistent_knobs.ts";
 export const command: Command<SimulatePersistentOptions> = {
   usage: ["simulate persistent [OPTIONS]", "simulate persistent --bug list"],
   description: [
-    "Runs the same coordinator and participants as over sockets, but in virtual time, and " +
-    "with faults drawn from a seed: crashes between any two steps, lost connections, late and " +
+    "Runs the same coordinator and participants as over sockets, but in virtual time, and with " +
+    "faults drawn from a seed: crashes between any two steps, lost connections, late and " +
     "repeated requests, restores, deleted messages, full disks, and clocks that are changed. " +
-    "Every run is judged by the td rule. " +
-    "While there are faults, no log may contain anything wrong. After everything has healed, " +
-    "every online member must have what it was promised.",
+    "Every run is checked against the td rule. While there are faults, no log may contain an " +
+    "incorrect entry. After everything has healed, every online member must have all the " +
+    "messages that it was promised.",
     "With --coordinators or --servers, and in some runs of a swarm, the store is on servers that " +
     "crash, lag and lose calls, and coordinators take turns to lead.",
     ...campaignNotes("members"),
@@ -26,7 +22,7 @@ export const command: Command<SimulatePersistentOptions> = {
   parser,
   examples: {
     "simulate persistent --swarm --runs 1000": "a thousand groups, loads and faults",
-    "simulate persistent --bug online-before-replay": "see a mistake being caught",
+    "simulate persistent --bug online-before-replay": "see a bug being caught",
     "simulate persistent --td 2s --coordinator-crashes 20 --clock-step-max 10s --seed 7":
       "a group whose coordinator keeps crashing",
     "simulate persistent --swarm --coordinators 3 --servers 3 --runs 100":

@@ -1,8 +1,4 @@
-/**
- * Options of a simulated persistent multicast run.
- *
- * @module
- */
+/** The options and fault counts of a simulated run of persistent multicast. */
 
 import type { Millis } from "../../core/protocol/process.ts";
 import {
@@ -50,7 +46,7 @@ import {
   type ReplicationOptions,
 } from "./replication/replication_options.ts";
 
-/** Makes the two protocols, or variations of them. */
+/** Factories for the coordinator and the participant, or for variants of them. */
 export interface PersistentMakers extends ReplicationMakers {
   makeCoordinator(
     options: CoordinatorOptions,
@@ -58,17 +54,19 @@ export interface PersistentMakers extends ReplicationMakers {
     now: Millis,
   ): Coordinator;
   makeParticipant(id: MemberId, log: LogState, signOfLifeMs?: Millis): Participant;
-  /** What the coordinator's host concludes from a refused connection. */
+  /**
+   * Whether the coordinator's host treats a refused connection as proof that the participant has
+   * exited.
+   */
   readonly isProofOfExit?: (refusal: Refusal) => boolean;
 }
 
-/** The real ones. */
 export const REAL_PROTOCOLS: PersistentMakers = {
   makeCoordinator: (options, outbox, now) => new Coordinator(options, outbox, now),
   makeParticipant: (id, log, signOfLifeMs) => new Participant(id, log, signOfLifeMs),
 };
 
-/** The real ones, with some parts of the coordinator replaced. */
+/** Returns the real protocols, with some parts of the coordinator replaced. */
 export function withParts(parts: Partial<CoordinatorParts>): PersistentMakers {
   return {
     ...REAL_PROTOCOLS,
@@ -345,15 +343,14 @@ export const NO_PERSISTENT_FAULTS: PersistentFaults = Object.freeze({
   ...NO_REPLICATION_FAULTS,
 });
 
-/** What really went wrong in a run. */
+/** The number of faults that occurred in a run. */
 export interface PersistentFaultCounts extends ReplicationFaultCounts {
   /** Connections that broke. */
   broken: number;
-  /** Those that neither side noticed. */
+  /** Broken connections that neither side noticed. */
   halfOpen: number;
-  /** Times when nothing got through between the coordinator and a participant. */
+  /** Cuts between the coordinator and a participant. */
   cuts: number;
-  /** Firewalls; those that rejected connections; and those that blocked only one direction. */
   firewalls: number;
   rejectingFirewalls: number;
   oneWayFirewalls: number;
@@ -361,34 +358,30 @@ export interface PersistentFaultCounts extends ReplicationFaultCounts {
   addressChanges: number;
   /** Requests that were repeated after being granted. */
   repeated: number;
-  /** Requests that arrived after they were given up. */
+  /** Requests that arrived after their sender had abandoned them. */
   lateRequests: number;
-  /** Restores of the store; and those that were recorded at the next start. */
+  /** Restores of the store, and those among them that were recorded at the next start. */
   restores: number;
   recordedRestores: number;
-  /** Times when messages were deleted from the store. */
+  /** Deletions of messages from the store. */
   deletions: number;
-  /** Crashes of the coordinator. */
   coordinatorCrashes: number;
-  /** Sleeps of the coordinator's machine. */
   coordinatorSleeps: number;
-  /** Crashes of participants. */
   participantCrashes: number;
   /** Pauses of participants. */
   paused: number;
-  /** Times when a participant couldn't write its log. */
+  /** Periods in which a participant couldn't write its log. */
   diskFailures: number;
   /** Second processes with the ID of a member. */
   twins: number;
-  /** Batches the store couldn't commit. */
+  /** Batches that the store couldn't commit. */
   failedCommits: number;
   /** Restarts of the coordinator with a changed clock. */
   clockSteps: number;
-  /** Returns after exactly td. */
+  /** Reconnections after exactly td. */
   returnsAtTd: number;
 }
 
-/** Nothing went wrong. */
 export function noPersistentFaultCounts(): PersistentFaultCounts {
   return {
     broken: 0,
@@ -418,7 +411,7 @@ export function noPersistentFaultCounts(): PersistentFaultCounts {
 
 const LIMITS = Object.keys(COORDINATOR_LIMITS) as (keyof CoordinatorLimits)[];
 
-/** The limits of the coordinator that a run sets. */
+/** Returns the coordinator limits that a run overrides. */
 export function limitsOf(options: PersistentSimulationOptions): Partial<CoordinatorLimits> {
   const limits: Partial<Record<keyof CoordinatorLimits, number>> = {};
   for (const name of LIMITS) {

@@ -1,8 +1,6 @@
 /**
- * A swarm of persistent multicasts: each seed draws its own members, load and faults, and each kind
- * of fault is off in some of the runs, because one fault can hide another.
- *
- * @module
+ * Swarm testing for persistent multicast: each seed draws its own members, load and faults. Each
+ * kind of fault is off in some runs, because one fault can mask another.
  */
 
 import { Random } from "../../core/protocol/random.ts";
@@ -18,7 +16,7 @@ import { REQUEST_SIGNS } from "./simulated_requests.ts";
 /** Separate from the streams that the run itself uses. */
 const STREAM = { run: 6, firewalls: 9, late: 21, store: 22 } as const;
 
-/** Hardly any message takes longer than the mean this many times. */
+/** A message rarely takes longer than this multiple of the mean delay. */
 export const DELAY_MEANS = 20;
 
 /** Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
@@ -29,7 +27,7 @@ export function drawPersistentRun(seed: number): PersistentSimulationOptions {
   const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;
   // Without a tail and on a grid of whole milliseconds, many times coincide exactly.
   const isExact = isOn(0.4);
-  // Most runs are short. In the others, somebody may be away for long.
+  // Most runs are short. In the others, a process may be down for a long time.
   const isLong = isOn(0.08);
   const faults = {
     ...drawFaults(random, { isExact, isLong }),
@@ -87,7 +85,10 @@ type FirewallFaults = Pick<
   "firewalls" | "firewallMaxMs" | "addressChanges" | "rejectRate"
 >;
 
-/** Half of the runs with firewalls have long ones, most of which last until everything heals. */
+/**
+ * Draws the firewalls. Half of the runs with firewalls have long ones, most of which last until
+ * everything heals.
+ */
 function drawFirewalls(random: Random): FirewallFaults {
   return {
     firewalls: random.chance(0.3) ? 1 + random.below(3) : 0,
@@ -103,7 +104,8 @@ function drawFaults(
 ): Omit<PersistentFaults, keyof (FirewallFaults & LateRequests & StoreLosses)> {
   const isOn = (probability = 0.6) => random.chance(probability);
   const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;
-  const some = (max: number, probability?: number) => isOn(probability) ? 1 + random.below(max) : 0;
+  const maybeUpTo = (max: number, probability?: number) =>
+    isOn(probability) ? 1 + random.below(max) : 0;
   const delayMinMs = isExact ? random.below(4) : between(0, 20);
   const hasTail = !isExact && isOn();
   return {
@@ -111,29 +113,31 @@ function drawFaults(
     delayMeanMs: hasTail ? delayMinMs + between(0, 30) : delayMinMs,
     breakRate: isOn() ? between(0, 0.05) : 0,
     silentBreakRate: isOn(0.4) ? between(0, 0.5) : 0,
-    cuts: some(3, 0.3),
+    cuts: maybeUpTo(3, 0.3),
     cutMaxMs: between(1, 3000),
     repeatRate: isOn() ? between(0, 0.3) : 0,
-    coordinatorCrashes: some(6),
-    participantCrashes: some(6),
+    coordinatorCrashes: maybeUpTo(6),
+    participantCrashes: maybeUpTo(6),
     relapseRate: isOn(0.5) ? 0.5 : 0,
     downMaxMs: isLong ? 20_000 : between(1, 1500),
     clockStepMaxMs: isOn(0.4) ? between(0, 10_000) : 0,
-    coordinatorSleeps: some(3, 0.3),
+    coordinatorSleeps: maybeUpTo(3, 0.3),
     sleepMaxMs: between(1, 5000),
-    pauses: some(3),
+    pauses: maybeUpTo(3),
     pauseMaxMs: isOn(0.2) ? 6000 : between(1, 1000),
-    storeFailures: some(2, 0.3),
+    storeFailures: maybeUpTo(2, 0.3),
     storeFailureMaxMs: between(1, 500),
-    diskFailures: some(3, 0.4),
+    diskFailures: maybeUpTo(3, 0.4),
     diskFailureMaxMs: between(1, 2000),
-    twins: some(2, 0.2),
+    twins: maybeUpTo(2, 0.2),
     ...NO_REPLICATION_FAULTS,
   };
 }
 
-/** What would take minutes or thousands of messages happens in a run only if the protocol's limits are
- * smaller. But no request may come again once its answer is forgotten. */
+/**
+ * Draws small protocol limits, because the real ones take minutes or thousands of messages to
+ * reach. The deduplication window must still outlast the latest possible retry.
+ */
 function drawLimits(
   random: Random,
   { cutMaxMs, sleepMaxMs, delayMeanMs }: PersistentFaults,

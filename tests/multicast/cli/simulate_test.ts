@@ -171,7 +171,7 @@ testRefusals(ORDER, [
   ["--delay-mean 2ms --delay-min 5ms", "--delay-mean: is below --delay-min"],
   [
     "--crash 2@1s --restart 2@2s --failure-timeout none",
-    "--restart: with --failure-timeout none, members never change, so nobody comes back",
+    "--restart: with --failure-timeout none, the membership is fixed, so no process can rejoin",
   ],
   ["--held-back 300", '--held-back: expected a power of two from 4 to 32768, got "300"'],
   ["--topology nowhere", '--topology: No topology "nowhere": name a file or one of aws-2020, lan'],

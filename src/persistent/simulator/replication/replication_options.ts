@@ -1,8 +1,4 @@
-/**
- * What a simulated run has besides if its store is on servers: options, faults, and their counts.
- *
- * @module
- */
+/** The additional options and fault counts of a simulated run whose store is on servers. */
 
 import type { Address } from "../../../core/protocol/address.ts";
 import {
@@ -28,25 +24,28 @@ import type { Replica, ReplicaParts } from "../../protocol/replication/replica.t
 import type { Call } from "../../protocol/replication/tasks.ts";
 import type { Term } from "../../protocol/replication/term.ts";
 
-/** Limits of the protocol, which has its own if they are left out. */
+/** The protocol limits that a run can override. */
 export type SimulatedLimits = Partial<
   Omit<ReplicationLimits, "answersKept" | "pulseMs" | "aloofMs" | "reserveBytes" | "recreateMs">
 >;
 
-/** A call as servers take it: they don't insist that an append says where the stream ends. */
+/**
+ * A call as the servers accept it. Unlike the real protocol, they allow an append without an
+ * expected last sequence number.
+ */
 export type ServerCall = Call & { readonly isUnconditional?: true };
 
-/** Makes a call, and passes on its outcome, later. */
+/** Makes a call, and reports its outcome later. */
 export type SendCall = (call: ServerCall, onOutcome: (outcome: unknown) => void) => void;
 
-/** Variations of the protocol; the real one, where they are left out. */
+/** Variants of the replication protocol. The real protocol applies where they are omitted. */
 export interface ReplicationMakers {
   readonly replicaParts?: Partial<Omit<ReplicaParts, "makeCoordinator">>;
-  /** Sits between a coordinator and the servers. */
+  /** Intercepts a coordinator's calls to the servers. */
   readonly between?: (send: SendCall) => SendCall;
-  /** What a host does before it tells the status. */
+  /** Replaces the leadership check that a host makes before it reports the status. */
   readonly confirm?: (term: Term, onConfirmed: () => void) => void;
-  /** What a host does when its machine has a new address. */
+  /** Replaces the host's reaction to a new address of its machine. */
   readonly moved?: (replica: Replica, address: Address) => void;
 }
 
@@ -200,16 +199,16 @@ export type ReplicationFaults = FaultValues<typeof REPLICATION_KNOBS>;
 
 export const NO_REPLICATION_FAULTS: ReplicationFaults = faultDefaults(REPLICATION_KNOBS);
 
-/** What really went wrong. */
+/** The number of replication faults that occurred in a run. */
 export interface ReplicationFaultCounts {
   /** Terms after the first. */
   takeOvers: number;
-  /** Those whose predecessor still took itself for the leader. */
+  /** Terms whose predecessor still considered itself the leader. */
   deposed: number;
-  /** Times when a coordinator was cut off from the servers, or from participants. */
+  /** How often a coordinator was cut off from the servers, or from participants. */
   isolations: number;
   serverCrashes: number;
-  /** Times when a server was stopped, or cut off from the others. */
+  /** How often a server was stopped, or cut off from the others. */
   serverCuts: number;
   powerCuts: number;
   /** Leaders that the servers elected, after the first. */
@@ -218,13 +217,13 @@ export interface ReplicationFaultCounts {
   failedCalls: number;
   /** Appends that took effect after they had failed. */
   lateAppends: number;
-  /** Appends that were refused because of another one, which was then not stored. */
+  /** Appends that were refused because of another append, which was then not stored. */
   vainRefusals: number;
-  /** Reads that were answered by a server that lacked something. */
+  /** Reads that a lagging server answered with stale data. */
   staleReads: number;
-  /** Pings that found nobody, although the coordinator lived. */
+  /** Pings that failed although the coordinator was alive. */
   missedPings: number;
-  /** What an operator did to the stream and the bucket. */
+  /** An operator's changes to the stream and the bucket. */
   purges: number;
   trims: number;
   bucketLosses: number;
@@ -232,7 +231,6 @@ export interface ReplicationFaultCounts {
   sizeLimits: number;
 }
 
-/** Nothing went wrong. */
 export function noReplicationFaultCounts(): ReplicationFaultCounts {
   return {
     takeOvers: 0,

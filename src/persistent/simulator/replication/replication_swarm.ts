@@ -1,8 +1,6 @@
 /**
- * A swarm of persistent multicasts whose store is on servers: the members and faults of any run, over a
- * time in which leaders can change, and with what can befall servers.
- *
- * @module
+ * Swarm testing for persistent multicast with a replicated store. It extends an ordinary drawn run
+ * with server faults, and with enough time for leaders to change.
  */
 
 import { Random } from "../../../core/protocol/random.ts";
@@ -14,7 +12,7 @@ import { DELAY_MEANS, drawPersistentRun } from "../persistent_swarm.ts";
 import { REQUEST_SIGNS } from "../simulated_requests.ts";
 import type { ReplicationFaults, SimulatedLimits } from "./replication_options.ts";
 
-/** Separate from the streams that the run itself uses, and that the rest of it is drawn from. */
+/** Distinct from the streams that the run itself uses, and from those of the ordinary swarm. */
 const STREAM = { kind: 7, run: 8, operator: 31 } as const;
 
 /** The share of a swarm's runs that have servers. */
@@ -25,7 +23,7 @@ const OPERATOR_SHARE = 0.4;
 
 type OperatorFault = "purges" | "trims" | "bucketLosses" | "snapshotRestores" | "sizeLimits";
 
-/** Whether the run of a seed has servers, unless options say. */
+/** Returns whether the run of a seed has servers, unless options decide that. */
 export function isDrawnReplicated(seed: number): boolean {
   return new Random([seed, STREAM.kind]).chance(REPLICATED_SHARE);
 }
@@ -34,7 +32,7 @@ export function isDrawnReplicated(seed: number): boolean {
 export function drawReplicatedRun(seed: number): PersistentSimulationOptions {
   const { rememberMs: _, ...run } = drawPersistentRun(seed);
   const random = new Random([seed, STREAM.run]);
-  // Entries are deleted only when a term has lasted for as long as answers are remembered.
+  // Entries are deleted only after a term has lasted for the whole deduplication window.
   const isLong = random.chance(0.25);
   const faultPeriodMs = isLong ? 25_000 + random.below(20_000) : 2000 + random.below(10_000);
   const faults = {
@@ -63,27 +61,28 @@ export function drawReplicatedRun(seed: number): PersistentSimulationOptions {
 
 function drawOperator(random: Random): Pick<ReplicationFaults, OperatorFault> {
   const isActive = random.chance(OPERATOR_SHARE);
-  const some = (max: number) => isActive && random.chance(0.5) ? 1 + random.below(max) : 0;
+  const maybeUpTo = (max: number) => isActive && random.chance(0.5) ? 1 + random.below(max) : 0;
   return {
-    purges: some(2),
-    trims: some(4),
-    bucketLosses: some(2),
-    snapshotRestores: some(2),
-    sizeLimits: some(2),
+    purges: maybeUpTo(2),
+    trims: maybeUpTo(4),
+    bucketLosses: maybeUpTo(2),
+    snapshotRestores: maybeUpTo(2),
+    sizeLimits: maybeUpTo(2),
   };
 }
 
 function drawFaults(random: Random, isLong: boolean): Omit<ReplicationFaults, OperatorFault> {
   const isOn = (probability = 0.5) => random.chance(probability);
   const between = (min: number, max: number) => Math.round(random.between(min, max) * 1000) / 1000;
-  const some = (max: number, probability?: number) => isOn(probability) ? 1 + random.below(max) : 0;
+  const maybeUpTo = (max: number, probability?: number) =>
+    isOn(probability) ? 1 + random.below(max) : 0;
   return {
     serverDelayMs: between(0.05, isOn(0.3) ? 4 : 0.5),
     clockSkewMaxMs: isOn(0.7) ? between(0, isOn(0.8) ? 10_000 : 3_600_000) : 0,
-    isolations: some(3, isLong ? 0.8 : 0.5),
-    serverCrashes: some(isLong ? 1 : 3),
-    serverCuts: some(isLong ? 1 : 3),
-    powerCuts: some(1, 0.15),
+    isolations: maybeUpTo(3, isLong ? 0.8 : 0.5),
+    serverCrashes: maybeUpTo(isLong ? 1 : 3),
+    serverCuts: maybeUpTo(isLong ? 1 : 3),
+    powerCuts: maybeUpTo(1, 0.15),
     outageMaxMs: isLong && isOn(0.7) ? between(20_000, 40_000) : between(1, 5000),
     isSynced: true,
     electionMaxMs: between(1, isOn(0.3) ? 9000 : 1000),
@@ -93,8 +92,10 @@ function drawFaults(random: Random, isLong: boolean): Omit<ReplicationFaults, Op
   };
 }
 
-/** How long after its answer a request may still reach a leader: it may wait in each coordinator on its
- * way. */
+/**
+ * Returns how long after its answer a retried request may still reach a leader. It may wait in each
+ * coordinator on its way.
+ */
 function latestRepeatMs(faults: PersistentFaults, signOfLifeMs: number): number {
   const { cutMaxMs, coordinatorSleeps, sleepMaxMs, delayMeanMs, repeatRate, isolations } = faults;
   const cutOffMs = repeatRate > 0 && isolations > 0 ? faults.outageMaxMs : 0;
@@ -102,7 +103,10 @@ function latestRepeatMs(faults: PersistentFaults, signOfLifeMs: number): number 
   return Math.ceil(REQUEST_SIGNS * signOfLifeMs + heldMs + DELAY_MEANS * delayMeanMs);
 }
 
-/** What takes seconds, megabytes or thousands of entries happens in a run only with smaller limits. */
+/**
+ * Draws small protocol limits, because the real ones take seconds, megabytes or thousands of
+ * entries to reach.
+ */
 function drawLimits(random: Random): SimulatedLimits {
   const limits: Partial<Record<keyof SimulatedLimits, number>> = {};
   if (random.chance(0.5)) {
