@@ -10,7 +10,7 @@ const FILLERS = ["o", "é", "–", "🙂"] as const;
 
 interface Node {
   readonly self: number;
-  say(createText: string): void;
+  say(text: string): void;
 }
 
 export class GossipSpeaker {

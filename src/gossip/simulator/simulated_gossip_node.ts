@@ -157,11 +157,11 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     );
     const awaitsAcks = options.wantsReceipts ||
       (options.mixedRate === 0 && options.reaction === "feedback");
-    const onRumor = new HeardRumors(options.maxPieces ?? Infinity);
+    const heard = new HeardRumors(options.maxPieces ?? Infinity);
     this.began({
       node,
       run,
-      heard: onRumor,
+      heard,
       exchanges,
       beganAt: this.world.time.nowMs,
       said: 0,
@@ -259,8 +259,12 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     const message = unpack(packet);
     const { exchanges } = this.process;
     if (message === null) this.world.defect("a message is malformed");
-    else {this.#receiveAs(arrivalKind(message), (gossip, now) =>
-        exchanges.deliver(message, gossip, now));}
+    else {
+      this.#receiveAs(
+        arrivalKind(message),
+        (gossip, now) => exchanges.deliver(message, gossip, now),
+      );
+    }
     return true;
   }
 

@@ -269,7 +269,7 @@ export const ORDER_FAULT_KNOBS = {
     someOf({ metavar: "AIM", noun: "aim", known: AIMS }),
     "Targets of faults: datagrams of one kind, most of which are then lost (hellos, stops, " +
       "orders, repairs, requests, acknowledgements, ends, decisions), the process that most others " +
-      "wait for (awaited), a process or link that has just recovered (relapses), or the start of the " +
+      "wait for (awaited), the moment right after a recovery (relapses), or the start of the " +
       "run (starts) (default: nothing)",
   ),
   ...PLAN_KNOBS,

@@ -93,7 +93,7 @@ export function planMulticasts(options: SimulatePersistentOptions): CampaignPlan
     noCounts: noPersistentFaultCounts(),
     rows: (faults) => [
       ["connections broken", faults.broken],
-      ["  with neither side being notified", faults.halfOpen],
+      ["  with neither side being told", faults.halfOpen],
       ["cuts between coordinator and participant", faults.cuts],
       ["firewalls", faults.firewalls],
       ["  that rejected connections", faults.rejectingFirewalls],

@@ -102,13 +102,13 @@ export class RingTroubles {
   }
 
   /** Pauses a node after `steps` steps. */
-  pause(self: ProcessId, drawSteps: number): void {
+  pause(self: ProcessId, steps: number): void {
     const { options: { faults, leaseMs }, counts, time } = this.#world;
     const node = this.#nodes[self]!;
     const spanMs = this.#random.between(0, faults.pauseMaxMs);
     counts.paused++;
     if (node.users.some(({ isHolding }) => isHolding) && spanMs > leaseMs) counts.pausedHolding++;
-    node.pause(drawSteps);
+    node.pause(steps);
     time.after(spanMs, () => node.resume());
   }
 

@@ -48,8 +48,8 @@ async function check<Run extends FinishedRun>(
   assert.deepEqual(neverHappened(plan, tally).filter((what) => !rare.includes(what)), []);
   const wordless = Object.keys(tally.costs.figures).filter((kind) => !plan.costs[kind]);
   assert.deepEqual(wordless, [], "costs are named in words");
-  const usual = await usualCosts(plan) ?? {};
-  const changed = compareCosts(tally.costs, usual).filter(({ change }) => change !== null);
+  const baseline = await usualCosts(plan) ?? {};
+  const changed = compareCosts(tally.costs, baseline).filter(({ change }) => change !== null);
   assert.deepEqual(changed, [], "if this is on purpose: deno run -A scripts/usual_costs.ts");
 }
 

@@ -126,7 +126,7 @@ ioTest("a report beside the paper has its tables", () =>
     assert.match(summary!, /of 39 figures are within the tolerances/);
   }));
 
-ioTest("people are told where the report is", () =>
+ioTest("the report's location is printed", () =>
   inFolder(async (folder) => {
     const file = `${folder}/ring.html`;
     const { stdout } = await runHere(["simulate", "tokenring", "--seed", "3", "--report", file]);

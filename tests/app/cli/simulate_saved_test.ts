@@ -26,7 +26,9 @@ const PERSISTENT = new SimulateCommand("simulate", "persistent");
 const RING = new SimulateCommand("simulate", "tokenring");
 const GOSSIP = new SimulateCommand("simulate", "gossip", "--swarm");
 
-/** A mistake of each protocol that is caught soon, and an option that a saved run excludes. */
+/**
+ * For each protocol, a bug that is caught quickly, and an option that conflicts with a saved run.
+ */
 const CASES = [
   [ORDER, "no-tie-break", "--peers 9"],
   [MEMBER, "silent-bootstrap", "--peers 9"],

@@ -90,8 +90,10 @@ export class SimulateCommand {
     return campaign;
   }
 
-  /** A mistake is caught by the property that is said to catch it, and the replay of that violation
-   * shows it again. Returns what the campaign printed. */
+  /**
+   * Checks that a bug is caught by its expected property, and that the replay command shows the
+   * violation again. Returns the campaign's output.
+   */
   async catches(
     { name, caughtBy }: Pick<Mistake, "name" | "caughtBy">,
     more = "",
@@ -119,11 +121,11 @@ export class SimulateCommand {
     assert.deepEqual([same?.seed, same?.witness], [seed, witness]);
   }
 
-  /** `--bug list` explains each mistake in a sentence, to programs and to people. */
-  async listsMistakes(mistakes: ReadonlyMap<string, Mistake>): Promise<void> {
+  /** Checks that `--bug list` explains each bug in a sentence, as JSON and as text. */
+  async listsBugs(bugs: ReadonlyMap<string, Mistake>): Promise<void> {
     const ending = await this.run("--bug list");
     assert.equal(ending.code, 0);
-    const expected = [...mistakes.values()];
+    const expected = [...bugs.values()];
     assert.deepEqual(
       ending.events.map((
         { event, name, explanation, caughtBy },
@@ -155,7 +157,7 @@ export class SimulateCommand {
 
 /** What the tests of a campaign need to know of it. Lines go without the words of the command. */
 interface CampaignCases {
-  readonly mistakes: ReadonlyMap<string, Mistake>;
+  readonly bugs: ReadonlyMap<string, Mistake>;
   /** A swarm in which nothing is violated, and what happens in it. */
   readonly swarm: {
     readonly line: string;
@@ -164,12 +166,12 @@ interface CampaignCases {
     /** What else must be true of the object that it prints. */
     readonly check?: (campaign: PrintedEvent) => void;
   };
-  /** A mistake that is caught. */
+  /** A bug that is caught. */
   readonly caught: string;
-  /** A mistake, and options as its replay writes them. */
+  /** A bug, and options as its replay command writes them. */
   readonly replayed: readonly [bug: string, options: string];
-  /** A mistake, the sentence that people read of it, and a row of the table. */
-  readonly told: readonly [bug: string, sentence: RegExp, row: RegExp];
+  /** A bug, the sentence that is printed about it, and a row of the table. */
+  readonly printed: readonly [bug: string, sentence: RegExp, row: RegExp];
   /** A world without faults. */
   readonly uneventful: string;
   readonly refused: readonly Refused[];
@@ -180,7 +182,7 @@ export type Refused = readonly [line: string, complaint: string];
 
 /** Tests what campaigns of all protocols but ordered multicast do alike. */
 export function testCampaign(command: SimulateCommand, cases: CampaignCases): void {
-  const { mistakes, swarm, caught, replayed, told, uneventful, refused } = cases;
+  const { bugs, swarm, caught, replayed, printed, uneventful, refused } = cases;
   const called = `mpcomm ${command.words.join(" ")}`;
 
   ioTest("a campaign prints one object with all that happened, and the same again", async () => {
@@ -195,9 +197,9 @@ export function testCampaign(command: SimulateCommand, cases: CampaignCases): vo
   });
 
   ioTest(
-    "a mistake is caught by what is said to catch it, and its replay fails again",
+    "a bug is caught by its expected property, and its replay fails again",
     async () => {
-      await command.catches(mistakes.get(caught)!);
+      await command.catches(bugs.get(caught)!);
     },
   );
 
@@ -228,8 +230,8 @@ export function testCampaign(command: SimulateCommand, cases: CampaignCases): vo
     assert.match(stdout, /^There were no faults, so little was tested/m);
   });
 
-  ioTest("--bug list explains each mistake in a sentence", async () => {
-    await command.listsMistakes(mistakes);
+  ioTest("--bug list explains each bug in a sentence", async () => {
+    await command.listsBugs(bugs);
   });
 
   testRefusals(command, refused);

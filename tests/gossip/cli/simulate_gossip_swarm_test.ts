@@ -8,7 +8,7 @@ import { ioTest } from "../../permissions.ts";
 const SWARM = new SimulateCommand("simulate", "gossip", "--swarm");
 
 testCampaign(SWARM, {
-  mistakes: GOSSIP_BUGS,
+  bugs: GOSSIP_BUGS,
   swarm: {
     line: "",
     seeds: [4, 5],
@@ -25,7 +25,7 @@ testCampaign(SWARM, {
     "--anti-entropy 700ms --probe-interval 400ms --keep-rumors 1000 --say-mean 1.5s --bursts 20% " +
     "--large 10% --loss 15% --residual-loss 2% --partitions 1 --crashes 2 --drift 0.5% --load 1s",
   ],
-  told: [
+  printed: [
     "no-anti-entropy",
     /^seed \d+: everywhere was violated: at the end, rumor \d+ .* a residue of [\d.]+ %\.$/m,
     /^rumors said +[\d,]+$/m,

@@ -179,7 +179,7 @@ Deno.test("1.3: in the end a pull squares the share of who doesn't know, a push 
   }
 });
 
-Deno.test("a row has enough trials that somebody is missed, a thousand at least", () => {
+Deno.test("a row has at least a thousand trials, and enough to miss some nodes", () => {
   const trials = PAPER_TABLES.flatMap(({ rows }) => rows.map(trialsFor));
   assert.deepEqual(trials, [...new Array(12).fill(1000), 7500]);
 });

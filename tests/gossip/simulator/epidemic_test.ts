@@ -46,18 +46,19 @@ function run(options: Partial<EpidemicOptions>, seed = 1): Outcome {
   return { reached, sent: Math.round(traffic * all.nodes), tLast, cycles };
 }
 
-Deno.test("push: who hears a rumor tells it from the next cycle, and k who knew it end that", () => {
-  // Cycle 1: 0 tells 1. From cycle 2 both tell each other what they know.
+Deno.test("push: a node spreads a rumor from the next cycle on, and stops after k unnecessary contacts", () => {
+  // Cycle 1: 0 pushes to 1. From cycle 2 on, both push a rumor that the other already knows.
   assert.deepEqual(run({ k: 1 }), { reached: 2, sent: 3, tLast: 1, cycles: 2 });
   assert.deepEqual(run({ k: 3 }), { reached: 2, sent: 7, tLast: 1, cycles: 4 });
 });
 
-Deno.test("pull: everybody asks, and questions that nobody answers cost nothing", () => {
+Deno.test("pull: every node asks, and unanswered requests cost nothing", () => {
   assert.deepEqual(run({ mode: "pull" }), { reached: 2, sent: 3, tLast: 1, cycles: 2 });
 });
 
 Deno.test("push-pull: each meeting goes both ways", () => {
-  // Cycle 1: 0 tells 1, and 1 asks 0: it is news to 1 both times. Cycle 2: both do both.
+  // Cycle 1: 0 pushes to 1, and 1 pulls from 0: the rumor is new to 1 both times. Cycle 2: both do
+  // both.
   assert.deepEqual(run({ mode: "push-pull" }), { reached: 2, sent: 6, tLast: 1, cycles: 2 });
 });
 
@@ -85,7 +86,7 @@ Deno.test("blind nodes send a rumor k times and no more, though it be amid a cyc
 });
 
 Deno.test("blind nodes stop without knowing what their partners say", () => {
-  // Cycle 1: 0 tells 1. Cycle 2: both tell each other, and 0 has told it twice. Cycle 3: 1 has.
+  // Cycle 1: 0 pushes to 1. Cycle 2: both push, and 0 has now sent twice. Cycle 3: so has 1.
   const outcome = run({ reaction: "blind", k: 2 });
   assert.deepEqual(outcome, { reached: 2, sent: 4, tLast: 1, cycles: 3 });
 });
@@ -107,7 +108,7 @@ Deno.test("who never heard the rumor isn't in the averages", () => {
   assert.equal(tAverage, tLast / 2);
 });
 
-Deno.test("every epidemic comes to its end, reaches somebody and is the same again", () => {
+Deno.test("every epidemic ends, reaches some nodes, and is repeatable", () => {
   const options = fc.record({
     nodes: fc.integer({ min: 2, max: 40 }),
     mode: fc.constantFrom(...GOSSIP_MODES),
@@ -124,7 +125,7 @@ Deno.test("every epidemic comes to its end, reaches somebody and is the same aga
   }));
 });
 
-Deno.test("nodes that never lose interest go on when everybody knows", () => {
+Deno.test("nodes that never lose interest continue when all nodes know the rumor", () => {
   const options = { ...PLAIN, nodes: 50, rules: { losesInterest: false } };
   const epidemic = new Epidemic(options, new Random(1));
   while (epidemic.reached < 50) epidemic.step();
@@ -153,7 +154,7 @@ Deno.test("trials differ from one another, and come to the same in slices of any
   assert.notDeepEqual(trialsOf(40, 8, Infinity).means, means);
 });
 
-Deno.test("an advance goes no farther than it was told, but at least for a cycle", () => {
+Deno.test("advance stays within its budget, but runs at least one cycle", () => {
   const running = new EpidemicTrials({ ...PLAIN, nodes: 30 }, 2, 1);
   assert.equal(running.cycle, 0);
   assert.ok(!running.advance(1));

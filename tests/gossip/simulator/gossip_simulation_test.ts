@@ -1,6 +1,6 @@
 /**
- * The simulator of gossip networks: what CI runs of its campaigns, that a seed repeats its run, that its
- * faults do what they say, and that each deliberate mistake is caught.
+ * Tests the gossip simulator: the campaigns that CI runs, that a seed repeats its run, that its
+ * faults take effect, and that each planted bug is caught.
  */
 
 import assert from "node:assert/strict";
@@ -89,7 +89,7 @@ Deno.test("without faults all hear everything in a few hops, and nothing else ha
   }
 });
 
-Deno.test("each mode brings rumors to everybody", () => {
+Deno.test("each mode delivers rumors to all nodes", () => {
   for (const mode of ["push", "pull", "push-pull"] as const) {
     for (const reaction of ["feedback", "blind"] as const) {
       for (const stop of ["counter", "coin"] as const) {
@@ -99,14 +99,14 @@ Deno.test("each mode brings rumors to everybody", () => {
   }
 });
 
-Deno.test("nodes with settings of their own bring rumors to everybody", () => {
+Deno.test("nodes with mixed settings deliver rumors to all nodes", () => {
   for (const seed of [1, 2, 3]) {
     const { faults } = GOSSIP.keep(plain(seed, { mixedRate: 1, antiEntropyMs: 10_000 }));
     assert.ok(faults.supplied < 0.15 * faults.heard, "most rumors come by mongering");
   }
 });
 
-Deno.test("large rumors go over connections, intact, and less often than small ones are told", () => {
+Deno.test("large rumors travel intact over connections, and are sent less often than small ones", () => {
   const { faults } = GOSSIP.keep(plain(1, { largeRate: 1, nodes: 8 }));
   assert.ok(faults.overTcp >= faults.heard - faults.supplied, JSON.stringify(faults));
   assert.ok(faults.overTcp < faults.told, JSON.stringify(faults));
@@ -139,7 +139,7 @@ Deno.test("a third of the nodes crash again and again, and come back with nothin
   assert.ok(happened.crashed >= 12 && happened.supplied > 50, JSON.stringify(happened));
 });
 
-Deno.test("a node that stands still is missed by nobody as long as a suspect has time", () => {
+Deno.test("a paused node isn't reported down within the suspicion timeout", () => {
   const faults = { ...NO_GOSSIP_FAULTS, pauses: 20, pauseMaxMs: 3000 };
   const { faults: happened } = GOSSIP.keep(
     plain(1, { nodes: 10, faults, faultPeriodMs: 60_000, sayMeanMs: 10_000 }),
@@ -170,7 +170,7 @@ Deno.test("without anti-entropy a residue is no violation, and it is reported", 
 });
 
 GOSSIP.testMistakes(GOSSIP_BUGS, { from: 2, runs: 300 }, ({ makeNode }) => ({ makeNode }), {
-  "never-stops": { witness: /^node \d+ was still telling \d+ rumors? at the end/ },
+  "never-stops": { witness: /^node \d+ was still spreading \d+ rumors? at the end/ },
   "forgets-seen": {
     witness: /^node \d+ heard rumor \d+ of node \d+ .* again at .* s, after hearing it/,
   },
@@ -186,10 +186,12 @@ GOSSIP.testMistakes(GOSSIP_BUGS, { from: 2, runs: 300 }, ({ makeNode }) => ({ ma
     from: 13,
   },
   "tells-everybody": {
-    witness: /^all nodes together told rumor \d+ of node \d+ .* \d+ times, but at most/,
+    witness: /^all nodes together sent rumor \d+ of node \d+ .* \d+ times, but at most/,
     from: 1,
   },
-  "greets-again": { witness: /^node \d+ was told at .* that node \d+ is up, as it already was$/ },
+  "greets-again": {
+    witness: /^node \d+ was notified at .* that node \d+ is up, as it already was$/,
+  },
   "no-refutation": {
     witness: /^at the end, node \d+ did not see node \d+|^although there had been no faults since/,
     from: 4,
@@ -214,13 +216,14 @@ GOSSIP.testMistakes(GOSSIP_BUGS, { from: 2, runs: 300 }, ({ makeNode }) => ({ ma
   "suspects-alone": { witness: /although others reached it/, from: 146 },
   "keeps-seed-address": { witness: /^at the end, node \d+ did not see node \d+/, from: 70 },
   "forgets-seed-move": { witness: /^at the end, node \d+ did not see node \d+/, from: 60 },
-  "never-asks-back": { witness: /didn't ask for the rumors that its partner had and it lacked$/ },
+  "never-asks-back": { witness: /didn't ask its partner for the rumors that it was missing$/ },
   "rare-exchanges": { witness: /hadn't started the exchange that was due .* at its interval$/ },
 });
 
 const FOUND: readonly FoundRun<GossipSimulationOptions>[] = [
   {
-    // It was to be told, though it was dropped as soon as it was there: for a minute nobody was silent.
+    // The rumor stayed hot although it was dropped on arrival, so the network wasn't quiescent for
+    // a minute.
     story: "a rumor is larger than all that may be kept",
     seeds: [1, 2, 3],
     options: { nodes: 4, k: 1, keepBytes: 5000, largeRate: 0.3, antiEntropyMs: 500 },
@@ -262,8 +265,14 @@ const FOUND: readonly FoundRun<GossipSimulationOptions>[] = [
       lateNodes: 1,
       faults: {
         ...NO_GOSSIP_FAULTS,
-        ...{ namesakes: 1, linkCuts: 8, partitions: 2, partitionMaxMs: 5000 },
-        ...{ crashes: 3, leaves: 3, silentRate: 1, downMaxMs: 4000 },
+        namesakes: 1,
+        linkCuts: 8,
+        partitions: 2,
+        partitionMaxMs: 5000,
+        crashes: 3,
+        leaves: 3,
+        silentRate: 1,
+        downMaxMs: 4000,
       },
     },
   },
@@ -272,14 +281,36 @@ const FOUND: readonly FoundRun<GossipSimulationOptions>[] = [
     story: "a dropped rumor comes back while the last nodes fall silent",
     seeds: [1_000_002_983],
     options: {
-      ...{ nodes: 8, stop: "coin", k: 4, probeIntervalMs: 152.331, probeTimeoutMs: 70 },
-      ...{ indirectProbes: 2, suspicionMs: 700, keepRumors: 20, retryMs: 518.52 },
-      ...{ sayMeanMs: 814.504, largeRate: 0.09, faultPeriodMs: 7208.785, loadMs: 900 },
+      nodes: 8,
+      stop: "coin",
+      k: 4,
+      probeIntervalMs: 152.331,
+      probeTimeoutMs: 70,
+      indirectProbes: 2,
+      suspicionMs: 700,
+      keepRumors: 20,
+      retryMs: 518.52,
+      sayMeanMs: 814.504,
+      largeRate: 0.09,
+      faultPeriodMs: 7208.785,
+      loadMs: 900,
       faults: {
-        ...{ ...NO_GOSSIP_FAULTS, delayMinMs: 2.307, delayMeanMs: 3.18, lossRate: 0.051 },
-        ...{ brokenRate: 0.3, reorderRate: 0.248, clogs: 6, partitions: 2, linkCuts: 5 },
-        ...{ partitionMaxMs: 2459.394, crashes: 6, outages: 1, leaves: 2, downMaxMs: 128.624 },
-        ...{ gone: 2, pauses: 1 },
+        ...NO_GOSSIP_FAULTS,
+        delayMinMs: 2.307,
+        delayMeanMs: 3.18,
+        lossRate: 0.051,
+        brokenRate: 0.3,
+        reorderRate: 0.248,
+        clogs: 6,
+        partitions: 2,
+        linkCuts: 5,
+        partitionMaxMs: 2459.394,
+        crashes: 6,
+        outages: 1,
+        leaves: 2,
+        downMaxMs: 128.624,
+        gone: 2,
+        pauses: 1,
       },
     },
   },

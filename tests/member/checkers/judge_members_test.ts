@@ -74,7 +74,7 @@ Deno.test("members that deliver one sequence at their own pace violate nothing",
   assert.deepEqual(new HistoryWriter().deliver(2, 0, 1).deliver(3, 0).violated, []);
 });
 
-Deno.test("two running members that diverge are a split, whoever warned or was removed", () => {
+Deno.test("two running members that diverge are a split, regardless of warnings and removals", () => {
   const history = new HistoryWriter().deliver(2, 1, 2).add({ event: "minority", process: 0 })
     .add({ event: "removed", process: 0, name: "d", isWrong: false });
   assert.deepEqual(history.deliver(3, 0).violated, ["one-sequence"]);

@@ -50,10 +50,14 @@ Deno.test("options beside --swarm count more than what is drawn, in the replay t
     const drawn = withoutLimits(drawSwarmRun(seed, "none"));
     assert.deepEqual(run, {
       ...drawn,
-      ...{ processes: 7, intervalMinMs: 1, intervalMaxMs: 2 },
+      processes: 7,
+      intervalMinMs: 1,
+      intervalMaxMs: 2,
       faults: {
         ...drawn.faults,
-        ...{ lossRate: 0, partitionModes: ["isolate"], delayMinMs: 50 },
+        lossRate: 0,
+        partitionModes: ["isolate"],
+        delayMinMs: 50,
         delayMeanMs: Math.max(50, drawn.faults.delayMeanMs),
       },
     });
@@ -88,11 +92,11 @@ Deno.test("without --swarm and with an option, all others have their defaults", 
 Deno.test("a run lasts until all has happened that is planned", async () => {
   const { plan } = await planOf("mpcomm simulate order --crash 2@1s --restart 2@3s");
   const run = plan.run(3);
-  assert.equal(run.messages, 320, "for 3 s and the patience, one every 12.5 ms");
+  assert.equal(run.messages, 320, "for 3 s and the failure timeout, one every 12.5 ms");
   assert.deepEqual(await runOf(replayCommand(plan, 3)), run);
   assert.deepEqual(await runOf(plan.spellOut(run)), run);
   const few = "mpcomm simulate order --crash 2@1s --messages 5";
-  assert.equal((await runOf(few)).messages, 5, "if somebody wants it so");
+  assert.equal((await runOf(few)).messages, 5, "if the user asks for it");
 });
 
 Deno.test("what is planned may be given in several options, and counts together", async () => {
@@ -134,7 +138,7 @@ Deno.test("a run that has lost its topology is spelled out without it", async ()
   assert.deepEqual(await runOf(spelledOut), run);
 });
 
-Deno.test("a deliberate mistake brings its order, and is in the replay", async () => {
+Deno.test("a planted bug selects its order, and appears in the replay command", async () => {
   const { plan } = await planOf("mpcomm simulate order --bug stop-overtakes");
   assert.equal(plan.order, "lamport");
   const { plan: again, seed } = await planOf(replayCommand(plan, 12));

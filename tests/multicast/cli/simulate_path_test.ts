@@ -38,13 +38,13 @@ ioTest(
     }),
 );
 
-ioTest("--bug list explains each mistake", () => PATH.listsMistakes(PATH_BUGS));
+ioTest("--bug list explains each bug", () => PATH.listsBugs(PATH_BUGS));
 
-for (const mistake of PATH_BUGS.values()) {
+for (const bug of PATH_BUGS.values()) {
   ioTest(
-    `${mistake.name} is caught by ${mistake.caughtBy}, and its replay fails again`,
+    `${bug.name} is caught by ${bug.caughtBy}, and its replay fails again`,
     async () => {
-      await PATH.catches(mistake, "--time 10s");
+      await PATH.catches(bug, "--time 10s");
     },
   );
 }

@@ -32,17 +32,19 @@ ioTest("without a seed a new one is drawn and printed, and it repeats the campai
   assert.equal(again.traceHash, first.traceHash);
 });
 
-/** Runs with members that come and go take long to shrink, so of their mistakes there is one for each
- * property here; `order_bugs_test.ts` has all. */
+/**
+ * Runs with changing membership take long to shrink, so only one of their bugs per property is
+ * tested here; `order_bugs_test.ts` tests all of them.
+ */
 const SHRUNK = [...ORDER_BUGS.values()].filter(({ name }) =>
   !VIEW_BUGS.some((bug) => bug.name === name) ||
   ["majority-of-answers", "rest-forgotten", "rest-repeated", "old-frames"].includes(name)
 );
 
-for (const mistake of SHRUNK) {
-  const { name, caughtBy } = mistake;
+for (const bug of SHRUNK) {
+  const { name, caughtBy } = bug;
   ioTest(`${name} is caught by ${caughtBy}, and its replays fail again`, async () => {
-    const ending = await ORDER.catches(mistake, "--shrink");
+    const ending = await ORDER.catches(bug, "--shrink");
     const shrunk = only(ending, "shrunk");
     assert.equal(shrunk.property, caughtBy);
     assert.ok(Number(shrunk.peers) <= 5 && Number(shrunk.messages) <= 20, "small enough to read");
@@ -94,13 +96,13 @@ ioTest(
     inFolder(async (folder) => {
       const line = `--peers 4 --crashes 1 --fault-period 300ms --seed 2 --history ${folder}`;
       // What a crashed process would have delivered can't be judged, unless the others left it out.
-      for (const [patience, code] of [["none", 1], ["1s", 0]] as const) {
-        const ending = await ORDER.run(`${line} --failure-timeout ${patience}`);
+      for (const [failureTimeout, code] of [["none", 1], ["1s", 0]] as const) {
+        const ending = await ORDER.run(`${line} --failure-timeout ${failureTimeout}`);
         assert.equal(ending.code, 0);
         const facts = JSON.parse(await Deno.readTextFile(`${folder}/lamport/run.json`));
         assert.ok(facts.incomplete.length >= 1);
         const judged = await runHere(["compare", "--logs", folder, "--quiet"]);
-        assert.equal(judged.code, code, `patience ${patience}`);
+        assert.equal(judged.code, code, `failure timeout ${failureTimeout}`);
         assert.equal((await ORDER.replay(facts.replay)).code, 0);
       }
     }),
@@ -123,8 +125,8 @@ ioTest("a run in which nothing went wrong says that it tested little", async () 
   assert.equal(code, 0);
 });
 
-ioTest("--bug list explains each mistake in a sentence", async () => {
-  await ORDER.listsMistakes(ORDER_BUGS);
+ioTest("--bug list explains each bug in a sentence", async () => {
+  await ORDER.listsBugs(ORDER_BUGS);
 });
 
 ioTest("a swarm with large messages leaves room for them", async () => {

@@ -2,7 +2,7 @@ import { PERSISTENT_BUGS } from "../../../src/persistent/simulator/persistent_bu
 import { SimulateCommand, testCampaign } from "../../app/cli/simulations.ts";
 
 testCampaign(new SimulateCommand("simulate", "persistent"), {
-  mistakes: PERSISTENT_BUGS,
+  bugs: PERSISTENT_BUGS,
   swarm: {
     line: "--swarm",
     seeds: [1, 2, 3, 4],
@@ -14,7 +14,7 @@ testCampaign(new SimulateCommand("simulate", "persistent"), {
     "--participants 2 --td 250ms --messages 20 --interval 1-9ms --grid 1ms --disconnects 30% " +
     "--delay-min 2ms --breaks 2.5%",
   ],
-  told: [
+  printed: [
     "retry-stored-twice",
     /^seed \d+: once was violated: message \d+ of . is also stored as message \d+\.$/m,
     /^crashes of the coordinator +\d+$/m,

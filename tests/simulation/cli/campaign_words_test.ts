@@ -19,7 +19,7 @@ import { ioTest } from "../../permissions.ts";
 const PERSISTENT = new SimulateCommand("simulate", "persistent");
 const QUIET_WORLD = "--seed 1 --participants 2";
 
-ioTest("a mistake that no run shows is a failure", async () => {
+ioTest("a bug that no run catches is a failure", async () => {
   const line = `${QUIET_WORLD} --bug retry-stored-twice --runs 2`;
   const { code, stdout } = await PERSISTENT.runForPeople(line);
   assert.equal(code, 1, stdout);
@@ -65,7 +65,7 @@ ioTest(
     }),
 );
 
-Deno.test("runs that cost more than usual are a violation, which takes all of them to repeat", () => {
+Deno.test("runs that cost more than the baseline are a violation, whose replay repeats all of them", () => {
   const before = new SimulationTally([], {});
   const now = new SimulationTally([], {});
   for (let seed = 1; seed <= 200; seed++) {

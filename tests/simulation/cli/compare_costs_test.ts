@@ -17,7 +17,7 @@ function tallyOf(runs: number, seed: number, slower = 1): CostTally {
   return tally;
 }
 
-const USUAL = tallyOf(10_000, 0).figures;
+const BASELINE = tallyOf(10_000, 0).figures;
 
 Deno.test("the chance is that of drawing from an urn", () => {
   const chance = (found: number) => chanceOfMore({ found, sample: 50, marked: 60, all: 1000 });
@@ -33,22 +33,22 @@ Deno.test("the chance is that of drawing from an urn", () => {
 Deno.test("campaigns of the same kind differ by chance alone", () => {
   for (let seed = 1; seed <= 200; seed++) {
     const runs = seed % 2 === 0 ? 500 : 20;
-    for (const { kind, change } of compareCosts(tallyOf(runs, seed), USUAL)) {
+    for (const { kind, change } of compareCosts(tallyOf(runs, seed), BASELINE)) {
       assert.equal(change, null, `${kind} with seed ${seed}`);
     }
   }
 });
 
 Deno.test("two thousand runs show that something takes a third longer", () => {
-  const [delay, resends] = compareCosts(tallyOf(2000, 1, 4 / 3), USUAL);
+  const [delay, resends] = compareCosts(tallyOf(2000, 1, 4 / 3), BASELINE);
   assert.ok(delay!.change!.isMore && delay!.change!.runs > delay!.change!.expected);
   assert.equal(resends!.change, null, "a third more of little is still little");
-  const [less, , repair] = compareCosts(tallyOf(2000, 1, 2 / 3), USUAL);
+  const [less, , repair] = compareCosts(tallyOf(2000, 1, 2 / 3), BASELINE);
   assert.equal(less!.change!.isMore, false);
   assert.equal(repair!.change, null);
 });
 
-Deno.test("figures tell the median, the tail, and how many runs are above", () => {
+Deno.test("the statistics have the median, the tail, and the number of runs above each threshold", () => {
   const tally = new CostTally();
   for (let cost = 1; cost <= 100; cost++) tally.add({ cost });
   assert.deepEqual(tally.figures, {

@@ -1,8 +1,4 @@
-/**
- * A campaign whose runs only tell where they were simulated.
- *
- * @module
- */
+/** A campaign whose runs only report which thread simulated them. */
 
 import type { CampaignPlan } from "../../../src/simulation/cli/campaign_plan.ts";
 import { RUN_THREAD, serveRuns } from "../../../src/simulation/cli/run_server.ts";

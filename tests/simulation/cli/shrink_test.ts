@@ -44,7 +44,8 @@ async function smallestThat(
   fails: (turned: Turned, seed: number) => boolean,
   seed = 1,
 ): Promise<StatedRun & { readonly found: number }> {
-  let [tried, found] = [0, 0];
+  let tried = 0;
+  let found = 0;
   const smallest = await shrink({ seed, turned: LARGE }, SIMPLICITY, (run) => {
     tried++;
     const hasFailed = fails(run.turned, run.seed);
@@ -121,7 +122,7 @@ Deno.test("where nothing smaller fails, the run stays as it is, and no run is tr
   assert.equal(turned, LARGE);
 });
 
-Deno.test("the search ends when it is told to", async () => {
+Deno.test("the search ends when the failure test returns null", async () => {
   let asked = 0;
   const { turned } = await shrink({ seed: 1, turned: LARGE }, SIMPLICITY, ({ turned }) => {
     return Promise.resolve(++asked === 4 ? null : turned["--loss"] !== undefined);

@@ -2,7 +2,7 @@ import { RING_BUGS } from "../../../src/token_ring/simulator/ring_bugs.ts";
 import { SimulateCommand, testCampaign } from "../../app/cli/simulations.ts";
 
 testCampaign(new SimulateCommand("simulate", "tokenring"), {
-  mistakes: RING_BUGS,
+  bugs: RING_BUGS,
   swarm: {
     line: "--swarm",
     seeds: [14, 15, 16],
@@ -14,7 +14,7 @@ testCampaign(new SimulateCommand("simulate", "tokenring"), {
     "--nodes 2 --lease 800ms --pace 50ms --starters 2 --users 2 --interval 1-9ms --hold-max 20ms " +
     "--duplicate 40% --holder-crashes 3 --drift 0.5% --load 500ms",
   ],
-  told: [
+  printed: [
     "fence-restarts",
     /^seed \d+: fencing was violated: node \d got the lock with fencing number [\d,]+ at [\d.]+ s, after/m,
     /^grants of the lock +[\d,]+$/m,

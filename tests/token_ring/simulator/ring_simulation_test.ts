@@ -1,6 +1,6 @@
 /**
- * The simulator of the token ring: what CI runs of its campaigns, that a seed repeats its run, that its
- * faults do what they say, and that each deliberate mistake is caught.
+ * Tests the token ring simulator: the campaigns that CI runs, that a seed repeats its run, that its
+ * faults take effect, and that each planted bug is caught.
  */
 
 import assert from "node:assert/strict";
@@ -90,7 +90,7 @@ Deno.test("several starts at once make one token", () => {
   }
 });
 
-Deno.test("what uses the lock ends with the lease, though the node's process stands still", () => {
+Deno.test("the use of the lock ends with the lease, even though the node's process is paused", () => {
   const options: RingSimulationOptions = {
     ...plainRingRun(1),
     longHoldRate: 1,
@@ -147,15 +147,14 @@ Deno.test("who is elected after an outage crashes, and the repair of that is jud
   assert.ok(judged >= 2, `${judged}`);
 });
 
-const TWO_TOKENS = /^in epoch \d+ token \d+ came to node \d/;
+const TWO_TOKENS = /^in epoch \d+ token \d+ arrived at node \d/;
 const TWO_HOLDERS = /^node \d got the lock at .* while node \d used it until/;
 const HELD_UP = /although the lock was free|^the token was replaced at/;
-const LOWER_FENCE =
-  /^node \d got the lock with fencing number [\d,]+ at .* after node \d had got it/;
+const LOWER_FENCE = /^node \d got the lock with fencing number [\d,]+ at .* after node \d got it/;
 
 RING.testMistakes(RING_BUGS, { from: 1, runs: 400 }, ({ makeRing }) => ({ makeRing }), {
   "start-twice": {
-    witness: /^in epoch \d+ token \d+ came to node \d at .* s, after token \d+ had come/,
+    witness: /^in epoch \d+ token \d+ arrived at node \d at .* s, after token \d+ had arrived/,
   },
   "unlock-forges": { witness: TWO_TOKENS },
   "regenerate-without-quorum": { witness: TWO_TOKENS },
@@ -248,7 +247,7 @@ const FOUND: readonly FoundRun<RingSimulationOptions>[] = [
     },
   },
   {
-    // The last one told all machines of a view without members.
+    // The last node announced a view without members to all machines.
     story: "two nodes leave again and again, each of them as the last one, too",
     seeds: [4, 25, 27],
     options: {
