@@ -38,7 +38,7 @@ ioTest(
       assert.match(html, /<noscript>.* was violated: .*<\/noscript>/);
       assert.equal(made.command, `${violation.replay} --report ${file}`);
       assert.equal(facts.get("Trace hash"), violation.traceHash);
-      assert.match(facts.get("Planted bug")!, /^start-twice: each start makes a token/);
+      assert.match(facts.get("Planted bug")!, /^start-twice: each start creates a token/);
       assert.match(title, /^A token ring of \d+ nodes, seed \d+$/);
       assert.match(story.join(" "), /of 4 runs violated a promised property/);
       assert.ok(ring!.focusAt !== null && ring!.requests.total > 0 && ring!.stays.total > 0);
@@ -76,7 +76,7 @@ ioTest("a gossip network's report shows how far each rumor came", () =>
     assert.equal(epidemic, null);
     const { run, rumors, lives, faults, nodes } = swarm!;
     const counts = new Map(run.counts);
-    assert.equal(rumors.length, counts.get("rumors said"));
+    assert.equal(rumors.length, counts.get("rumors started"));
     assert.ok(rumors.every(({ allAt, halfAt }) => allAt === null || halfAt! <= allAt));
     assert.ok(lives.length >= nodes.length);
     const cuts = faults.filter(({ kind }) => kind === "cut").length;

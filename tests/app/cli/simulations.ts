@@ -215,7 +215,7 @@ export function testCampaign(command: SimulateCommand, cases: CampaignCases): vo
   ioTest(
     "people get a table, the witness as a sentence, and the command to repeat it",
     async () => {
-      const [bug, sentence, row] = told;
+      const [bug, sentence, row] = printed;
       const { code, stdout } = await command.runForPeople(`--bug ${bug} --seed 1`);
       assert.equal(code, 3);
       assert.match(stdout, sentence);

@@ -17,8 +17,8 @@ ioTest("a path is measured, for programs and for people", async () => {
   assert.equal((seconds as unknown[]).length, 21);
   const { stdout } = await PATH.runForPeople(line);
   assert.match(stdout, /^percent of the rate that the group used +[\d.]+$/m);
-  assert.match(stdout, /^percent that was used beside it +[\d.]+$/m);
-  assert.match(stdout, /^second +group, % +beside it, % +queue, ms$/m);
+  assert.match(stdout, /^percent that the cross traffic used +[\d.]+$/m);
+  assert.match(stdout, /^second +group, % +cross traffic, % +queue, ms$/m);
   assert.match(stdout, /^ +20( +[\d.]+){3}$/m);
 });
 
@@ -53,7 +53,7 @@ testRefusals(PATH, [
   ["--rate 100", '--rate: expected a rate such as 100Mbit or 500kbit, got "100"'],
   [
     "--order none",
-    "--order none: nothing acknowledges its messages, or shows how fast they may leave",
+    "--order none: its messages aren't acknowledged, so it has no congestion control to simulate",
   ],
   ["--beside udp", '--beside: There is no flow "udp": use nothing, tcp, group'],
   ["--time 1s", '--time: expected a duration from 10s to 60m, got "1s"'],

@@ -183,7 +183,7 @@ ioTest("simulate alone says what there is to simulate", async () => {
   assertRefused(
     await runHere(["simulate"]),
     2,
-    "mpcomm simulate: no protocol: begin with 'mpcomm simulate order', 'mpcomm simulate path', " +
+    "mpcomm simulate: no protocol: start with 'mpcomm simulate order', 'mpcomm simulate path', " +
       "'mpcomm simulate member', " +
       "'mpcomm simulate persistent', 'mpcomm simulate tokenring' or 'mpcomm simulate gossip'",
   );
