@@ -119,6 +119,6 @@ export class Failures {
 function summarizeError(error: Error): string {
   if (error instanceof NoAnswer) return error.why;
   if (error instanceof Misunderstanding) return "no coordinator, or another version";
-  if (error.cause instanceof NotLetIn) return `doesn't let us in: ${error.cause.message}`;
+  if (error.cause instanceof NotLetIn) return `rejected the connection: ${error.cause.message}`;
   return briefly(error.cause ?? error);
 }
