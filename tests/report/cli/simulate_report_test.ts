@@ -67,7 +67,7 @@ ioTest(
         const { made, story, orders } = await readReport(file);
         assert.match(story[0]!, /violated a promised property\. This is a smaller run/);
         assert.equal(made.command, `${replay} --report ${file}`);
-        assert.ok(new Map(made.facts).get("Mistake")!.startsWith(`${bug}: `));
+        assert.ok(new Map(made.facts).get("Planted bug")!.startsWith(`${bug}: `));
         assert.match(story[1]!, /^The bug: .*\.$/);
         const { processes, verdicts } = orders[0]!;
         assert.equal(processes.length, peers);
