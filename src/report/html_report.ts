@@ -29,12 +29,14 @@ export function htmlReport(data: ReportData): string {
 }
 
 /** Renders the text that is shown when JavaScript is disabled. */
-function noscriptText({ title, story, orders, ring, gossip, persistent }: ReportData): string {
+function noscriptText(
+  { title, story: summary, orders, ring, gossip, persistent }: ReportData,
+): string {
   const worlds = [ring, gossip?.swarm ?? null, persistent].filter((world) => world !== null);
   const violations = worlds.flatMap(({ run }) => describeViolations(run));
   const texts = [
     title,
-    ...story,
+    ...summary,
     ...violations,
     "The diagrams need JavaScript, which is turned off.",
   ];

@@ -32,8 +32,8 @@ export function reportedViews({ journals }: Run, order: LinearOrder): ReportedVi
       came: joined,
       left,
       starts: startsByView.get(viewKey(version[0]!))!.map(({ start, follows: hasPrevious }) => {
-        const isNew = joined.includes(start.process) || (!hasPrevious && number > first);
-        return { ...start, isNew, since: isNew ? start.at : start.since };
+        const isJoiner = joined.includes(start.process) || (!hasPrevious && number > first);
+        return { ...start, isNew: isJoiner, since: isJoiner ? start.at : start.since };
       }),
     };
   });

@@ -66,7 +66,7 @@ export function formatRuns(
     row("latency p50", (run) => milliseconds(run.latencyMs?.p50)),
     row("latency p99", (run) => milliseconds(run.latencyMs?.p99)),
   ];
-  if (runs.some(({ latencyOf: describeLatency }) => describeLatency === "last-delivery")) {
+  if (runs.some(({ latencyOf }) => latencyOf === "last-delivery")) {
     rows.push(row("own delivery p50", (run) => preciseMilliseconds(run.ownLatencyMs?.p50)));
     rows.push(row("own delivery p99", (run) => preciseMilliseconds(run.ownLatencyMs?.p99)));
   }

@@ -176,11 +176,14 @@ Deno.test("installed views and restarted processes appear in the snapshot", () =
     at: 600,
   });
   const { report, events } = run.snapshot(true);
-  assert.deepEqual(report.processes.map(({ name, formerly }) => [name, formerly]), [
-    ["ada", undefined],
-    ["bob", undefined],
-    ["bob", 1],
-  ]);
+  assert.deepEqual(
+    report.processes.map(({ name, formerly: previousIncarnation }) => [name, previousIncarnation]),
+    [
+      ["ada", undefined],
+      ["bob", undefined],
+      ["bob", 1],
+    ],
+  );
   assert.deepEqual(report.views!.at(-1)!.came, [2]);
   assert.equal(events.at.at(-1), 590);
   assert.equal(run.counts.length, 3);

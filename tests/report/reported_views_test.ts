@@ -76,8 +76,8 @@ Deno.test("views record who joined and left, and the cost to each member", () =>
     },
   ]);
   const { process, sender, seq } = order.columns();
-  for (const { process: member, place } of third!.starts) {
-    assert.deepEqual([process[place], sender[place], seq[place]], [member, 0, 3]);
+  for (const { process: member, place: position } of third!.starts) {
+    assert.deepEqual([process[position], sender[position], seq[position]], [member, 0, 3]);
   }
 });
 
@@ -119,9 +119,12 @@ Deno.test("a process that missed the view that admitted it joins with the next o
     ),
     journalOf(2, {}, "m2:1 1", { number: 4, since: 6, at: 22 }),
   )!;
-  assert.deepEqual(views.map(({ came }) => came), [[], [], [2], []]);
-  assert.deepEqual(views[3]!.starts.map(({ isNew, since, at }) => [isNew, at - since]), [
-    [false, 5],
-    [true, 0],
-  ]);
+  assert.deepEqual(views.map(({ came: joined }) => joined), [[], [], [2], []]);
+  assert.deepEqual(
+    views[3]!.starts.map(({ isNew: isJoiner, since, at }) => [isJoiner, at - since]),
+    [
+      [false, 5],
+      [true, 0],
+    ],
+  );
 });

@@ -43,11 +43,11 @@ export async function refuseUnwritableFile(
 async function checkOverwritable(
   file: string,
   option: string,
-  { beginning, name }: FileKind,
+  { beginning: prefix, name }: FileKind,
 ): Promise<boolean> {
   const info = await Deno.stat(file).catch(() => null); // Opening the file reports any error.
   if (info === null || !info.isFile || info.size === 0) return info !== null;
-  if (await readPrefix(file, option, beginning.length) === beginning) return true;
+  if (await readPrefix(file, option, prefix.length) === prefix) return true;
   throw new UsageError(
     `${option}: ${file} already exists and is not ${name}, so it won't be overwritten`,
   );

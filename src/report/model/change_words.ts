@@ -14,7 +14,7 @@ const DEPARTURES: Readonly<Record<Departure, readonly [singular: string, plural:
 
 /** Describes the members that left or joined: "p2 crashed", "p0 and p1 rejoined". */
 export function changesOf(
-  { left, came, number }: ReportedView,
+  { left, came: joined, number }: ReportedView,
   views: readonly ReportedView[],
   names: readonly string[],
 ): string[] {
@@ -27,8 +27,10 @@ export function changesOf(
   return [
     ...Map.groupBy(left, ({ why }) => why).entries()
       .map(([why, all]) => list(all.map(({ process }) => process), DEPARTURES[why])),
-    ...Map.groupBy(came, isRejoining).entries()
-      .map(([rejoined, all]) => list(all, rejoined ? ["rejoined", "rejoined"] : ["joined", "joined"])),
+    ...Map.groupBy(joined, isRejoining).entries()
+      .map(([rejoined, all]) =>
+        list(all, rejoined ? ["rejoined", "rejoined"] : ["joined", "joined"])
+      ),
   ];
 }
 
@@ -65,13 +67,13 @@ export function describeView(
 
 /** Describes how one process installed a view, in a sentence without a full stop. */
 export function describeStart(
-  { process, isNew, at, since, restored, waiting, longestMs }: ViewStart,
+  { process, isNew: isJoiner, at, since, restored, waiting, longestMs }: ViewStart,
   view: ReportedView,
   views: readonly ReportedView[],
   names: readonly string[],
 ): string {
   const name = processName(names, process);
-  if (isNew) {
+  if (isJoiner) {
     const state = restored === 0
       ? "had missed nothing"
       : `recovered ${plural(restored, "missed delivery", "missed deliveries")} by state transfer`;
@@ -95,7 +97,7 @@ export interface ViewCost {
 
 /** Returns the cost of a view change to the surviving members, or null if no log records it. */
 export function costOf({ starts }: ReportedView): ViewCost | null {
-  const survivors = starts.filter(({ isNew }) => !isNew);
+  const survivors = starts.filter(({ isNew: isJoiner }) => !isJoiner);
   if (survivors.length === 0) return null;
   return {
     standstillMs: Math.max(...survivors.map(({ at, since }) => at - since)),

@@ -92,8 +92,8 @@ export function processLabels(
   processes: readonly Pick<ReportedProcess, "name" | "logName" | "formerly">[],
 ): string[] {
   const senders = senderNames(processes);
-  const isPlain = processes.every(({ name, formerly }, i) =>
-    formerly !== undefined || name === senders[i] || name === `p${senders[i]}`
+  const isPlain = processes.every(({ name, formerly: previousIncarnation }, i) =>
+    previousIncarnation !== undefined || name === senders[i] || name === `p${senders[i]}`
   );
   const labelOf = (i: number) => {
     const sender = senders[i]!;
@@ -103,8 +103,8 @@ export function processLabels(
       ? `p${sender}`
       : sender;
   };
-  return processes.map(({ formerly }, i) => {
-    if (formerly === undefined) return labelOf(i);
+  return processes.map(({ formerly: previousIncarnation }, i) => {
+    if (previousIncarnation === undefined) return labelOf(i);
     const first = firstIncarnation(processes, i);
     return `${isPlain ? labelOf(first) : processes[first]!.name} again (${senders[i]})`;
   });

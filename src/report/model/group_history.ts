@@ -40,7 +40,7 @@ export class GroupHistory {
     const end = first + index.length;
     // An excerpt doesn't show views that were installed after it.
     const isLater = ({ starts }: ReportedView) =>
-      end < (log?.total ?? end) && starts.every(({ place }) => place >= end);
+      end < (log?.total ?? end) && starts.every(({ place: position }) => position >= end);
     this.views = views.filter((view) => !isLater(view)).map((view, i) => ({
       view,
       starts: view.starts.map((start) => this.#link(view, start, first)),
@@ -88,9 +88,9 @@ export class GroupHistory {
   droppedAt(arrival: number): number {
     const { process } = this.#index.columns;
     const sender = this.#index.senderOf(this.#index.messageOf[arrival]!);
-    return this.startsOf(process[arrival]!).find(({ view, isNew, before, after }) =>
+    return this.startsOf(process[arrival]!).find(({ view, isNew: isJoiner, before, after }) =>
       after !== NONE && after > arrival && before >= arrival &&
-      (!view.members.includes(sender) || isNew)
+      (!view.members.includes(sender) || isJoiner)
     )?.after ?? NONE;
   }
 

@@ -82,11 +82,11 @@ function layOutStart(axis: Axis, { pause }: LinkedView, start: LinkedStart): Sho
   if (axis.kind === "time") {
     return { start, from: start.since, to: start.at, at: start.at };
   }
-  const { places } = axis;
+  const { places: positions } = axis;
   // The old view's last deliveries lie between the gap in the axis and `at`.
-  const to = pause === NONE ? axis.placeOf(start.since) : places[pause]! - 0.5;
-  const min = Math.max(to, start.before === NONE ? -Infinity : places[start.before]!);
-  const max = start.after === NONE ? Infinity : places[start.after]! - 0.5;
+  const to = pause === NONE ? axis.placeOf(start.since) : positions[pause]! - 0.5;
+  const min = Math.max(to, start.before === NONE ? -Infinity : positions[start.before]!);
+  const max = start.after === NONE ? Infinity : positions[start.after]! - 0.5;
   const at = Math.max(min, Math.min(axis.placeOf(start.at), max));
   return start.isNew
     ? { start, from: at, to: at, at }

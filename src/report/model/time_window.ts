@@ -109,11 +109,13 @@ export class TimeWindow {
 
   /** Returns the first or last visible event, or that of the whole run if none is visible. */
   edge(end: "first" | "last"): number {
-    const { places } = this.axis;
+    const { places: positions } = this.axis;
     const { start, end: last } = this.#viewport;
     const isInside = (position: number) => position >= start && position <= last;
-    const event = end === "first" ? places.findIndex(isInside) : places.findLastIndex(isInside);
-    return event >= 0 ? event : end === "first" ? 0 : places.length - 1;
+    const event = end === "first"
+      ? positions.findIndex(isInside)
+      : positions.findLastIndex(isInside);
+    return event >= 0 ? event : end === "first" ? 0 : positions.length - 1;
   }
 
   /** Moves by a fraction of the window's width, to the left if negative. */
@@ -177,12 +179,12 @@ export class TimeWindow {
 
   /** Widens the window until it contains all events of the violations at this event. */
   #widen(event: number): void {
-    const places = violationsAt(this.#scene.violations, event).flat()
+    const positions = violationsAt(this.#scene.violations, event).flat()
       .map((each) => this.axis.places[each]!);
     const { start, end } = this.#viewport;
     const margin = VIOLATION_MARGIN * (end - start);
-    const first = Math.min(...places) - margin;
-    const last = Math.max(...places) + margin;
+    const first = Math.min(...positions) - margin;
+    const last = Math.max(...positions) + margin;
     if (first >= start && last <= end) return;
     const span = Math.max(end - start, last - first);
     const middle = (first + last) / 2;
@@ -194,10 +196,10 @@ export class TimeWindow {
     const { violations, index: { columns: { process } } } = this.#scene;
     const { start, end } = this.#viewport;
     const apart = APART_PX / this.#width() * (end - start);
-    const { places } = this.axis;
+    const { places: positions } = this.axis;
     return violationsAt(violations, event).some((all) =>
       all.some((a) =>
-        all.some((b) => a < b && process[a] === process[b] && places[b]! - places[a]! < apart)
+        all.some((b) => a < b && process[a] === process[b] && positions[b]! - positions[a]! < apart)
       )
     );
   }
@@ -227,10 +229,10 @@ export class TimeWindow {
 
   /** Returns a window from one event to another. */
   #between(first: number, last: number): Viewport {
-    const { places } = this.axis;
-    const padding = (places[last]! - places[first]!) * PADDING;
-    const start = first === 0 ? this.#whole.start : places[first]! - padding;
-    const end = last === places.length - 1 ? this.#whole.end : places[last]! + padding;
+    const { places: positions } = this.axis;
+    const padding = (positions[last]! - positions[first]!) * PADDING;
+    const start = first === 0 ? this.#whole.start : positions[first]! - padding;
+    const end = last === positions.length - 1 ? this.#whole.end : positions[last]! + padding;
     return this.#clamp({ start, end });
   }
 

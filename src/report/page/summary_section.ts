@@ -5,9 +5,9 @@ import type { PageContext } from "./section.ts";
 
 /** Creates the section; null if a protocol's own section shows the findings. */
 export function summarySection({ report }: PageContext): HTMLElement | null {
-  const { orders, ring, gossip, persistent, trial = null, story } = report;
-  const hasOwnSection = orders.length > 0 || (ring ?? gossip ?? persistent ?? trial) !== null;
-  if (hasOwnSection || story.length === 0) return null;
-  const sentences = story.map((sentence) => h("p", { class: "prose" }, sentence));
+  const { orders, ring, gossip, persistent, trial: testRun = null, story: summary } = report;
+  const hasOwnSection = orders.length > 0 || (ring ?? gossip ?? persistent ?? testRun) !== null;
+  if (hasOwnSection || summary.length === 0) return null;
+  const sentences = summary.map((sentence) => h("p", { class: "prose" }, sentence));
   return sectionElement("verdict", "Verdict", ...sentences);
 }

@@ -25,11 +25,11 @@ const valueOf = ({ answer }: Request) => answer!.value as number;
 
 export function checkCounter(record: TrialRecord, isUniform: boolean): Finding[] {
   const adds = ofType(record.requests, "add").filter(({ outcome }) => outcome !== "failed");
-  const { latest, silence } = finalAnswers(record, "read");
+  const { latest, silence: unanswered } = finalAnswers(record, "read");
   const isRequired = owedIn(record, isUniform);
   return [
     finding(INTEGRITY, first(findOutOfRange(record, adds))),
-    finding(VALIDITY, silence ?? first(findWrongSums(record, adds, isRequired, latest))),
+    finding(VALIDITY, unanswered ?? first(findWrongSums(record, adds, isRequired, latest))),
     finding(AGREEMENT, findDifference(record, latest)),
   ];
 }

@@ -51,8 +51,8 @@ export function first(breaches: Iterable<Breach>): Breach | null {
   return null;
 }
 
-function observedAt({ askedAt, answeredAt }: Request): Millis {
-  return answeredAt < Infinity ? answeredAt : askedAt;
+function observedAt({ askedAt: requestedAt, answeredAt }: Request): Millis {
+  return answeredAt < Infinity ? answeredAt : requestedAt;
 }
 
 /** Formats a time: "at 1.203 s". */

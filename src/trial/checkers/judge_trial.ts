@@ -108,15 +108,15 @@ const STILL_CONVERGING =
 
 /** Checks a finished test run. */
 export function judgeTrial(record: TrialRecord, claims: Claims): TrialJudgement {
-  const { trouble, endedAt } = record;
+  const { trouble: nodeError, endedAt } = record;
   // After a node error, missing data may simply not have arrived yet, so check nothing else.
-  const findings = trouble === null
+  const findings = nodeError === null
     ? [finding(PROTOCOL, null), checkAvailability(record, claims), ...checkWorkload(record, claims)]
-    : [finding(PROTOCOL, { ...trouble, requests: [], nodes: [trouble.node], at: endedAt })];
+    : [finding(PROTOCOL, { ...nodeError, requests: [], nodes: [nodeError.node], at: endedAt })];
   const promised = findings.filter(({ isPromised }) => isPromised);
   const violated = promised.filter(({ outcome }) => outcome === "violated");
   // A run ends at the first permanent violation, when the nodes may not have caught up yet.
-  const permanent = violated.find(({ mayMend }) => !mayMend);
+  const permanent = violated.find(({ mayMend: mayResolve }) => !mayResolve);
   const reason = permanent ?? violated[0] ?? promised.find(({ outcome }) => outcome !== "holds") ??
     null;
   return {
@@ -174,15 +174,15 @@ function checkAvailability(record: TrialRecord, { availability, timeoutMs }: Cla
       : "A tenth of the requests succeed, and some of each type",
   };
   const down = faultsIn(record).filter(({ process }) => process !== null);
-  const asked = record.requests.filter(({ isFinal, node, askedAt, answeredAt }) =>
+  const asked = record.requests.filter(({ isFinal, node, askedAt: requestedAt, answeredAt }) =>
     !isFinal &&
     !down.some(({ process, at, end }) =>
-      process === node && at <= Math.min(answeredAt, askedAt + timeoutMs) &&
-      askedAt <= (end ?? Infinity)
+      process === node && at <= Math.min(answeredAt, requestedAt + timeoutMs) &&
+      requestedAt <= (end ?? Infinity)
     )
   );
-  const unsuccessful = asked.filter(({ outcome, askedAt, answeredAt }) =>
-    outcome !== "ok" || answeredAt - askedAt > timeoutMs
+  const unsuccessful = asked.filter(({ outcome, askedAt: requestedAt, answeredAt }) =>
+    outcome !== "ok" || answeredAt - requestedAt > timeoutMs
   );
   if (asked.length - unsuccessful.length < availability * asked.length - 1e-9) {
     const sentence = `${unsuccessful.length.toLocaleString("en-US")} of ${
@@ -214,8 +214,10 @@ function checkAvailability(record: TrialRecord, { availability, timeoutMs }: Cla
   return finding(property, null);
 }
 
-function describeOutcome({ node, body, answer, outcome, askedAt, answeredAt }: Request): string {
-  const asked = `n${node} was asked ${briefText(body)} ${at(askedAt)}`;
+function describeOutcome(
+  { node, body, answer, outcome, askedAt: requestedAt, answeredAt }: Request,
+): string {
+  const asked = `n${node} was asked ${briefText(body)} ${at(requestedAt)}`;
   if (answer === null) return `${asked}, and never answered`;
   if (outcome === "ok") return `${asked}, and answered only ${at(answeredAt)}`;
   const text = answer.text === undefined ? "" : `: ${briefText(answer.text)}`;

@@ -45,8 +45,8 @@ export function checkLogs(record: TrialRecord, isUniform: boolean): Finding[] {
     resumption: first(findSkipped(requests, logs)),
     validity: finalAnswers(record, "poll").silence ?? first(findUnseen(record, logs)),
   };
-  return Object.entries(PROPERTIES).map(([property, meaning]) =>
-    finding({ property, meaning }, breaches[property as keyof typeof PROPERTIES])
+  return Object.entries(PROPERTIES).map(([property, description]) =>
+    finding({ property, meaning: description }, breaches[property as keyof typeof PROPERTIES])
   );
 }
 

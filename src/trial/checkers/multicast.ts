@@ -158,13 +158,13 @@ function buildJournals(
     }
   };
   for (const request of record.requests) {
-    const { node, body, outcome, answer, askedAt, deliveriesBefore } = request;
+    const { node, body, outcome, answer, askedAt: requestedAt, deliveriesBefore } = request;
     deliverUpTo(deliveriesBefore);
     // An error may mean that the message wasn't multicast. So may a missing answer, but only a
     // crash excuses that.
     const isRequired = outcome === "ok" || answer === null && !crashed.has(node);
     if (isRequired || outcome === "unknown" && delivered.has(body.message)) {
-      journals.get(node)!.multicast(seqOf(request), NaN, askedAt, -1);
+      journals.get(node)!.multicast(seqOf(request), NaN, requestedAt, -1);
     }
   }
   deliverUpTo(record.deliveries.length);
@@ -197,9 +197,11 @@ function findUnanswered(record: TrialRecord): Breach | null {
   const crashed = goneIn(record);
   const request = record.requests.find(({ node, answer }) => answer === null && !crashed.has(node));
   if (request === undefined) return null;
-  const { node, body, askedAt } = request;
+  const { node, body, askedAt: requestedAt } = request;
   return {
-    sentence: `n${node} was asked to multicast ${body.message} ${at(askedAt)}, and never answered`,
+    sentence: `n${node} was asked to multicast ${body.message} ${
+      at(requestedAt)
+    }, and never answered`,
     advice: "Each multicast needs a multicast_ok: the node gets its next request only after that",
     requests: [request],
     mayMend: true,

@@ -23,7 +23,7 @@ export function checkRegisters(record: TrialRecord): Finding[] {
   }
   if (violation === undefined) return [finding(LINEARIZABILITY, null)];
   const involved = violation.operations.map((operation) => requests.get(operation)!);
-  const since = Math.min(...involved.map(({ askedAt }) => askedAt));
+  const since = Math.min(...involved.map(({ askedAt: requestedAt }) => requestedAt));
   const refused = involved.find(({ outcome }) => outcome === "failed");
   const nodes = involved.map(({ node }) => node);
   return [finding(LINEARIZABILITY, {
@@ -42,11 +42,11 @@ export function checkRegisters(record: TrialRecord): Finding[] {
  * stricter.
  */
 function toOperation(request: Request): Operation {
-  const { client, node, body, answer, outcome, askedAt, answeredAt } = request;
+  const { client, node, body, answer, outcome, askedAt: requestedAt, answeredAt } = request;
   const common = {
     client: `${client}@n${node}`,
     key: `key:${body.key}`,
-    start: Math.floor(10 * askedAt) / 10_000,
+    start: Math.floor(10 * requestedAt) / 10_000,
     end: outcome === "ok" ? Math.ceil(10 * answeredAt) / 10_000 : Infinity,
     failed: outcome === "failed",
   };

@@ -62,7 +62,7 @@ class ObservedSet {
 export function checkSet(record: TrialRecord, schema: SetWords, isUniform: boolean): Finding[] {
   const set = new ObservedSet(record, schema);
   const isRequired = owedIn(record, isUniform);
-  const { latest, silence } = finalAnswers(record, "read");
+  const { latest, silence: unanswered } = finalAnswers(record, "read");
   const acknowledged = new Map([...set.adds].filter(([, add]) => isRequired(add)));
   const shown = new Map<unknown, Request>();
   for (const read of set.reads.filter(isRequired)) {
@@ -74,7 +74,7 @@ export function checkSet(record: TrialRecord, schema: SetWords, isUniform: boole
     first(findMissing(record, set, latest, required, verb));
   return [
     finding(INTEGRITY, first(findUnadded(set))),
-    finding(VALIDITY, silence ?? firstMissing(acknowledged, "acknowledged")),
+    finding(VALIDITY, unanswered ?? firstMissing(acknowledged, "acknowledged")),
     finding(AGREEMENT, firstMissing(shown, "showed")),
     finding(UNIQUENESS, first(findDuplicates(record, set))),
   ];

@@ -77,12 +77,14 @@ export function reasonFields(run: JudgedRun | null) {
     witness: witness && {
       nodes: witness.nodes.map(nodeName),
       atMs: Math.round(witness.at),
-      requests: witness.requests.map(({ client, node, body, answer, askedAt, answeredAt }) => ({
+      requests: witness.requests.map((
+        { client, node, body, answer, askedAt: requestedAt, answeredAt },
+      ) => ({
         client,
         node: nodeName(node),
         body,
         answer,
-        askedAtMs: askedAt,
+        askedAtMs: requestedAt,
         answeredAtMs: answer && answeredAt,
       })),
       stderr: run!.lastWords?.lines ?? [],
@@ -137,14 +139,14 @@ export function explanationOf(run: JudgedRun): string[] {
 }
 
 /** Returns the stderr lines that may explain a failure, with a heading. */
-export function stderrLines({ lastWords, reason }: JudgedRun): string[] {
-  if (lastWords === null || reason === null) return [];
-  const name = nodeName(lastWords.node);
+export function stderrLines({ lastWords: stderrExcerpt, reason }: JudgedRun): string[] {
+  if (stderrExcerpt === null || reason === null) return [];
+  const name = nodeName(stderrExcerpt.node);
   return [
-    lastWords.isException
+    stderrExcerpt.isException
       ? `${name} also wrote an exception to stderr:`
       : `The end of ${name}'s stderr:`,
-    ...lastWords.lines.map((line) => `  ${line.replaceAll("\t", "  ")}`),
+    ...stderrExcerpt.lines.map((line) => `  ${line.replaceAll("\t", "  ")}`),
   ];
 }
 

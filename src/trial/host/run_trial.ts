@@ -93,9 +93,9 @@ class TestRunHost {
     const timeOf = (at: Millis) =>
       this.#testRun.beganAt === null ? null : at - this.#testRun.beganAt;
     this.#transcript = new Transcript(hooks.isTranscribed, hooks.listen?.(timeOf) ?? null);
-    const standingOf = (record: TrialRecord) =>
+    const interimVerdict = (record: TrialRecord) =>
       this.#clock.without(() => settings.standingOf(record));
-    this.#testRun = new Trial({ ...settings, standingOf }, {
+    this.#testRun = new Trial({ ...settings, standingOf: interimVerdict }, {
       observe: this.#transcript.observe,
       write: (node, line) => {
         const process = this.#nodes[node]!;
@@ -156,8 +156,8 @@ class TestRunHost {
       this.#step();
     },
     onStderr: (node, bytes) => this.#transcript.addStderr(node, bytes, this.#now()),
-    onTrouble: (trouble: Trouble) => {
-      this.#testRun.end(trouble, this.#now());
+    onTrouble: (nodeError: Trouble) => {
+      this.#testRun.end(nodeError, this.#now());
       this.#finished.resolve();
     },
     onFailure: (error) => this.#finished.reject(error),
@@ -181,9 +181,9 @@ class TestRunHost {
   }
 
   async #diagnose(record: TrialRecord): Promise<TrialRecord> {
-    const { trouble } = record;
-    if (trouble?.kind !== "silence") return record;
-    const explanation = await this.#nodes[trouble.node]!.explainSilence(trouble);
-    return { ...record, trouble: { ...trouble, ...explanation } };
+    const { trouble: nodeError } = record;
+    if (nodeError?.kind !== "silence") return record;
+    const explanation = await this.#nodes[nodeError.node]!.explainSilence(nodeError);
+    return { ...record, trouble: { ...nodeError, ...explanation } };
   }
 }

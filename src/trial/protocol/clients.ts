@@ -232,13 +232,16 @@ export class Clients {
  * second answer to the same request is allowed, because the network may have duplicated the
  * request.
  */
-function checkUnmatchedAnswer({ open: pending, asked }: Client, answer: Body): Complaint | null {
-  const type = pending.get(asked)?.request.body.type;
+function checkUnmatchedAnswer(
+  { open: pending, asked: lastId }: Client,
+  answer: Body,
+): Complaint | null {
+  const type = pending.get(lastId)?.request.body.type;
   const id = answer.in_reply_to;
-  const isKnown = typeof id === "number" && id >= 1 && id <= asked;
+  const isKnown = typeof id === "number" && id >= 1 && id <= lastId;
   if (type === undefined || answer.type !== `${type}_ok` || isKnown) return null;
   return {
     sentence: `answered ${type} with ${briefText(answer, 160)}, which names no request`,
-    advice: `The body of an answer needs "in_reply_to" with the "msg_id" of its request: ${asked}`,
+    advice: `The body of an answer needs "in_reply_to" with the "msg_id" of its request: ${lastId}`,
   };
 }

@@ -207,8 +207,8 @@ export class Trial {
     }
     this.#router.network.tick(hostNow);
     this.#clients.tick(this.#now);
-    const { silence } = this.#nodes;
-    if (silence !== null) this.#failOnTimeout(silence);
+    const { silence: timedOut } = this.#nodes;
+    if (timedOut !== null) this.#failOnTimeout(timedOut);
     if (this.#phase === "drain") this.#drain();
     if (this.#phase === "settle" && this.#poller!.tick(this.#now)) this.end(null, hostNow);
   }
@@ -335,8 +335,8 @@ export class Trial {
     const { awaitsAll, plan, timeoutMs } = this.#settings;
     const isLate = this.#now >= this.#drainEndsAt;
     if (!isLate && !this.#clients.areIdle) return;
-    const { ignored, areOwed } = this.#clients;
-    if (!isLate && (ignored !== null || awaitsAll && areOwed)) return;
+    const { ignored, areOwed: hasOutstanding } = this.#clients;
+    if (!isLate && (ignored !== null || awaitsAll && hasOutstanding)) return;
     this.#drainEndsAt = Infinity;
     // If messages were lost, a correct program may still be waiting for them.
     const { messages, lost, cut } = this.#router.network.traffic;

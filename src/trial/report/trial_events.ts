@@ -70,7 +70,7 @@ interface Draft extends Omit<TrialEvent, "twin"> {
  */
 export function trialDiagram(
   record: TrialRecord,
-  { flights, remarks }: Transcribed,
+  { flights, remarks: stderrLines }: Transcribed,
   faults: readonly FaultSpan[],
   reason: Finding | null,
 ): TrialDiagram {
@@ -81,7 +81,7 @@ export function trialDiagram(
   const isWitness = witnessPredicate(reason);
   const drafts: Draft[] = [
     ...flights.flatMap((flight) => flightDrafts(flight, laneOf, isWitness(flight))),
-    ...remarks.map(({ node, at, text }): Draft => ({
+    ...stderrLines.map(({ node, at, text }): Draft => ({
       at,
       kind: "stderr",
       lane: node,
@@ -155,12 +155,12 @@ function faultDrafts(
 ): Draft[] {
   const nameOf = ({ links, process }: FaultSpan) =>
     process === null ? describeLinks(links, names) : names[process]!;
-  const { began, ended } = faultSteps(faults, nameOf);
+  const { began: started, ended } = faultSteps(faults, nameOf);
   const healed = healedAt <= endedAt && requests.length > 0
     ? [{ at: healedAt, words: "requests and faults end" }]
     : [];
-  return [...ended, ...began, ...healed].map(({ at, words }) => (
-    { at, kind: "fault", lane: -1, text: words, rank: -2 }
+  return [...ended, ...started, ...healed].map(({ at, words: text }) => (
+    { at, kind: "fault", lane: -1, text, rank: -2 }
   ));
 }
 

@@ -15,7 +15,7 @@ import type { TrialSummary } from "./trial_summary.ts";
 /** A point of the latency chart. The latency is null if there was no answer. */
 export type TimedRequest = readonly [
   type: string,
-  askedAt: number,
+  requestedAt: number,
   latencyMs: number | null,
   outcome: RequestOutcome,
 ];
@@ -71,8 +71,13 @@ export function trialReport(input: TrialReportParts): TrialReport {
     isWhole: transcript.isWhole,
     endedAt: inMicros(record.endedAt),
     requests: loadRequests.filter((_, i) => i % stride === 0).map((request) => {
-      const { body, askedAt, answeredAt, answer, outcome } = request;
-      return [body.type, inMicros(askedAt), answer && inMicros(answeredAt - askedAt), outcome];
+      const { body, askedAt: requestedAt, answeredAt, answer, outcome } = request;
+      return [
+        body.type,
+        inMicros(requestedAt),
+        answer && inMicros(answeredAt - requestedAt),
+        outcome,
+      ];
     }),
   };
 }

@@ -76,7 +76,9 @@ function summarizeRequests(type: string, requests: readonly Request[]): RequestS
     ok: ok.length,
     failed: failed.length,
     unknown: unknown.length,
-    latencyMs: roundedPercentiles(ok.map(({ askedAt, answeredAt }) => answeredAt - askedAt)),
+    latencyMs: roundedPercentiles(
+      ok.map(({ askedAt: requestedAt, answeredAt }) => answeredAt - requestedAt),
+    ),
   };
 }
 

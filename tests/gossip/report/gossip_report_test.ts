@@ -115,8 +115,8 @@ Deno.test("a rumor without an origin is left to the checker", () => {
 });
 
 Deno.test("a node is up from its start until its exit, or until the end of the run", () => {
-  const { lives } = reportOf([began(3, 0, 1), began(4, 1, 2), ended(7, 0, 1)], 2);
-  assert.deepEqual(lives, [{ node: 0, from: 3, to: 7 }, { node: 1, from: 4, to: 100 }]);
+  const { lives: incarnations } = reportOf([began(3, 0, 1), began(4, 1, 2), ended(7, 0, 1)], 2);
+  assert.deepEqual(incarnations, [{ node: 0, from: 3, to: 7 }, { node: 1, from: 4, to: 100 }]);
 });
 
 Deno.test("long texts are truncated, and too many rumors are sampled across the run", () => {
@@ -188,7 +188,7 @@ Deno.test("the steps of a gossip run show which node started and heard each rumo
     { event: "peer", at: 30, node: 1, run: 2, other: 2, isUp: false },
     { ...heard(40, 2, 3, 0, 1), by: "supply" } as GossipEvent,
   ]);
-  assert.deepEqual(swarmSteps(swarm, null).map(({ at, words }) => `${at} ${words}`), [
+  assert.deepEqual(swarmSteps(swarm, null).map(({ at, words: text }) => `${at} ${text}`), [
     "10 n0 started its rumor 1: news",
     "20 n1 heard n0's rumor 1 after 10.0 ms; now half of the live nodes have",
     "30 n1 marked n2 as down",

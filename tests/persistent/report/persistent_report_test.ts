@@ -62,7 +62,7 @@ const logged = (member: number, seq: number): PersistentEvent => ({
 });
 
 Deno.test("online and offline periods use the observer's clock", () => {
-  const { stays } = reportOf([
+  const { stays: periods } = reportOf([
     [10, change("register", 0)],
     [20, change("register", 1)],
     [30, change("disconnect", 0)],
@@ -70,7 +70,7 @@ Deno.test("online and offline periods use the observer's clock", () => {
     [95, change("deregister", 1)],
   ]);
   const missesUntil = null;
-  assert.deepEqual(stays, [
+  assert.deepEqual(periods, [
     { member: 0, state: "online", from: 10, to: 30, missesUntil },
     { member: 1, state: "online", from: 20, to: 95, missesUntil },
     { member: 0, state: "offline", from: 30, to: 90, missesUntil },
@@ -183,7 +183,7 @@ Deno.test("the steps of a persistent multicast cover the whole run or one messag
     [95, logged(1, 1)],
     [99, change("deregister", 0)],
   ]);
-  const steps = persistentSteps(report, null).map(({ at, words }) => `${at} ${words}`);
+  const steps = persistentSteps(report, null).map(({ at, words: text }) => `${at} ${text}`);
   assert.deepEqual(steps, [
     "10 A registered",
     "20 B registered",
@@ -197,8 +197,8 @@ Deno.test("the steps of a persistent multicast cover the whole run or one messag
     "99 A deregistered",
     "800 the faults ended",
   ]);
-  const of2 = persistentSteps(report, 1).map(({ at, words }) => `${at} ${words}`);
-  assert.deepEqual(of2, steps.filter((words) => !words.includes("message 1")));
+  const of2 = persistentSteps(report, 1).map(({ at, words: text }) => `${at} ${text}`);
+  assert.deepEqual(of2, steps.filter((text) => !text.includes("message 1")));
 });
 
 Deno.test("after a restore, numbers are reused and membership follows the backup", () => {
@@ -218,8 +218,8 @@ Deno.test("after a restore, numbers are reused and membership follows the backup
   ]);
   assert.deepEqual(report.messages.map(({ key }) => key), [undefined, "1/1"]);
   assert.deepEqual(report.messages.map(({ deliveries }) => deliveries), [[[0, 40]], [[1, 95]]]);
-  const words = persistentSteps(report, null).filter(({ at }) => at >= 60 && at <= 80);
-  assert.deepEqual(words.map(({ words }) => words), [
+  const text = persistentSteps(report, null).filter(({ at }) => at >= 60 && at <= 80);
+  assert.deepEqual(text.map(({ words: text }) => text), [
     "A is online in the restored store",
     "B is not a member in the restored store",
     "A was removed again after the restore",

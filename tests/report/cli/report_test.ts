@@ -90,9 +90,9 @@ ioTest(
         ["lan", { delayMs: 5, jitterMs: 4 }],
       );
 
-      const made = await runHere(["report", logs]);
+      const provenance = await runHere(["report", logs]);
       assert.deepEqual(
-        [made.code, made.stdout, made.stderr],
+        [provenance.code, provenance.stdout, provenance.stderr],
         [0, `Report: ${logs}/report.html\n`, ""],
       );
       assert.deepEqual(await readReport(`${logs}/report.html`), report);
@@ -144,21 +144,21 @@ ioTest(
         file,
       );
       assert.equal(code, 0, stderr);
-      const { title, made, orders } = await readReport(file);
+      const { title, made: provenance, orders } = await readReport(file);
       assert.equal(title, "3 processes, 20 messages from each of the first 2");
       const names = orders[0]!.processes.map(({ name, region }) => [name, region]);
       assert.deepEqual(names, [["p0", "eu"], ["p1", null], ["p2", "us"]]);
       const { floorMs, pairs } = orders[0]!.latency!;
       assert.ok(floorMs! > 0 && floorMs! < 1000, `${floorMs}`);
       assert.deepEqual(new Set(pairs.map(({ from }) => from)), new Set(["eu", "p1"]));
-      const facts = new Map(made.facts);
+      const facts = new Map(provenance.facts);
       assert.equal(
         facts.get("One-way delays"),
         "estimated: the shortest time from multicast to receipt",
       );
       assert.equal(facts.get("Interval"), "none: as fast as possible");
       assert.equal(
-        made.command,
+        provenance.command,
         `mpcomm compare --manager ${group.address} --peers 3 --messages 20 --order fifo ` +
           "--interval 0ms --payload 100 --timeout 2m --senders 2 --seed 7 " +
           `--report '${file}'`,
@@ -174,12 +174,12 @@ ioTest(
       await using group = await Group.start([], []);
       const { code } = await group.compare("--messages", "10", "--log", "none", "--report", file);
       assert.equal(code, 0);
-      const { made, story, orders } = await readReport(file);
-      assert.match(made.command!, / --log none /);
+      const { made: provenance, story: summary, orders } = await readReport(file);
+      assert.match(provenance.command!, / --log none /);
       const [{ log, matrix, latency, verdicts }] = orders as [OrderReport];
       assert.deepEqual([log, matrix, latency], [null, null, null]);
       assert.equal(verdicts.find(({ property }) => property === "total")?.outcome, "holds");
-      assert.match(story.at(-1)!, /^No logs were kept of these runs: .*fingerprints/);
+      assert.match(summary.at(-1)!, /^No logs were kept of these runs: .*fingerprints/);
     }),
 );
 
@@ -239,9 +239,11 @@ ioTest(
         { event: "report", file: `${folder}/report.html` },
       ]);
       assert.match(stderr, /b\.jsonl:4: Not JSON/);
-      const { made, story, orders } = await readReport(`${folder}/report.html`);
-      assert.equal(made.command, `mpcomm report ${folder}`);
-      assert.deepEqual(story, [
+      const { made: provenance, story: summary, orders } = await readReport(
+        `${folder}/report.html`,
+      );
+      assert.equal(provenance.command, `mpcomm report ${folder}`);
+      assert.deepEqual(summary, [
         "With lamport, a promised property was violated: total.",
         "lamport: what p1 did is only partly known: its log has lines that can't be read, and messages " +
         "that may have been in them don't count as lost or out of order.",

@@ -20,9 +20,9 @@ ioTest(
       const file = `${folder}/run.html`;
       const ending = await ORDER.run(`--swarm --seed 11 --runs 3 --report ${file}`);
       assert.equal(only(ending, "report").file, file);
-      const { title, made, story, orders } = await readReport(file);
+      const { title, made: provenance, story: summary, orders } = await readReport(file);
       assert.match(title, /^\d+ process/);
-      assert.match(story[0]!, /^None of the 3 runs violated a .* the last one, with seed 13\.$/);
+      assert.match(summary[0]!, /^None of the 3 runs violated a .* the last one, with seed 13\.$/);
       const [order, ...others] = orders;
       assert.equal(others.length, 0);
       const { event, verdicts, processes, log, trace } = order!;
@@ -36,7 +36,7 @@ ioTest(
       assert.ok(
         trace!.flights.length > 0 && event.datagrams! > 0 && event.bytes! > event.datagrams!,
       );
-      const facts = new Map(made.facts);
+      const facts = new Map(provenance.facts);
       assert.equal(facts.get("Runs"), "3, of which 0 failed");
 
       const alone = await ORDER.run(`--swarm --seed 13 --runs 1`);
@@ -47,7 +47,7 @@ ioTest(
       assert.equal(trace!.faults.filter(({ kind }) => kind === "pause").length, paused);
 
       await Deno.remove(file);
-      const again = await ORDER.replay(made.command);
+      const again = await ORDER.replay(provenance.command);
       assert.equal(again.code, 0, again.stderr);
       assert.deepEqual((await readReport(file)).orders, orders);
     }),
@@ -64,11 +64,11 @@ ioTest(
         const ending = await ORDER.run(`--bug ${bug} --seed 1 --shrink --report ${file}`);
         assert.equal(ending.code, 3);
         const { peers, witness, replay } = only(ending, "shrunk");
-        const { made, story, orders } = await readReport(file);
-        assert.match(story[0]!, /violated a promised property\. This is a smaller run/);
-        assert.equal(made.command, `${replay} --report ${file}`);
-        assert.ok(new Map(made.facts).get("Planted bug")!.startsWith(`${bug}: `));
-        assert.match(story[1]!, /^The bug: .*\.$/);
+        const { made: provenance, story: summary, orders } = await readReport(file);
+        assert.match(summary[0]!, /violated a promised property\. This is a smaller run/);
+        assert.equal(provenance.command, `${replay} --report ${file}`);
+        assert.ok(new Map(provenance.facts).get("Planted bug")!.startsWith(`${bug}: `));
+        assert.match(summary[1]!, /^The bug: .*\.$/);
         const { processes, verdicts } = orders[0]!;
         assert.equal(processes.length, peers);
         const verdict = verdicts.find((each) => each.property === property)!;
@@ -87,10 +87,10 @@ ioTest(
         `--order none --swarm --runs 5 --seed 1 --check total --report ${file}`,
       );
       assert.equal(ending.code, 3);
-      const { made, story, orders } = await readReport(file);
-      assert.match(story[0]!, /violated a checked property \(total\)\. /);
-      assert.equal(story[1], "With none, a checked property was violated: total.");
-      assert.equal(new Map(made.facts).get("Checked"), "total");
+      const { made: provenance, story: summary, orders } = await readReport(file);
+      assert.match(summary[0]!, /violated a checked property \(total\)\. /);
+      assert.equal(summary[1], "With none, a checked property was violated: total.");
+      assert.equal(new Map(provenance.facts).get("Checked"), "total");
       const { event, verdicts, log } = orders[0]!;
       assert.deepEqual(event.demanded, ["total"]);
       assert.equal(event.witness!.property, "total");
@@ -115,9 +115,9 @@ ioTest(
       const line =
         "--peers 3 --messages 20 --crashes 1 --patience none --fault-period 200ms --seed 1";
       assert.equal((await ORDER.run(`${line} --report ${file}`)).code, 0);
-      const { story, orders } = await readReport(file);
-      assert.match(story[0]!, /^The run with seed 1 violated no promised property\.$/);
-      assert.match(story[1]!, /^Some properties can't be checked/);
+      const { story: summary, orders } = await readReport(file);
+      assert.match(summary[0]!, /^The run with seed 1 violated no promised property\.$/);
+      assert.match(summary[1]!, /^Some properties can't be checked/);
       assert.ok(orders[0]!.trace!.flights.some(({ fate }) => fate === "unheard"));
       assert.equal(orders[0]!.processes.filter(({ isComplete }) => isComplete).length, 0);
       const { outcome, reason } = orders[0]!.verdicts.find(({ property }) =>

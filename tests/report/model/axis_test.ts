@@ -16,14 +16,16 @@ Deno.test("positions increase along every lane, and from causes to effects", () 
   for (let seed = 1; seed <= 20; seed++) {
     const random = new Random(seed);
     const index = new EventIndex(randomColumns(random, 1 + random.below(6), 150), 6);
-    const { places, end } = orderAxis(index);
+    const { places: positions, end } = orderAxis(index);
     for (let e = 0; e < index.length; e++) {
       const before = index.neighbourOf(e, -1);
       const cause = index.causeOf[e]!;
-      if (before !== NONE) assert.ok(places[before]! < places[e]!, `seed ${seed}, event ${e}`);
-      if (cause !== NONE) assert.ok(places[cause]! < places[e]!, `seed ${seed}, event ${e}`);
-      if (e > 0) assert.ok(Math.floor(places[e - 1]!) <= Math.floor(places[e]!));
-      assert.ok(places[e]! <= end);
+      if (before !== NONE) {
+        assert.ok(positions[before]! < positions[e]!, `seed ${seed}, event ${e}`);
+      }
+      if (cause !== NONE) assert.ok(positions[cause]! < positions[e]!, `seed ${seed}, event ${e}`);
+      if (e > 0) assert.ok(Math.floor(positions[e - 1]!) <= Math.floor(positions[e]!));
+      assert.ok(positions[e]! <= end);
     }
   }
 });
@@ -33,9 +35,12 @@ Deno.test("hidden events take no space", () => {
     columnsOf("m0:1@0", "m0:2@0", "m0:3@0", "r0:1@1", "r0:2@1", "r0:3@1"),
     2,
   );
-  const { places } = orderAxis(index, (e) => index.seqOf(index.messageOf[e]!) === 3);
-  assert.deepEqual([places[2], places[5]], [0, 1]);
-  assert.ok(places[0]! <= places[1]! && places[1]! <= places[2]!, "lanes still run to the right");
+  const { places: positions } = orderAxis(index, (e) => index.seqOf(index.messageOf[e]!) === 3);
+  assert.deepEqual([positions[2], positions[5]], [0, 1]);
+  assert.ok(
+    positions[0]! <= positions[1]! && positions[1]! <= positions[2]!,
+    "lanes still run to the right",
+  );
 });
 
 Deno.test("a requested gap is left before an event, even a hidden one", () => {
@@ -49,9 +54,9 @@ Deno.test("a requested gap is left before an event, even a hidden one", () => {
 
 Deno.test("a time between two events lies between their columns", () => {
   const index = new EventIndex(columnsOf("m0:1@0 10", "m0:2@0 20", "m0:3@0 40"), 1);
-  const { placeOf, end } = orderAxis(index);
-  assert.deepEqual([5, 10, 15, 20, 30, 40].map(placeOf), [0, 0, 0.5, 1, 1.5, 2]);
-  assert.equal(placeOf(41), end);
+  const { placeOf: positionAt, end } = orderAxis(index);
+  assert.deepEqual([5, 10, 15, 20, 30, 40].map(positionAt), [0, 0, 0.5, 1, 1.5, 2]);
+  assert.equal(positionAt(41), end);
 });
 
 Deno.test("the time axis needs all times, and never runs backwards on a lane", () => {

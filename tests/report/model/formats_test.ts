@@ -26,7 +26,12 @@ Deno.test("a restarted process is named after its first incarnation, and follows
     "ben again (4)",
   ]);
   assert.deepEqual(laneOrder(again("p0", "p1", "p2")), [0, 1, 3, 4, 2]);
-  assert.deepEqual(laneOrder([1, 0, 9].map((formerly) => ({ name: "p", formerly }))), [0, 1, 2]);
+  assert.deepEqual(
+    laneOrder(
+      [1, 0, 9].map((previousIncarnation) => ({ name: "p", formerly: previousIncarnation })),
+    ),
+    [0, 1, 2],
+  );
 });
 
 Deno.test("log names replace process numbers", () => {

@@ -21,8 +21,11 @@ Deno.test("a message delivered in the next step, but later in time, was held bac
   const held = holdBacks(index).map(({ holdBacks }) => holdBacks.map(({ from, to }) => [from, to]));
   assert.deepEqual(held, [[[0, 5]], [[1, 4]], []]);
   // Each gets its own column, so that its bar is visible.
-  const { places } = orderAxis(index);
-  assert.deepEqual([places[3]! - places[2]!, places[4]! - places[1]! >= 1], [0.5, true]);
+  const { places: positions } = orderAxis(index);
+  assert.deepEqual([positions[3]! - positions[2]!, positions[4]! - positions[1]! >= 1], [
+    0.5,
+    true,
+  ]);
 });
 
 Deno.test("a process's own message waits from its multicast, and others from their receipt", () => {

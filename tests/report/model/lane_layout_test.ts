@@ -6,8 +6,8 @@ Deno.test("the space below the last lane is no larger than needed", () => {
     const { yOf, height } = layOutLanes(3, [0, 2], { faultRows: 0, hasBars });
     return height - yOf[2]!;
   };
-  const { gap, room } = layOutLanes(3, [0, 2], { faultRows: 0, hasBars: true });
-  assert.ok(heightBelow(true) >= room - 1);
+  const { gap, room: barSpace } = layOutLanes(3, [0, 2], { faultRows: 0, hasBars: true });
+  assert.ok(heightBelow(true) >= barSpace - 1);
   assert.ok(heightBelow(false) < gap / 2);
 });
 

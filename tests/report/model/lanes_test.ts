@@ -166,7 +166,7 @@ Deno.test("overlapping spans get separate rows, and the overflow shares the last
 
 Deno.test("of identical overlapping items, only the first is drawn", () => {
   const dots = [[10, 10, "a"], [10.5, 10.9, "a"], [10, 10, "b"], [13, 10, "a"]] as const;
-  const seen = thinOut(dots, ([x, y, look]) => ({ x, y, look }));
+  const seen = thinOut(dots, ([x, y, styleKey]) => ({ x, y, look: styleKey }));
   assert.deepEqual(seen, [dots[0], dots[2], dots[3]]);
 });
 

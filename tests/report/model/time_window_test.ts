@@ -55,8 +55,10 @@ function sceneOf(events: EventColumns, ...verdicts: ReportedVerdict[]): Scene {
 }
 
 /** The events in a window. */
-function seen({ axis: { places }, viewport: { start, end } }: TimeWindow): number[] {
-  return Array.from(places, (_, e) => e).filter((e) => places[e]! >= start && places[e]! <= end);
+function seen({ axis: { places: positions }, viewport: { start, end } }: TimeWindow): number[] {
+  return Array.from(positions, (_, e) => e).filter((e) =>
+    positions[e]! >= start && positions[e]! <= end
+  );
 }
 
 Deno.test("a window opens at the start, with about 300 events or as many as fit", () => {

@@ -73,8 +73,17 @@ Deno.test("each fate has its style, and a lost copy ends where it would have arr
     ]),
     START_AT,
   );
-  assert.deepEqual(lines.map(({ sign }) => sign), ["message", "duplicate", ...fates, "message"]);
-  assert.deepEqual(lines.filter(isStub).map(({ sign }) => sign), ["lost", "cut", "underway"]);
+  assert.deepEqual(lines.map(({ sign: style }) => style), [
+    "message",
+    "duplicate",
+    ...fates,
+    "message",
+  ]);
+  assert.deepEqual(lines.filter(isStub).map(({ sign: style }) => style), [
+    "lost",
+    "cut",
+    "underway",
+  ]);
   assert.equal(lines[2]!.dueAt, 20, "quick copies took so long");
   assert.equal(lines.at(-1)!.message, -1);
 });

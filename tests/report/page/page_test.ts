@@ -422,7 +422,7 @@ browserTest(
 );
 
 browserTest("a report without charts shows its findings", async (browser) => {
-  const story = ["one-sequence was violated.", "0.027 s: a starts."];
-  const page = await browser.openReport({ ...report, orders: [], story });
-  assert.deepEqual(await page.locator("#verdict p").allInnerTexts(), story);
+  const summary = ["one-sequence was violated.", "0.027 s: a starts."];
+  const page = await browser.openReport({ ...report, orders: [], story: summary });
+  assert.deepEqual(await page.locator("#verdict p").allInnerTexts(), summary);
 });

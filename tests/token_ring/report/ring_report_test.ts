@@ -44,18 +44,26 @@ function granted(at: number, node: number, request: number, fence: number): Ring
 }
 
 Deno.test("a token's visit lasts until it arrives at another node", () => {
-  const { stays } = reportOf([arrived(10, 0, 1, 1), arrived(20, 1, 1, 2), arrived(35, 0, 1, 3)]);
-  assert.deepEqual(stays.items.map(({ node, from, to }) => [node, from, to]), [
+  const { stays: visits } = reportOf([
+    arrived(10, 0, 1, 1),
+    arrived(20, 1, 1, 2),
+    arrived(35, 0, 1, 3),
+  ]);
+  assert.deepEqual(visits.items.map(({ node, from, to }) => [node, from, to]), [
     [0, 10, 20],
     [1, 20, 35],
     [0, 35, 100],
   ]);
-  assert.ok(stays.items.every(({ isLast }) => !isLast));
+  assert.ok(visits.items.every(({ isLast }) => !isLast));
 });
 
 Deno.test("a lost token's last visit lasts until its replacement appears", () => {
-  const { stays } = reportOf([arrived(10, 0, 1, 1), arrived(20, 1, 1, 2), arrived(70, 2, 2, 1)]);
-  assert.deepEqual(stays.items.map(({ epoch, to, isLast }) => [epoch, to, isLast]), [
+  const { stays: visits } = reportOf([
+    arrived(10, 0, 1, 1),
+    arrived(20, 1, 1, 2),
+    arrived(70, 2, 2, 1),
+  ]);
+  assert.deepEqual(visits.items.map(({ epoch, to, isLast }) => [epoch, to, isLast]), [
     [1, 20, false],
     [1, 70, true],
     [2, 100, false],
@@ -63,13 +71,13 @@ Deno.test("a lost token's last visit lasts until its replacement appears", () =>
 });
 
 Deno.test("tokens of two epochs may be at two nodes simultaneously", () => {
-  const { stays } = reportOf([
+  const { stays: visits } = reportOf([
     arrived(10, 0, 1, 1),
     arrived(30, 2, 2, 1),
     arrived(40, 1, 1, 2),
     arrived(50, 0, 2, 2),
   ]);
-  assert.deepEqual(stays.items.map(({ epoch, node, from, to }) => [epoch, node, from, to]), [
+  assert.deepEqual(visits.items.map(({ epoch, node, from, to }) => [epoch, node, from, to]), [
     [1, 0, 10, 40],
     [2, 2, 30, 50],
     [1, 1, 40, 50],
@@ -86,11 +94,11 @@ Deno.test("a request is granted and ended, or withdrawn, or still waiting", () =
     { event: "withdrawn", at: 6, node: 1, request: 2 },
     { event: "ended", at: 9, node: 0, request: 1 },
   ]);
-  const isWrong = false;
+  const isViolation = false;
   assert.deepEqual(requests.items, [
-    { node: 0, askedAt: 1, grantedAt: 5, endedAt: 9, fence: 1_000_000_001, isWrong },
-    { node: 1, askedAt: 2, grantedAt: null, endedAt: 6, fence: null, isWrong },
-    { node: 2, askedAt: 3, grantedAt: null, endedAt: null, fence: null, isWrong },
+    { node: 0, askedAt: 1, grantedAt: 5, endedAt: 9, fence: 1_000_000_001, isWrong: isViolation },
+    { node: 1, askedAt: 2, grantedAt: null, endedAt: 6, fence: null, isWrong: isViolation },
+    { node: 2, askedAt: 3, grantedAt: null, endedAt: null, fence: null, isWrong: isViolation },
   ]);
   assert.equal(focusAt, null);
 });
@@ -104,7 +112,7 @@ Deno.test("a grant while the lock is held is a violation, and gets the focus", (
     { event: "ended", at: 9, node: 0, request: 1 },
     { event: "ended", at: 9, node: 1, request: 2 },
   ]);
-  assert.deepEqual(requests.items.map(({ isWrong }) => isWrong), [false, true]);
+  assert.deepEqual(requests.items.map(({ isWrong: isViolation }) => isViolation), [false, true]);
   assert.equal(focusAt, 7);
 });
 
@@ -116,7 +124,7 @@ Deno.test("a fencing number that doesn't increase is a violation", () => {
     { event: "asked", at: 4, node: 1, request: 2 },
     granted(5, 1, 2, 9),
   ]);
-  assert.deepEqual(requests.items.map(({ isWrong }) => isWrong), [false, true]);
+  assert.deepEqual(requests.items.map(({ isWrong: isViolation }) => isViolation), [false, true]);
   assert.equal(focusAt, 5);
 });
 
@@ -190,7 +198,7 @@ Deno.test("the steps of a ring show a violation at its location", () => {
       spans: [{ kind: "pause", process: 0, links: [], at: 12, end: 35 }],
     },
   );
-  assert.deepEqual(ringSteps(ring).map(({ at, words }) => `${at} ${words}`), [
+  assert.deepEqual(ringSteps(ring).map(({ at, words: text }) => `${at} ${text}`), [
     "10 node 0 had a new token, of epoch 1",
     "11 node 0 requested the lock",
     "12 node 0 got the lock after 1.00 ms, with fencing number 5",

@@ -160,7 +160,10 @@ Deno.test("an answer counts after its client has moved on, but not beyond the ti
       ...options,
     });
   const { record: { requests, skipped }, verdict } = slow({});
-  assert.ok(requests.filter(({ askedAt, answeredAt }) => answeredAt - askedAt > 1000).length > 2);
+  assert.ok(
+    requests.filter(({ askedAt: requestedAt, answeredAt }) => answeredAt - requestedAt > 1000)
+      .length > 2,
+  );
   assert.ok(requests.every(({ outcome }) => outcome === "ok") && skipped > 0);
   assert.equal(verdict, "right");
   const detour = onEcho(({ name, others, src, body, send, reply }) =>
@@ -204,7 +207,7 @@ Deno.test("a node is asked for its next multicast only when it has answered the 
   }, { workload: "multicast", link: { delayMs: 50 }, settleMs: 0 });
   const own = requests.filter(({ node }) => node === 1);
   assert.deepEqual(own.slice(0, 2).map(({ body }) => body.message), ["n1:1", "n1:2"]);
-  assert.ok(own.slice(1).every(({ askedAt }, i) => askedAt >= own[i]!.answeredAt));
+  assert.ok(own.slice(1).every(({ askedAt: requestedAt }, i) => requestedAt >= own[i]!.answeredAt));
 });
 
 const NODE_ERRORS: [does: string, act: (turn: Turn) => void, expected: RegExp][] = [
@@ -375,7 +378,9 @@ Deno.test("nothing is checked while the last messages are in flight", () => {
     workload: "broadcast",
     link: { delayMs: 300 },
   });
-  const { askedAt } = record.requests.find(({ isFinal }) => isFinal)!;
-  const earlier = between(flights).filter(({ sentAt }) => sentAt - beganAt < askedAt - 0.01);
-  assert.ok(askedAt < 1310 && earlier.every(({ endedAt }) => endedAt - beganAt < askedAt + 0.01));
+  const { askedAt: requestedAt } = record.requests.find(({ isFinal }) => isFinal)!;
+  const earlier = between(flights).filter(({ sentAt }) => sentAt - beganAt < requestedAt - 0.01);
+  assert.ok(
+    requestedAt < 1310 && earlier.every(({ endedAt }) => endedAt - beganAt < requestedAt + 0.01),
+  );
 });

@@ -31,9 +31,9 @@ export function forgetfulReport({ rate = 100, timeMs = 1000, cutAt = 500 } = {})
   const flights = run.flights.map((flight) => (
     { ...flight, sentAt: flight.sentAt - beganAt, endedAt: flight.endedAt - beganAt }
   ));
-  const remarks = [{ node: 1, at: run.reason!.witness!.at, text: REMARK }];
+  const stderrLines = [{ node: 1, at: run.reason!.witness!.at, text: REMARK }];
   const summary = summarize(record);
   const parts = { summary, numbers: tellSummary(summary, false), lastWords: [] };
-  const transcript = { flights, remarks, isWhole: true };
+  const transcript = { flights, remarks: stderrLines, isWhole: true };
   return { record, trial: trialReport({ ...run, ...parts, transcript }) };
 }

@@ -104,7 +104,7 @@ function formatSignificant(value: number, extraDigits: number): string {
 }
 
 export const gossipSection: Section = ({ report }) => {
-  const { story } = report;
+  const { story: summary } = report;
   const gossip = report.gossip as GossipReport | null;
   if (gossip === null) return null;
   const { epidemic, swarm } = gossip;
@@ -112,6 +112,6 @@ export const gossipSection: Section = ({ report }) => {
     "gossip",
     "Gossip",
     ...(epidemic === null ? [] : epidemicParts(epidemic)),
-    ...(swarm === null ? [] : swarmParts(swarm, story)),
+    ...(swarm === null ? [] : swarmParts(swarm, summary)),
   );
 };

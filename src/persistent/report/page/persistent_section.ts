@@ -24,7 +24,7 @@ import { persistentSteps } from "../model/steps/persistent_steps.ts";
 import type { MemberStay, MulticastMessage, PersistentReport } from "../persistent_report.ts";
 
 export const persistentSection: Section = ({ report }) => {
-  const { story } = report;
+  const { story: summary } = report;
   const persistent = report.persistent as PersistentReport | null;
   if (persistent === null) return null;
   const { messages, members } = persistent;
@@ -51,7 +51,7 @@ export const persistentSection: Section = ({ report }) => {
     "Persistent multicast",
     ...runVerdict(
       persistent.run,
-      story,
+      summary,
       breachLinks(persistentBreaches(persistent), selector, lanes),
     ),
     h("p", { class: "prose" }, summarizeDeliveries(persistent)),
@@ -63,16 +63,20 @@ export const persistentSection: Section = ({ report }) => {
   );
 };
 
-function summarizeDeliveries({ atOnce, later, momentMs, tdMs }: PersistentReport): string {
-  return `${formatCount(atOnce)} immediate ${atOnce === 1 ? "delivery" : "deliveries"} (within ` +
-    `${formatSpan(momentMs)} of the message reaching the coordinator), ${formatCount(later)} ` +
+function summarizeDeliveries(
+  { atOnce: immediate, later, momentMs: immediateMs, tdMs }: PersistentReport,
+): string {
+  return `${formatCount(immediate)} immediate ${
+    immediate === 1 ? "delivery" : "deliveries"
+  } (within ` +
+    `${formatSpan(immediateMs)} of the message reaching the coordinator), ${formatCount(later)} ` +
     `later. td is ${formatSpan(tdMs)}: a member that was offline for longer gets only the ` +
     `messages sent in the last ${formatSpan(tdMs)} before it reconnected.`;
 }
 
 /** Lists when each participant delivered a message, and its state when the message was stored. */
 function deliveryTable(message: MulticastMessage, report: PersistentReport): HTMLElement {
-  const { members, momentMs } = report;
+  const { members, momentMs: immediateMs } = report;
   const { seq, storedAt, deliveries } = message;
   const byMember = Map.groupBy(deliveries, ([member]) => member);
   return dataTable(
@@ -85,15 +89,15 @@ function deliveryTable(message: MulticastMessage, report: PersistentReport): HTM
       // A violation can cause several deliveries to one member.
       return times.map(([, at]) => {
         const delayMs = at - storedAt;
-        const timing = delayMs <= momentMs ? "immediate" : "later";
+        const timing = delayMs <= immediateMs ? "immediate" : "later";
         return [name, state, formatAt(at), formatSpan(delayMs), timing];
       });
     }),
   );
 }
 
-function stateAt({ stays }: PersistentReport, member: number, at: number): string {
-  const period = stays.find((each) => each.member === member && each.from <= at && at < each.to);
+function stateAt({ stays: periods }: PersistentReport, member: number, at: number): string {
+  const period = periods.find((each) => each.member === member && each.from <= at && at < each.to);
   return period?.state ?? "not a member";
 }
 
@@ -102,8 +106,8 @@ function describeCatchUp({ to, missesUntil }: MemberStay): string {
   return missesUntil < to ? `from ${formatAt(missesUntil)} on` : "no";
 }
 
-function lanesChart(report: PersistentReport, selector: Choice, others: readonly Figure[]) {
-  const { durationMs, members, stays, faults } = report;
+function lanesChart(report: PersistentReport, selector: Choice, linkedCharts: readonly Figure[]) {
+  const { durationMs, members, stays: periods, faults } = report;
   return timeline({
     title: "Online periods and deliveries",
     durationMs,
@@ -111,7 +115,7 @@ function lanesChart(report: PersistentReport, selector: Choice, others: readonly
     items: () => persistentLanes(report, selector.value, (message) => selector.choose(message)),
     steps: () => persistentSteps(report, selector.value),
     names: [COORDINATOR, ...members],
-    others,
+    others: linkedCharts,
     description:
       `The coordinator and ${plural(members.length, "participant")}, one lane each: online ` +
       "periods, when messages were stored and delivered, and faults",
@@ -133,7 +137,7 @@ function lanesChart(report: PersistentReport, selector: Choice, others: readonly
         dataTable(
           "When participants were members",
           ["participant", "state", "from", "to", "gets messages sent meanwhile"],
-          stays.map((period) => [
+          periods.map((period) => [
             members[period.member]!,
             period.state,
             formatAt(period.from),
@@ -148,23 +152,23 @@ function lanesChart(report: PersistentReport, selector: Choice, others: readonly
 
 /** Plots how long each delivery took. */
 function delayChart(report: PersistentReport): Figure {
-  const { momentMs, durationMs } = report;
+  const { momentMs: immediateMs, durationMs } = report;
   const durations = deliveryDurations(report);
   return durationsFigure({
     title: "How long deliveries took",
     durations,
     durationMs,
-    markedMs: momentMs,
+    markedMs: immediateMs,
     xLabel: "stored at, in seconds",
     yLabel: "delivered after, in milliseconds",
     description: `${plural(durations.length, "delivery", "deliveries")}: the time from when the ` +
-      `coordinator had a message until it was in a participant's log; the line is at ${momentMs} ms`,
+      `coordinator had a message until it was in a participant's log; the line is at ${immediateMs} ms`,
     legend: h(
       "div",
       {},
       processLegend(report.members),
       legendOf([
-        { sign: SIGNS.dot, text: `filled: immediate, within ${formatSpan(momentMs)}` },
+        { sign: SIGNS.dot, text: `filled: immediate, within ${formatSpan(immediateMs)}` },
         { sign: SIGNS.circle, text: "hollow: later" },
       ]),
     ),
@@ -172,7 +176,9 @@ function delayChart(report: PersistentReport): Figure {
   });
 }
 
-function deliveryDurations({ members, messages, momentMs }: PersistentReport): Duration[] {
+function deliveryDurations(
+  { members, messages, momentMs: immediateMs }: PersistentReport,
+): Duration[] {
   return messages.flatMap(({ seq, storedAt, deliveries }) =>
     deliveries.map(([member, at]): Duration => {
       const tookMs = at - storedAt;
@@ -180,7 +186,7 @@ function deliveryDurations({ members, messages, momentMs }: PersistentReport): D
         at: storedAt,
         tookMs,
         shape: member,
-        isFilled: tookMs <= momentMs,
+        isFilled: tookMs <= immediateMs,
         tip: `message ${seq} to ${members[member]}: ${formatSpan(tookMs)}`,
       };
     })

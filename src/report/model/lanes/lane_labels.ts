@@ -40,10 +40,10 @@ export function barLabels(
   { msPerPixel, laneHeight }: LaneScale,
 ): BarLabel[] {
   const taken: Box[] = marks.filter(({ symbol }) => symbol !== "tick").map(
-    ({ at, lane, place }) => ({
+    ({ at, lane, place: y }) => ({
       left: at / msPerPixel - MARK_PX,
       right: at / msPerPixel + MARK_PX,
-      middle: (lane + place) * laneHeight,
+      middle: (lane + y) * laneHeight,
       height: 2 * MARK_PX,
     }),
   );

@@ -50,7 +50,7 @@ export function orderSteps({ scene, isShown, layout }: ShownPart): OrderStep[] {
     layout.shown.includes(flight.to);
   const toOrderSteps = (steps: readonly Step[]) =>
     steps.map((step) => ({ ...step, at: step.at - startAt, events: [], flight: null }));
-  const { began, ended } = faultSteps(
+  const { began: started, ended } = faultSteps(
     report.trace?.faults ?? [],
     (fault) => affected(fault, names),
   );
@@ -61,7 +61,7 @@ export function orderSteps({ scene, isShown, layout }: ShownPart): OrderStep[] {
     ...toOrderSteps([...ended, ...healed]),
     ...insertViewSteps(eventSteps(scene), scene),
     ...flights.filter(isVisible).flatMap((line) => flightSteps(line, scene)),
-    ...toOrderSteps(began),
+    ...toOrderSteps(started),
     ...unlocatedViolations(scene).map((step) => ({ ...step, events: [], flight: null })),
   ]);
 }
@@ -176,10 +176,10 @@ const FATES: Readonly<Partial<Record<FlightSign, string>>> = {
 
 /** Returns the steps of a copy that was retransmitted, never arrived, or was ignored. */
 function flightSteps(line: FlightLine, { index, names }: Scene): OrderStep[] {
-  const { flight, message, sign, sentAt, dueAt, isIgnored } = line;
+  const { flight, message, sign: style, sentAt, dueAt, isIgnored } = line;
   const { from, to, isRetransmission } = flight;
   const name = index.nameOf(message);
-  const fate = FATES[sign];
+  const fate = FATES[style];
   const step = (at: number, kind: Step["kind"], text: string): OrderStep[] => [
     { at, processes: [from, to], kind, words: text, events: [], flight: line },
   ];

@@ -52,7 +52,7 @@ export class StepWalk<S extends Step> {
     isTarget: (step: S) => boolean = isViolation,
   ) {
     this.#all = steps;
-    this.#filtered = filtered(steps, filter);
+    this.#filtered = filterSteps(steps, filter);
     this.go(this.#filtered.findIndex(isTarget) - LEAD_IN_STEPS);
   }
 
@@ -102,7 +102,7 @@ export class StepWalk<S extends Step> {
   /** Changes the filter, keeping the cursor at the same time. */
   filter(filter: StepFilter): void {
     const { present: current } = this;
-    this.#filtered = filtered(this.#all, filter);
+    this.#filtered = filterSteps(this.#all, filter);
     if (current === null) return this.go(0);
     const same = this.#filtered.indexOf(current);
     if (same >= 0) this.#index = same;
@@ -115,11 +115,11 @@ export class StepWalk<S extends Step> {
   }
 }
 
-function filtered<S extends Step>(
+function filterSteps<S extends Step>(
   steps: readonly S[],
-  { process, from }: StepFilter,
+  { process, from: minKind }: StepFilter,
 ): readonly S[] {
-  const minRank = STEP_KINDS.indexOf(from);
+  const minRank = STEP_KINDS.indexOf(minKind);
   if (process === null && minRank === 0) return steps;
   return steps.filter(({ processes, kind }) =>
     STEP_KINDS.indexOf(kind) >= minRank &&

@@ -32,13 +32,16 @@ export function eventsAt(
 }
 
 function marksAt(frame: Picture, px: number, py: number): number[] {
-  const { scene: { index }, axis: { places }, layout: { yOf }, viewport } = frame;
+  const { scene: { index }, axis: { places: positions }, layout: { yOf }, viewport } = frame;
   const x = scaleOf(frame);
   const near: { readonly event: number; readonly distance: number }[] = [];
   let minDistance = MARK_PX;
   for (let event = 0; event < index.length; event++) {
-    if (places[event]! < viewport.start || places[event]! > viewport.end) continue;
-    const distance = Math.hypot(x(places[event]!) - px, yOf[index.columns.process[event]!]! - py);
+    if (positions[event]! < viewport.start || positions[event]! > viewport.end) continue;
+    const distance = Math.hypot(
+      x(positions[event]!) - px,
+      yOf[index.columns.process[event]!]! - py,
+    );
     if (distance >= minDistance + OVERLAP_PX || !isEventShown(frame, event)) continue;
     minDistance = Math.min(minDistance, distance);
     near.push({ event, distance });
@@ -52,12 +55,12 @@ function marksAt(frame: Picture, px: number, py: number): number[] {
 
 function barAt(frame: Picture, px: number, py: number): number {
   const { layout, held } = frame;
-  const { oneOf } = frame.bars;
+  const { oneOf: stride } = frame.bars;
   for (const process of layout.shown) {
     const below = py - layout.yOf[process]!;
     if (below < 0 || below > layout.room) continue;
     for (const holdBack of held[process]!.holdBacks) {
-      if (holdBack.row % oneOf !== 0) continue;
+      if (holdBack.row % stride !== 0) continue;
       const { left, right, top, thickness } = barOf(frame, process, holdBack);
       if (px < left || px > right || py < top - 1 || py > top + thickness + 1) continue;
       return holdBack.to === NONE ? holdBack.from : holdBack.to;

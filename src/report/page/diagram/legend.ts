@@ -139,7 +139,7 @@ function entries(scene: Scene, held: readonly HoldBackLane[]): Entry[] {
   const { flights, faults, healedAt, violations, unlogged, extent, index, group } = scene;
   const { columns, causeOf } = index;
   const bars = held.flatMap(({ holdBacks }) => holdBacks);
-  const styles = new Set(flights.map(({ sign }) => sign));
+  const styles = new Set(flights.map(({ sign: style }) => style));
   const kinds = new Set(faults.map(({ fault }) => fault.kind));
   return [
     ...(columns.kind.includes(0) ? [MULTICAST] : []),
@@ -151,8 +151,8 @@ function entries(scene: Scene, held: readonly HoldBackLane[]): Entry[] {
     ...(bars.some(({ to }) => to !== NONE) ? [HELD] : []),
     ...(bars.some(({ to }) => to === NONE) ? [undelivered(scene)] : []),
     ...(violations.length > 0 ? [VIOLATION] : []),
-    ...Object.entries(FLIGHTS).flatMap(([sign, entry]) =>
-      entry !== null && styles.has(sign as FlightSign) ? [entry] : []
+    ...Object.entries(FLIGHTS).flatMap(([style, entry]) =>
+      entry !== null && styles.has(style as FlightSign) ? [entry] : []
     ),
     ...(flights.some(({ isIgnored }) => isIgnored) ? [IGNORED] : []),
     ...Object.entries(FAULTS).flatMap(([kind, entry]) =>

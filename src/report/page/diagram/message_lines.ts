@@ -67,8 +67,8 @@ export function visibleLines(frame: Picture): PaintedLines {
 }
 
 /** Returns the cost of painting a line, as the equivalent length of a solid one in pixels. */
-function paintCost({ x1, y1, x2, y2, sign }: MessageLine): number {
-  return Math.hypot(x2 - x1, y2 - y1) * (DASHES[sign].length === 0 ? 1 : DASHED_COST);
+function paintCost({ x1, y1, x2, y2, sign: style }: MessageLine): number {
+  return Math.hypot(x2 - x1, y2 - y1) * (DASHES[style].length === 0 ? 1 : DASHED_COST);
 }
 
 /** Whether a line belongs to the message that is selected or under the pointer. */
@@ -83,14 +83,19 @@ export function isMarked(
 
 /** Returns the lines of messages that the network trace doesn't cover. */
 function untracedLines(frame: Picture): MessageLine[] {
-  const { scene: { index, isTraced, group }, axis: { places }, layout: { yOf }, isShown } = frame;
+  const {
+    scene: { index, isTraced, group },
+    axis: { places: positions },
+    layout: { yOf },
+    isShown,
+  } = frame;
   const x = scaleOf(frame);
   const lines: MessageLine[] = [];
   for (let to = 0; to < index.length; to++) {
     const from = index.causeOf[to]!;
     if (from === NONE || isTraced[to] === 1 || group?.isRestored[to] === 1) continue;
-    const x1 = x(places[from]!);
-    const x2 = x(places[to]!);
+    const x1 = x(positions[from]!);
+    const x2 = x(positions[to]!);
     const message = index.messageOf[to]!;
     if (!isInside(frame, x1, x2) || isShown[message] === 0) continue;
     const process = index.columns.process[to]!;
@@ -123,12 +128,17 @@ function flightsInWindow(frame: Picture): MessageLine[] {
 
 /** Returns stubs of equal height towards the processes that haven't received a message yet. */
 function inTransitLines(frame: Picture): MessageLine[] {
-  const { scene: { index, underway }, axis: { places }, layout: { yOf, gap }, isShown } = frame;
+  const {
+    scene: { index, underway: inTransit },
+    axis: { places: positions },
+    layout: { yOf, gap },
+    isShown,
+  } = frame;
   const x = scaleOf(frame);
   const lines: MessageLine[] = [];
-  for (const { from, to } of underway) {
+  for (const { from, to } of inTransit) {
     const message = index.messageOf[from]!;
-    const x1 = x(places[from]!);
+    const x1 = x(positions[from]!);
     const y1 = yOf[index.columns.process[from]!]!;
     const dy = yOf[to]! - y1;
     if (!isInside(frame, x1, x1) || isShown[message] === 0 || Number.isNaN(dy)) continue;

@@ -135,9 +135,9 @@ function paintDensity(
   x: (position: number) => number,
   width: number,
 ): void {
-  const { axis: { places }, palette } = frame;
+  const { axis: { places: positions }, palette } = frame;
   const counts = new Uint32Array(Math.ceil(width / 2) + 1);
-  places.forEach((position, event) => {
+  positions.forEach((position, event) => {
     if (!isEventShown(frame, event)) return;
     counts[Math.min(counts.length - 1, Math.max(0, x(position) >> 1))]!++;
   });

@@ -29,12 +29,12 @@ const RESTING_MAX = 6000;
 
 /** Lays out the bars in a window. */
 export function layOutBars(frame: Omit<Picture, "bars">): BarLayout {
-  const { axis: { places }, viewport: { start, end }, layout, held, isMoving } = frame;
+  const { axis: { places: positions }, viewport: { start, end }, layout, held, isMoving } = frame;
   let rowsUsed = 0;
   let count = 0;
   for (const process of layout.shown) {
     for (const { from, to, row } of held[process]!.holdBacks) {
-      if (places[from]! > end || (to !== NONE && places[to]! < start)) continue;
+      if (positions[from]! > end || (to !== NONE && positions[to]! < start)) continue;
       count++;
       if (row >= rowsUsed) rowsUsed = row + 1;
     }
@@ -47,8 +47,8 @@ export function layOutBars(frame: Omit<Picture, "bars">): BarLayout {
   return { rows, oneOf: stride };
 }
 
-function pitchFor(rows: number, { room }: LaneLayout): number {
-  return Math.min(PITCH_MAX, (room - OFFSET_PX) / rows);
+function pitchFor(rows: number, { room: barSpace }: LaneLayout): number {
+  return Math.min(PITCH_MAX, (barSpace - OFFSET_PX) / rows);
 }
 
 function rowPitch({ layout, bars: { rows } }: Picture): number {
@@ -143,12 +143,12 @@ const patterns = new Map<string, CanvasPattern | null>();
 /** Whether a bar is entirely in the past or future of the selected event, on its lane, or part of its
  * violation. */
 function isRelated(
-  { cones, named, scene: { index } }: Picture,
+  { cones, named: related, scene: { index } }: Picture,
   process: number,
   bar: HoldBack,
 ): boolean {
   if (cones === null || index.columns.process[cones.event] === process) return true;
-  if (named.has(bar.from) || named.has(bar.to)) return true;
+  if (related.has(bar.from) || related.has(bar.to)) return true;
   const relation = cones.relations[bar.from]!;
   return relation !== CONCURRENT && (bar.to === NONE || cones.relations[bar.to] === relation);
 }

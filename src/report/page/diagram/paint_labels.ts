@@ -99,6 +99,6 @@ function placeLabel(
   return { event, name, x, isBeside: x !== wanted, isFirst: isFocused };
 }
 
-function labelFont({ family }: Palette, isFocused: boolean): string {
-  return `${isFocused ? "600 " : ""}${FONT_SIZE}px ${family}`;
+function labelFont({ family: fontFamily }: Palette, isFocused: boolean): string {
+  return `${isFocused ? "600 " : ""}${FONT_SIZE}px ${fontFamily}`;
 }

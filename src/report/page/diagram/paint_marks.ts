@@ -35,14 +35,14 @@ export interface VisibleEvents {
 
 /** Finds the events in the window. */
 export function visibleEvents(frame: Picture): VisibleEvents {
-  const { axis: { kind, places }, viewport: { start, end }, scene: { index } } = frame;
+  const { axis: { kind, places: positions }, viewport: { start, end }, scene: { index } } = frame;
   const events: number[] = [];
   let inWindow = 0;
   let first = -1;
   let last = -1;
   for (let e = 0; e < index.length; e++) {
     // Show whole columns, so that the visible events are contiguous in the linear order.
-    const position = kind === "order" ? Math.floor(places[e]!) : places[e]!;
+    const position = kind === "order" ? Math.floor(positions[e]!) : positions[e]!;
     if (position < start || position > end) continue;
     inWindow++;
     if (first < 0) first = e;

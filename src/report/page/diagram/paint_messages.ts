@@ -24,12 +24,12 @@ export function paintMessages(
   context.lineCap = "butt";
   if (cones !== null) paintOutlines(context, frame, lines);
   const groups = Map.groupBy(lines, (line) => styleKey(frame, line));
-  for (const [style, group] of groups) paintGroup(context, frame, style, group);
+  for (const [groupKey, group] of groups) paintGroup(context, frame, groupKey, group);
   const highlighted = lines.filter((line) => isMarked(frame, line));
   for (
-    const [style, group] of Map.groupBy(highlighted, (line) => highlightedStyleKey(frame, line))
+    const [groupKey, group] of Map.groupBy(highlighted, (line) => highlightedStyleKey(frame, line))
   ) {
-    paintGroup(context, frame, style, group);
+    paintGroup(context, frame, groupKey, group);
   }
   context.globalAlpha = 1;
   context.setLineDash([]);
@@ -44,15 +44,15 @@ export function paintMessages(
 function paintGroup(
   context: CanvasRenderingContext2D,
   { palette }: Picture,
-  style: string,
+  groupKey: string,
   lines: readonly MessageLine[],
 ): void {
-  const [sender, state, sign] = style.split(" ");
+  const [sender, state, style] = groupKey.split(" ");
   context.strokeStyle = palette.processes[Number(sender)]!;
   const crowded = (DENSE / Math.max(DENSE, lines.length)) ** 0.5 * 0.8;
   context.globalAlpha = ALPHAS.get(state!) ?? crowded;
-  context.lineWidth = state === "marked" ? 2.6 : sign === "retransmission" ? 2 : 1.2;
-  context.setLineDash(DASHES[sign as FlightSign]);
+  context.lineWidth = state === "marked" ? 2.6 : style === "retransmission" ? 2 : 1.2;
+  context.setLineDash(DASHES[style as FlightSign]);
   context.beginPath();
   for (const { x1, y1, x2, y2 } of lines) {
     context.moveTo(x1, y1);
@@ -69,27 +69,27 @@ const ALPHAS: ReadonlyMap<string, number> = new Map([
   ["marked", 1],
 ]);
 
-function highlightedStyleKey(frame: Picture, { sender, sign, to }: MessageLine): string {
+function highlightedStyleKey(frame: Picture, { sender, sign: groupKey, to }: MessageLine): string {
   const isAside = relationOf(frame, to) === CONCURRENT;
-  return `${sender % 8} ${isAside ? "aside" : "marked"} ${sign}`;
+  return `${sender % 8} ${isAside ? "aside" : "marked"} ${groupKey}`;
 }
 
-function styleKey(frame: Picture, { sender, sign, to }: MessageLine): string {
-  return `${sender % 8} ${relationOf(frame, to) === CONCURRENT ? "dim" : "lit"} ${sign}`;
+function styleKey(frame: Picture, { sender, sign: groupKey, to }: MessageLine): string {
+  return `${sender % 8} ${relationOf(frame, to) === CONCURRENT ? "dim" : "lit"} ${groupKey}`;
 }
 
 /**
  * Returns the relation of a line's target to the selected event. Returns `SELECTED` if nothing is
  * selected, and for lines that are related only through a violation.
  */
-function relationOf({ cones, named, scene }: Picture, to: number): number {
+function relationOf({ cones, named: related, scene }: Picture, to: number): number {
   if (cones === null) return ITSELF;
   if (to === NONE) return CONCURRENT;
   const relation = cones.relations[to]!;
   const cause = scene.index.causeOf[to]!;
   const isFromInside = cause !== NONE && cones.relations[cause] !== CONCURRENT;
   const isRelated = relation !== CONCURRENT && isFromInside;
-  return relation === ITSELF ? PAST : isRelated ? relation : named.has(to) ? ITSELF : CONCURRENT;
+  return relation === ITSELF ? PAST : isRelated ? relation : related.has(to) ? ITSELF : CONCURRENT;
 }
 
 /** Outlines the lines of the causal past and future, to distinguish the two. */
@@ -142,18 +142,18 @@ function paintMarker(
   frame: Picture,
   line: MessageLine,
 ): void {
-  const { sign, x1, y1, x2, y2, sender, to } = line;
-  if (sign === "message" || sign === "duplicate") return;
+  const { sign: groupKey, x1, y1, x2, y2, sender, to } = line;
+  if (groupKey === "message" || groupKey === "duplicate") return;
   const { palette } = frame;
   context.globalAlpha = relationOf(frame, to) === CONCURRENT ? DIM * 2 : 1;
   context.lineWidth = 2;
-  context.strokeStyle = sign === "retransmission"
+  context.strokeStyle = groupKey === "retransmission"
     ? palette.processes[sender % 8]!
-    : sign === "underway"
+    : groupKey === "underway"
     ? palette.muted
     : palette.bad;
   context.beginPath();
-  if (sign === "retransmission") drawAgain(context, x1, y1 + Math.sign(y2 - y1) * 9);
-  else SIGNS[sign](context, x2, y2, Math.atan2(y2 - y1, x2 - x1));
+  if (groupKey === "retransmission") drawAgain(context, x1, y1 + Math.sign(y2 - y1) * 9);
+  else SIGNS[groupKey](context, x2, y2, Math.atan2(y2 - y1, x2 - x1));
   context.stroke();
 }

@@ -15,9 +15,9 @@ const RING_PX = 11;
 
 /** Paints the cursor above everything else, if it is in view. */
 export function paintPresent(context: CanvasRenderingContext2D, frame: Picture): void {
-  const { present, axis, layout, palette } = frame;
-  if (present === null) return;
-  const x = scaleOf(frame)(placeOfStep(present, axis));
+  const { present: currentStep, axis, layout, palette } = frame;
+  if (currentStep === null) return;
+  const x = scaleOf(frame)(placeOfStep(currentStep, axis));
   if (!isOnScreen(frame, x)) return;
   context.setLineDash([]);
   context.strokeStyle = context.fillStyle = palette.accent;
@@ -32,7 +32,7 @@ export function paintPresent(context: CanvasRenderingContext2D, frame: Picture):
   context.lineTo(x + 6, TOP_PX - 9);
   context.fill();
   paintCopy(context, frame);
-  const y = layout.yOf[present.processes[0] ?? -1] ?? NaN;
+  const y = layout.yOf[currentStep.processes[0] ?? -1] ?? NaN;
   if (Number.isNaN(y)) return;
   context.beginPath();
   context.strokeStyle = palette.fg;
@@ -42,8 +42,8 @@ export function paintPresent(context: CanvasRenderingContext2D, frame: Picture):
 
 /** Highlights the copy with a thicker line. */
 function paintCopy(context: CanvasRenderingContext2D, frame: Picture): void {
-  const { present, axis, layout: { yOf } } = frame;
-  const copy = present?.flight ?? null;
+  const { present: currentStep, axis, layout: { yOf } } = frame;
+  const copy = currentStep?.flight ?? null;
   if (copy === null) return;
   const x = scaleOf(frame);
   const { from, to } = copy.flight;

@@ -41,10 +41,10 @@ export function paintCones(context: CanvasRenderingContext2D, frame: Picture): v
 /** Paints rings around the selected event, the one under the pointer, and violations, above
  * everything else. */
 export function paintFrames(context: CanvasRenderingContext2D, frame: Picture): void {
-  const { cones, named, hovered, scene, palette } = frame;
+  const { cones, named: related, hovered, scene, palette } = frame;
   context.setLineDash([]);
   const { kind } = scene.index.columns;
-  for (const event of named) {
+  for (const event of related) {
     if (kind[event] !== RECEIVE) paintRing(context, frame, event, 7.5, palette.bad);
   }
   for (const { event } of scene.violations) paintViolation(context, frame, event);

@@ -41,7 +41,10 @@ class ExcerptNote {
   }
 }
 
-function describeExcerpt({ index, report }: Scene, { hidden, messages, place }: Excerpt): string {
+function describeExcerpt(
+  { index, report }: Scene,
+  { hidden, messages, place: description }: Excerpt,
+): string {
   const all = index.processes;
   const sent = report.event.messages ??
     sumBy(index.columns.kind, (kind) => kind === MULTICAST ? 1 : 0);
@@ -49,7 +52,7 @@ function describeExcerpt({ index, report }: Scene, { hidden, messages, place }: 
     ...(hidden.size === 0 ? [] : [`${all - hidden.size} of ${all} processes`]),
     `${messages.length} of ${formatInteger(sent)} messages`,
   ];
-  return `This is an excerpt: ${parts.join(" and ")}, ${place}.`;
+  return `This is an excerpt: ${parts.join(" and ")}, ${description}.`;
 }
 
 /** A run with the filter applied. */

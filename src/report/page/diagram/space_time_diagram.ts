@@ -154,9 +154,7 @@ export class SpaceTimeDiagram {
     this.#highlight(scene, isEvent ? event : NONE);
     this.#updateDetails(scene);
     if (isEvent) {
-      this.#stepper?.follow((moveSelection) =>
-        moveSelection.goTo(({ events }) => events.includes(event))
-      );
+      this.#stepper?.follow((cursor) => cursor.goTo(({ events }) => events.includes(event)));
     }
     this.#frames.request();
   }

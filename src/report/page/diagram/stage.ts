@@ -126,7 +126,9 @@ export class Stage {
       paintHoldBacks(context, frame);
       paintMessages(context, frame, painted);
       const labels = placeLabels(context, frame, visible);
-      const labelled = labels.filter(({ isBeside }) => !isBeside).map(({ event }) => event);
+      const labelled = labels.filter(({ isBeside: isShifted }) => !isShifted).map(({ event }) =>
+        event
+      );
       paintStarts(context, frame);
       paintMarks(context, frame, visible, new Set(labelled));
       paintLabels(context, frame, labels);
@@ -139,12 +141,12 @@ export class Stage {
 
   /** Returns the visible event nearest to the middle of the plot, or -1. */
   nearestToMiddle(frame: Picture): number {
-    const { axis: { places }, viewport: { start, end } } = frame;
+    const { axis: { places: positions }, viewport: { start, end } } = frame;
     const middle = (start + end) / 2;
     let best = NONE;
     for (const e of visibleEvents(frame).events) {
       const isNearer = best === NONE ||
-        Math.abs(places[e]! - middle) < Math.abs(places[best]! - middle);
+        Math.abs(positions[e]! - middle) < Math.abs(positions[best]! - middle);
       if (isNearer) best = e;
     }
     return best;

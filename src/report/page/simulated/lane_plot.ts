@@ -50,9 +50,9 @@ export function lanePlot(items: LaneItems, window: TimeSpan, sizes: LaneSizes): 
   const bars = visibleBars(items.bars, window, msPerPixel);
   const marks = thinOut(
     items.marks.filter(({ at }) => at >= from && at <= to),
-    ({ at, lane, place, symbol, color }) => ({
+    ({ at, lane, place: y, symbol, color }) => ({
       x: at / msPerPixel,
-      y: (lane + place) * laneHeight,
+      y: (lane + y) * laneHeight,
       look: `${symbol} ${color}`,
     }),
   );
@@ -173,8 +173,8 @@ function pointMarks(marks: readonly LaneMark[]): Plot.Markish[] {
       x: "at",
       stroke: "color",
       strokeWidth: 1.6,
-      y1: ({ lane, place }) => lane + place - 0.14,
-      y2: ({ lane, place }) => lane + place + 0.14,
+      y1: ({ lane, place: y }) => lane + y - 0.14,
+      y2: ({ lane, place: y }) => lane + y + 0.14,
       render: clickable(ticks),
     }),
     Plot.dot(others, {
@@ -185,7 +185,7 @@ function pointMarks(marks: readonly LaneMark[]): Plot.Markish[] {
       // A diamond may be on a bar of its own colour.
       stroke: ({ isFilled, symbol, color }) =>
         isFilled && symbol === "diamond" ? "var(--bg)" : color,
-      y: ({ lane, place }) => lane + place,
+      y: ({ lane, place: y }) => lane + y,
       fill: ({ isFilled, color }) => isFilled ? color : "var(--bg)",
       render: clickable(others),
     }),
@@ -197,11 +197,11 @@ function clickable(marks: readonly LaneMark[]): Plot.RenderFunction {
   return (index, scales, values, dimensions, context, next) => {
     const drawn = next?.(index, scales, values, dimensions, context) ?? null;
     for (const [position, i] of index.entries()) {
-      const { onChoose } = marks[i]!;
+      const { onChoose: onSelect } = marks[i]!;
       const shape = drawn?.children[position];
-      if (onChoose === undefined || shape === undefined) continue;
+      if (onSelect === undefined || shape === undefined) continue;
       shape.classList.add("clickable");
-      shape.addEventListener("click", onChoose);
+      shape.addEventListener("click", onSelect);
     }
     return drawn;
   };
@@ -211,7 +211,7 @@ function clickable(marks: readonly LaneMark[]): Plot.RenderFunction {
 function tips(bars: readonly LaneBar[], marks: readonly LaneMark[]): Plot.Markish {
   const points = [
     ...bars.map((item) => ({ x: (item.from + item.to) / 2, y: middle(item), tip: item.tip })),
-    ...marks.map(({ lane, place, at, tip }) => ({ x: at, y: lane + place, tip })),
+    ...marks.map(({ lane, place: y, at, tip }) => ({ x: at, y: lane + y, tip })),
   ];
   return Plot.tip(
     points,

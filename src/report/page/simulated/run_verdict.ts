@@ -72,7 +72,7 @@ function violatedFirst(a: JudgedProperty, b: JudgedProperty): number {
 }
 
 function propertyRow(
-  { property, meaning, isPromised, sentence }: JudgedProperty,
+  { property, meaning: description, isPromised, sentence }: JudgedProperty,
   show: (() => void) | undefined,
 ): HTMLElement {
   return h(
@@ -88,7 +88,7 @@ function propertyRow(
     h(
       "td",
       {},
-      meaning === "" ? null : h("span", { class: "muted" }, `${meaning}. `),
+      description === "" ? null : h("span", { class: "muted" }, `${description}. `),
       sentence === null ? null : witness(`${capital(sentence)}.`, show),
     ),
   );

@@ -83,8 +83,8 @@ export class Stepper<S extends Step> {
   }
 
   get #filter() {
-    const from = STEP_KINDS[(this.#kind.value ?? -1) + 1]!;
-    return { process: this.#process?.value ?? null, from };
+    const minKind = STEP_KINDS[(this.#kind.value ?? -1) + 1]!;
+    return { process: this.#process?.value ?? null, from: minKind };
   }
 
   /**
@@ -100,9 +100,9 @@ export class Stepper<S extends Step> {
 
   /** Replaces the steps with others of the same run, keeping the cursor's time. */
   replace(steps: readonly S[]): void {
-    const { present } = this.#cursor;
+    const { present: current } = this.#cursor;
     this.show(steps);
-    if (present !== null) this.follow((cursor) => cursor.goToTime(present.at));
+    if (current !== null) this.follow((cursor) => cursor.goToTime(current.at));
   }
 
   /** Moves the cursor to follow a selection elsewhere on the page, without announcing it again. */
@@ -148,8 +148,8 @@ export class Stepper<S extends Step> {
   /** Advances playback by one step, and pauses at a violation. */
   #playNext(): void {
     this.#apply((cursor) => cursor.go(cursor.place + 1));
-    const { present, place, length } = this.#cursor;
-    if (present?.kind === "violation" || place >= length - 1) this.#pause();
+    const { present: current, place: index, length } = this.#cursor;
+    if (current?.kind === "violation" || index >= length - 1) this.#pause();
   }
 
   #pause(): void {
@@ -159,13 +159,13 @@ export class Stepper<S extends Step> {
   }
 
   #render(isUserAction: boolean): void {
-    const { place, length, present, hasViolation } = this.#cursor;
+    const { place: index, length, present: current, hasViolation } = this.#cursor;
     const count = length === 0
       ? "no such steps"
-      : `${formatCount(place + 1)} of ${formatCount(length)}`;
-    const text = present === null ? count : `${formatAt(present.at)}: ${present.words}`;
+      : `${formatCount(index + 1)} of ${formatCount(length)}`;
+    const text = current === null ? count : `${formatAt(current.at)}: ${current.words}`;
     this.#slider.max = String(Math.max(0, length - 1));
-    this.#slider.value = String(place);
+    this.#slider.value = String(index);
     this.#slider.setAttribute("aria-valuetext", `${count}, ${text}`);
     this.#count.textContent = count;
     this.#violation.hidden = !hasViolation;
@@ -174,17 +174,17 @@ export class Stepper<S extends Step> {
     if (isUserAction && document.activeElement !== this.#slider) {
       this.#announcement.textContent = text;
     }
-    this.#onStep(this.element.classList.contains("used") ? present : null, isUserAction);
+    this.#onStep(this.element.classList.contains("used") ? current : null, isUserAction);
   }
 
   /** Near either end of the run, the visible part shifts so that the list keeps its length. */
   #rows(): HTMLElement[] {
-    const { place, length } = this.#cursor;
-    const first = Math.max(0, place - BEFORE);
-    const near = Math.max(0, Math.min(place - NEAR, length - 1 - 2 * NEAR));
-    return this.#cursor.slice(first, place + AFTER + 1).map((step, i) => {
+    const { place: index, length } = this.#cursor;
+    const first = Math.max(0, index - BEFORE);
+    const near = Math.max(0, Math.min(index - NEAR, length - 1 - 2 * NEAR));
+    return this.#cursor.slice(first, index + AFTER + 1).map((step, i) => {
       const distance = first + i - near;
-      return stepRow(step, first + i === place, distance >= 0 && distance <= 2 * NEAR);
+      return stepRow(step, first + i === index, distance >= 0 && distance <= 2 * NEAR);
     });
   }
 }

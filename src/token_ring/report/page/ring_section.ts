@@ -24,25 +24,25 @@ const INITIAL_ITEMS = 240;
 const ITEMS_AROUND = 40;
 
 export const ringSection: Section = ({ report }) => {
-  const { story } = report;
+  const { story: summary } = report;
   const ring = report.ring as RingReport | null;
   if (ring === null) return null;
-  const others = [fencesFigure(ring), waitsFigure(ring)];
-  const lanes = lanesChart(ring, others);
+  const linkedCharts = [fencesFigure(ring), waitsFigure(ring)];
+  const lanes = lanesChart(ring, linkedCharts);
   return sectionElement(
     "ring",
     "Token ring",
-    ...runVerdict(ring.run, story, breachLinks(ringBreaches(ring), null, lanes)),
+    ...runVerdict(ring.run, summary, breachLinks(ringBreaches(ring), null, lanes)),
     ...leftOut([
       [ring.stays, "visits of the token"],
       [ring.requests, "requests for the lock"],
     ]),
-    ...[lanes, ...others].map(({ element }) => element),
+    ...[lanes, ...linkedCharts].map(({ element }) => element),
   );
 };
 
-function lanesChart(ring: RingReport, others: readonly Figure[]) {
-  const { durationMs, stays, requests } = ring;
+function lanesChart(ring: RingReport, linkedCharts: readonly Figure[]) {
+  const { durationMs, stays: visits, requests } = ring;
   const items = ringLanes(ring);
   return timeline({
     title: "Token and lock holders",
@@ -50,9 +50,9 @@ function lanesChart(ring: RingReport, others: readonly Figure[]) {
     items: () => items,
     steps: () => ringSteps(ring),
     names: ring.nodes,
-    others,
+    others: linkedCharts,
     description: `${plural(ring.nodes.length, "node")}, one lane each: ` +
-      `${plural(stays.items.length, "visit")} of the token and ` +
+      `${plural(visits.items.length, "visit")} of the token and ` +
       `${plural(requests.items.length, "request")} for the lock`,
     opensWith: initialWindow(ring),
     legend: legendOf([
@@ -71,11 +71,13 @@ function lanesChart(ring: RingReport, others: readonly Figure[]) {
  * Returns a window around the first violation, or else from the first grant. Returns null to show
  * the whole of a short run.
  */
-function initialWindow({ focusAt, stays, requests, durationMs }: RingReport): TimeSpan | null {
-  const count = stays.items.length + requests.items.length;
-  const from = Math.min(stays.items[0]?.from ?? 0, requests.items[0]?.askedAt ?? 0);
+function initialWindow(
+  { focusAt, stays: visits, requests, durationMs }: RingReport,
+): TimeSpan | null {
+  const count = visits.items.length + requests.items.length;
+  const from = Math.min(visits.items[0]?.from ?? 0, requests.items[0]?.askedAt ?? 0);
   if (count <= INITIAL_ITEMS && focusAt === null) return null;
-  const last = Math.max(stays.items.at(-1)?.to ?? 0, requests.items.at(-1)?.askedAt ?? 0);
+  const last = Math.max(visits.items.at(-1)?.to ?? 0, requests.items.at(-1)?.askedAt ?? 0);
   const wanted = focusAt === null ? INITIAL_ITEMS : ITEMS_AROUND;
   const span = Math.max(1, Math.min(durationMs, (last - from) * wanted / count));
   const granted = requests.items.find(({ grantedAt }) => grantedAt !== null);

@@ -69,10 +69,10 @@ function addForcedOrder(
   follower: number,
 ): void {
   const { write: { by, key, value }, readers } = earlier;
-  const { node, askedAt } = history.requests[follower]!;
+  const { node, askedAt: requestedAt } = history.requests[follower]!;
   const reason = `(other reads put the write of ${value} before the ${
     follower === later.by ? "write" : "read"
-  } of ${later.value} that n${node} was asked for ${at(askedAt)})`;
+  } of ${later.value} that n${node} was asked for ${at(requestedAt)})`;
   const replaced = (a: string, b: string) =>
     `${b} replaced the ${value} of ${a} in key ${key} with ${later.value} ${reason}`;
   const read = (a: string, b: string) =>

@@ -84,8 +84,10 @@ function addRealTime(history: Transactions): void {
     history.depend(length + index, length + index + 1, "time", null);
   }
   let endedCount = 0;
-  for (const [number, { askedAt }] of history.requests.entries()) {
-    while (endedCount < ended.length && history.endOf(ended[endedCount]!) < askedAt) endedCount++;
+  for (const [number, { askedAt: requestedAt }] of history.requests.entries()) {
+    while (endedCount < ended.length && history.endOf(ended[endedCount]!) < requestedAt) {
+      endedCount++;
+    }
     if (endedCount > 0) history.depend(length + endedCount - 1, number, "time", null);
   }
 }
@@ -100,10 +102,12 @@ function findCycleAt(level: IsolationLevel, history: Transactions): Breach | nul
     dependencies.filter(({ kind }) => kind !== "survival" && kind !== "forced"),
     level === "snapshot-isolation",
   );
-  const cycle = (simpleCycle ?? anyCycle).filter(({ why }) => why !== null);
+  const cycle = (simpleCycle ?? anyCycle).filter(({ why: explain }) => explain !== null);
   const describe = (...names: string[]) =>
     `no order explains these transactions: ${
-      cycle.map(({ why }: Dependency, i) => why!(names[i]!, names[(i + 1) % names.length]!))
+      cycle.map(({ why: explain }: Dependency, i) =>
+        explain!(names[i]!, names[(i + 1) % names.length]!)
+      )
         .join("; ")
     }`;
   return history.breach(cycle.map(({ from }) => from), describe, name);

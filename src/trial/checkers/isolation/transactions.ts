@@ -142,9 +142,9 @@ export class Transactions {
     kind?: string,
   ): Breach {
     const requests = involved.map((number) => this.requests[number]!);
-    const legend = requests.map(({ node, body, answer, outcome, askedAt }, i) => {
+    const legend = requests.map(({ node, body, answer, outcome, askedAt: requestedAt }, i) => {
       const steps = briefText((outcome === "ok" ? answer! : body).txn, 120);
-      return `T${i + 1} is ${steps}, sent to n${node} ${at(askedAt)}`;
+      return `T${i + 1} is ${steps}, sent to n${node} ${at(requestedAt)}`;
     });
     return {
       sentence: describe(...involved.map((_, i) => `T${i + 1}`)),

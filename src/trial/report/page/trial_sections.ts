@@ -17,9 +17,9 @@ export const TRIAL_SECTIONS: readonly Section[] = [verdictSection, messageSectio
   });
 
 function verdictSection(testRun: TrialReport, { report }: PageContext): HTMLElement {
-  const { findings, reason, lastWords } = testRun;
+  const { findings, reason, lastWords: stderrExcerpt } = testRun;
   const advice = findings.find(({ property }) => property === reason)?.advice ?? null;
-  const rows = findings.map(({ property, meaning, isPromised, outcome, sentence }) =>
+  const rows = findings.map(({ property, meaning: description, isPromised, outcome, sentence }) =>
     h(
       "tr",
       { "data-property": property },
@@ -33,7 +33,7 @@ function verdictSection(testRun: TrialReport, { report }: PageContext): HTMLElem
       h(
         "td",
         {},
-        h("span", { class: "muted" }, `${meaning}. `),
+        h("span", { class: "muted" }, `${description}. `),
         sentence === null || property === reason
           ? null
           : `${outcome === "violated" ? `✗ ${sentence}` : capital(sentence)}.`,
@@ -48,7 +48,9 @@ function verdictSection(testRun: TrialReport, { report }: PageContext): HTMLElem
     advice === null
       ? null
       : h("p", { class: "prose" }, advice.endsWith("?") ? advice : `${advice}.`),
-    lastWords.length === 0 ? null : h("pre", { class: "tester-text" }, lastWords.join("\n")),
+    stderrExcerpt.length === 0
+      ? null
+      : h("pre", { class: "tester-text" }, stderrExcerpt.join("\n")),
     h(
       "div",
       { class: "scroll" },
@@ -77,7 +79,7 @@ function messageSection(testRun: TrialReport): HTMLElement {
 }
 
 function costSection(testRun: TrialReport): HTMLElement | null {
-  const { summary, numbers, requests } = testRun;
+  const { summary, numbers: statsText, requests } = testRun;
   if (requests.length === 0) return null;
   const requestCount = summary.requests.reduce(
     (sum, { asked: requestCount }) => sum + requestCount,
@@ -92,7 +94,7 @@ function costSection(testRun: TrialReport): HTMLElement | null {
   return sectionElement(
     "cost",
     "Latency and cost",
-    ...numbers.map((sentence) => h("p", { class: "prose" }, sentence)),
+    ...statsText.map((sentence) => h("p", { class: "prose" }, sentence)),
     h(
       "div",
       { class: "tester-tables" },

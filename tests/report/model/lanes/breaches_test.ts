@@ -20,7 +20,7 @@ function shown(place: BreachPlace | null, isPromised = true) {
 
 /** Returns the violation's message and where it is marked. */
 function placesOf(place: BreachPlace) {
-  return shown(place).map(({ message, at, places }) => ({ message, at, places }));
+  return shown(place).map(({ message, at, places: points }) => ({ message, at, places: points }));
 }
 
 Deno.test("a violation is located at the message's arrival, or else where it was sent", () => {
@@ -38,10 +38,14 @@ Deno.test("a violation is located at the message's arrival, or else where it was
 
 Deno.test("an explicit time is used, even without a message", () => {
   const at = 50;
-  const places = [[1, 50]];
-  assert.deepEqual(placesOf({ message: "b", processes: [1], at }), [{ message: 1, at, places }]);
+  const points = [[1, 50]];
+  assert.deepEqual(placesOf({ message: "b", processes: [1], at }), [{
+    message: 1,
+    at,
+    places: points,
+  }]);
   assert.deepEqual(placesOf({ message: null, processes: [1], at }), [
-    { message: null, at, places },
+    { message: null, at, places: points },
   ]);
 });
 

@@ -64,7 +64,7 @@ const scene = makeScene(
 Deno.test("the steps of a run include the fates of messages, and faults", () => {
   const isShown = new Uint8Array(scene.index.messages).fill(1);
   const steps = orderSteps({ scene, isShown, layout: { shown: [0, 1, 2] } });
-  assert.deepEqual(steps.map(({ at, words }) => `${at} ${words}`), [
+  assert.deepEqual(steps.map(({ at, words: text }) => `${at} ${text}`), [
     "0 p0 multicast 0:1, and delivered it to itself",
     "0 p0 sent 0:1 to p2: it was lost",
     "5 p1 received 0:1, and delivered it",

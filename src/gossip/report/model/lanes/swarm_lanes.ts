@@ -25,7 +25,7 @@ export const LANES_MAX = 60;
  * @param selected The index of the selected rumor, or null.
  */
 export function swarmLanes(swarm: GossipSwarmReport, selected: number | null): LaneItems {
-  const { nodes, faults, durationMs, lives, healedAt, settledAt } = swarm;
+  const { nodes, faults, durationMs, lives: incarnations, healedAt, settledAt } = swarm;
   const links = linkFaults(faults, nodes, durationMs);
   const laneOf = (node: number) => node + links.lanes.length;
   const isVisible = (node: number | null) => node === null || node < LANES_MAX;
@@ -36,7 +36,7 @@ export function swarmLanes(swarm: GossipSwarmReport, selected: number | null): L
     bars: [
       ...processFaults(visibleFaults, nodes, laneOf, durationMs),
       ...links.bars,
-      ...lives.filter(({ node }) => isVisible(node)).map(({ node, from, to }) =>
+      ...incarnations.filter(({ node }) => isVisible(node)).map(({ node, from, to }) =>
         bar({
           kind: "up",
           lane: laneOf(node),
@@ -79,14 +79,14 @@ export function swarmBreaches({ run, rumors }: GossipSwarmReport): ShownBreach[]
 function rumorMarks({ nodes, rumors }: GossipSwarmReport, selected: number | null): LaneMark[] {
   const rumor = selected === null ? undefined : rumors[selected];
   const started = rumors.filter((candidate) => rumor === undefined || candidate === rumor).map(
-    ({ node, seq, saidAt }): LaneMark => ({
+    ({ node, seq, saidAt: startedAt }): LaneMark => ({
       lane: node,
-      at: saidAt,
+      at: startedAt,
       place: 0.5,
       symbol: "tick",
       isFilled: true,
       color: "var(--fg)",
-      tip: `${nodes[node]} started its rumor ${seq}\n${formatAt(saidAt)}`,
+      tip: `${nodes[node]} started its rumor ${seq}\n${formatAt(startedAt)}`,
     }),
   );
   const heard = (rumor?.hearings ?? []).map(([node, at]): LaneMark => ({

@@ -12,20 +12,20 @@ import { swarmBreaches } from "../lanes/swarm_lanes.ts";
  * @param selected The index of the selected rumor, or null for all rumors.
  */
 export function swarmSteps(swarm: GossipSwarmReport, selected: number | null): Step[] {
-  const { nodes, rumors, beliefs } = swarm;
+  const { nodes, rumors, beliefs: peerUpdates } = swarm;
   const shown = selected === null ? rumors : rumors.slice(selected, selected + 1);
   const protocolSteps = [
     ...shown.flatMap((rumor) => rumorSteps(rumor, nodes)),
-    ...(selected === null ? beliefs.map((update) => peerUpdateStep(update, nodes)) : []),
+    ...(selected === null ? peerUpdates.map((update) => peerUpdateStep(update, nodes)) : []),
   ];
   return worldSteps(swarm, protocolSteps, swarmBreaches(swarm), nodes);
 }
 
 function rumorSteps(rumor: RumorReach, nodes: readonly string[]): Step[] {
-  const { node: origin, seq, text, saidAt, hearings, halfAt, allAt } = rumor;
+  const { node: origin, seq, text, saidAt: startedAt, hearings, halfAt, allAt } = rumor;
   const name = `${nodes[origin]}'s rumor ${seq}`;
   const started: Step = {
-    at: saidAt,
+    at: startedAt,
     processes: [origin],
     kind: "normal",
     words: `${nodes[origin]} started its rumor ${seq}${text === "" ? "" : `: ${text}`}`,
@@ -37,7 +37,7 @@ function rumorSteps(rumor: RumorReach, nodes: readonly string[]): Step[] {
       ? "; now half of the live nodes have"
       : "";
   // Skip the origin's own hearing, which coincides with the start.
-  const others = hearings.filter(([node, at]) => node !== origin || at > saidAt);
+  const others = hearings.filter(([node, at]) => node !== origin || at > startedAt);
   return [
     started,
     ...others.map(([node, at, isSupplied]): Step => ({
@@ -46,7 +46,7 @@ function rumorSteps(rumor: RumorReach, nodes: readonly string[]): Step[] {
       kind: "routine",
       words: `${nodes[node]} ${isSupplied ? "got" : "heard"} ${name}${
         isSupplied ? " by anti-entropy" : ""
-      } after ${formatSpan(at - saidAt)}${reached(at)}`,
+      } after ${formatSpan(at - startedAt)}${reached(at)}`,
     })),
   ];
 }

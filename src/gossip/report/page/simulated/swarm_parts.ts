@@ -31,7 +31,7 @@ import { SIGNS } from "../../../../report/page/simulated/signs.ts";
 import { faultTable, timeline } from "../../../../report/page/simulated/timeline.ts";
 
 export function swarmParts(swarm: GossipSwarmReport, summary: readonly string[]): Child[] {
-  const { rumors, rumorsLeft, nodes } = swarm;
+  const { rumors, rumorsLeft: rumorsOmitted, nodes } = swarm;
   const selector = choice(
     "Rumor",
     "all",
@@ -51,7 +51,7 @@ export function swarmParts(swarm: GossipSwarmReport, summary: readonly string[])
   return [
     ...runVerdict(swarm.run, summary, breachLinks(swarmBreaches(swarm), selector, lanes)),
     nodes.length > LANES_MAX ? leftBehind(nodes.length - LANES_MAX, "nodes") : null,
-    leftBehind(rumorsLeft, "rumors"),
+    leftBehind(rumorsOmitted, "rumors"),
     rumors.length === 0 ? null : h("p", {}, selector.element, " ", details),
     rumors.length === 0 ? null : spread.element,
     rumors.length === 0 ? null : speed.element,
@@ -64,14 +64,14 @@ function rumorName({ node, seq, text }: RumorReach, nodes: readonly string[]): s
 }
 
 function describeSpread(
-  { hearings, saidAt, halfAt, allAt }: RumorReach,
+  { hearings, saidAt: startedAt, halfAt, allAt }: RumorReach,
   nodes: readonly string[],
 ): string {
   const byOthers = new Set(hearings.map(([node]) => node)).size - 1;
   const half = halfAt === null
     ? "never by half of the live nodes"
-    : `by half of the live nodes after ${formatSpan(halfAt - saidAt)}`;
-  const all = allAt === null ? "never by all" : `by all after ${formatSpan(allAt - saidAt)}`;
+    : `by half of the live nodes after ${formatSpan(halfAt - startedAt)}`;
+  const all = allAt === null ? "never by all" : `by all after ${formatSpan(allAt - startedAt)}`;
   return `Heard by ${Math.max(0, byOthers)} of ${
     plural(nodes.length - 1, "other node")
   }: ${half}, ${all}.`;
@@ -157,7 +157,7 @@ function spreadChart(swarm: GossipSwarmReport, selector: Choice): Figure {
     table: () =>
       dataTable(
         "Rumors",
-        ["rumor", "said", "heard by", "half after", "all after"],
+        ["rumor", "started", "heard by", "half after", "all after"],
         rumors.map((rumor) => [
           rumorName(rumor, nodes),
           formatAt(rumor.saidAt),
@@ -188,20 +188,20 @@ function speedChart({ rumors, nodes, durationMs, healedAt }: GossipSwarmReport):
 
 /** Returns how long the rumor took to reach half and all of the nodes, where it did. */
 function spreadDurations(rumor: RumorReach, nodes: readonly string[]): Duration[] {
-  const { saidAt, halfAt, allAt } = rumor;
+  const { saidAt: startedAt, halfAt, allAt } = rumor;
   const toDuration = (until: number | null, share: "half" | "all"): Duration[] =>
     until === null ? [] : [{
-      at: saidAt,
-      tookMs: until - saidAt,
+      at: startedAt,
+      tookMs: until - startedAt,
       shape: share === "half" ? 0 : 1,
       isFilled: true,
-      tip: `${rumorName(rumor, nodes)}: ${share} after ${formatSpan(until - saidAt)}`,
+      tip: `${rumorName(rumor, nodes)}: ${share} after ${formatSpan(until - startedAt)}`,
     }];
   return [...toDuration(halfAt, "half"), ...toDuration(allAt, "all")];
 }
 
-function lanesChart(swarm: GossipSwarmReport, selector: Choice, others: readonly Figure[]) {
-  const { durationMs, nodes, faults, lives } = swarm;
+function lanesChart(swarm: GossipSwarmReport, selector: Choice, linkedCharts: readonly Figure[]) {
+  const { durationMs, nodes, faults, lives: incarnations } = swarm;
   return timeline({
     title: "Uptime and faults",
     durationMs,
@@ -209,7 +209,7 @@ function lanesChart(swarm: GossipSwarmReport, selector: Choice, others: readonly
     items: () => swarmLanes(swarm, selector.value),
     steps: () => swarmSteps(swarm, selector.value),
     names: nodes,
-    others,
+    others: linkedCharts,
     description:
       `${plural(nodes.length, "node")}, one lane each: uptime, faults, and when the node ` +
       "started a rumor",
@@ -228,7 +228,7 @@ function lanesChart(swarm: GossipSwarmReport, selector: Choice, others: readonly
         dataTable(
           "Processes",
           ["node", "up from", "to"],
-          lives.map(({ node, from, to }) => [nodes[node]!, formatAt(from), formatMaybe(to)]),
+          incarnations.map(({ node, from, to }) => [nodes[node]!, formatAt(from), formatMaybe(to)]),
         ),
       ),
   });

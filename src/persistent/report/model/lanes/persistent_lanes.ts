@@ -37,11 +37,13 @@ export function persistentLanes(
   selected: number | null,
   onSelect: (message: number) => void,
 ): LaneItems {
-  const { members, faults, durationMs, stays, messages, healedAt } = report;
+  const { members, faults, durationMs, stays: periods, messages, healedAt } = report;
   const breaches = persistentBreaches(report);
   const related = new Set(
-breaches.filter(({ message }) => message === selected).map(({ property }) => report.otherSeqs[property]),
-);
+    breaches.filter(({ message }) => message === selected).map(({ property }) =>
+      report.otherSeqs[property]
+    ),
+  );
   const isHighlighted = (message: number) =>
     selected === null || selected === message || related.has(messages[message]!.seq);
   return {
@@ -49,7 +51,7 @@ breaches.filter(({ message }) => message === selected).map(({ property }) => rep
     bars: [
       ...otherFaults(faults, COORDINATOR, 0, durationMs),
       ...processFaults(faults, members, (member) => member + 1, durationMs),
-      ...stays.flatMap((period) => periodBars(period, report)),
+      ...periods.flatMap((period) => periodBars(period, report)),
     ],
     marks: [
       ...messages.flatMap((message, i) =>
@@ -135,7 +137,7 @@ function periodBars(period: MemberStay, { members }: PersistentReport): LaneBar[
 /** Marks when the message was stored and when each member delivered it. */
 function messageMarks(
   { seq, sender, text, storedAt, deliveries }: MulticastMessage,
-  { members, momentMs }: PersistentReport,
+  { members, momentMs: immediateMs }: PersistentReport,
   isHighlighted: boolean,
 ): LaneMark[] {
   const label = `message ${seq} of ${members[sender]}${
@@ -154,7 +156,7 @@ function messageMarks(
       tip: `${label}\nstored at ${formatAt(storedAt)}`,
     },
     ...deliveries.map(([member, at]): LaneMark => {
-      const isImmediate = at - storedAt <= momentMs;
+      const isImmediate = at - storedAt <= immediateMs;
       return {
         lane: member + 1,
         at,

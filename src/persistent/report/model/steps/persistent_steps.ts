@@ -27,10 +27,10 @@ const laneOf = (member: number | null) => member === null ? 0 : member + 1;
  * @param selected The index of the selected message, or null for all messages.
  */
 export function persistentSteps(report: PersistentReport, selected: number | null): Step[] {
-  const { members, messages, acknowledged, stays, durationMs } = report;
+  const { members, messages, acknowledged, stays: periods, durationMs } = report;
   const shown = selected === null ? messages : messages.slice(selected, selected + 1);
   const own = [
-    ...[...Map.groupBy(stays, ({ member }) => member)].flatMap(([member, own]) =>
+    ...[...Map.groupBy(periods, ({ member }) => member)].flatMap(([member, own]) =>
       membershipSteps(own, members[member]!, durationMs)
     ),
     ...shown.flatMap((message) => messageSteps(message, members)),

@@ -25,7 +25,7 @@ const TOKEN = { top: 0.64, bottom: 0.96 } as const;
 
 /** Returns everything that the timeline draws. */
 export function ringLanes(ring: RingReport): LaneItems {
-  const { nodes, faults, durationMs, stays, requests, healedAt, settledAt, focusAt } = ring;
+  const { nodes, faults, durationMs, stays: visits, requests, healedAt, settledAt, focusAt } = ring;
   const links = linkFaults(faults, nodes, durationMs);
   const laneOf = (node: number) => node + links.lanes.length;
   return {
@@ -34,11 +34,11 @@ export function ringLanes(ring: RingReport): LaneItems {
       ...processFaults(faults, nodes, laneOf, durationMs),
       ...links.bars,
       ...requests.items.flatMap((use) => lockBars(use, laneOf(use.node), ring)),
-      ...stays.items.map((visit, i) =>
-        tokenBar(visit, laneOf(visit.node), nodes, stays.items[i - 1]?.epoch !== visit.epoch)
+      ...visits.items.map((visit, i) =>
+        tokenBar(visit, laneOf(visit.node), nodes, visits.items[i - 1]?.epoch !== visit.epoch)
       ),
     ],
-    marks: tokenMarks(stays.items, laneOf, nodes),
+    marks: tokenMarks(visits.items, laneOf, nodes),
     lines: [],
     rules: [
       ...phaseRules(healedAt, settledAt),
@@ -52,19 +52,19 @@ export function ringLanes(ring: RingReport): LaneItems {
  * they are translucent.
  */
 function lockBars(use: LockUse, lane: number, { nodes, durationMs }: RingReport): LaneBar[] {
-  const { node, askedAt, grantedAt, endedAt, fence, isWrong } = use;
+  const { node, askedAt: requestedAt, grantedAt, endedAt, fence, isWrong: isViolation } = use;
   const color = processColor(node);
   const until = grantedAt ?? endedAt ?? durationMs;
   const wait = bar({
     kind: "wait",
     lane,
-    from: askedAt,
+    from: requestedAt,
     to: until,
     ...WAIT,
     fill: color,
     opacity: 0.35,
-    tip: `${nodes[node]} waited ${formatSpan(until - askedAt)} for the lock` +
-      `${grantedAt === null ? ", and never got it" : ""}\nfrom ${formatAt(askedAt)}`,
+    tip: `${nodes[node]} waited ${formatSpan(until - requestedAt)} for the lock` +
+      `${grantedAt === null ? ", and never got it" : ""}\nfrom ${formatAt(requestedAt)}`,
   });
   if (grantedAt === null) return [wait];
   const to = endedAt ?? durationMs;
@@ -72,16 +72,18 @@ function lockBars(use: LockUse, lane: number, { nodes, durationMs }: RingReport)
   return [
     wait,
     bar({
-      kind: isWrong ? "wrong" : "use",
+      kind: isViolation ? "wrong" : "use",
       lane,
       from: grantedAt,
       to,
       ...USE,
       fill: color,
-      stroke: isWrong ? "var(--bad)" : "none",
-      label: `${isWrong ? "✗ " : ""}${number}`,
+      stroke: isViolation ? "var(--bad)" : "none",
+      label: `${isViolation ? "✗ " : ""}${number}`,
       tip: `${nodes[node]} held the lock, fencing number ` +
-        `${number}${isWrong ? ": it should not have been granted" : ""}\n${formatAt(grantedAt)} ` +
+        `${number}${isViolation ? ": it should not have been granted" : ""}\n${
+          formatAt(grantedAt)
+        } ` +
         `to ${formatAt(to)}`,
     }),
   ];
@@ -115,7 +117,7 @@ function tokenMarks(
   laneOf: (node: number) => number,
   nodes: readonly string[],
 ): LaneMark[] {
-  const place = (TOKEN.top + TOKEN.bottom) / 2;
+  const y = (TOKEN.top + TOKEN.bottom) / 2;
   const seenEpochs = new Set<number>();
   return visits.flatMap(({ node, from, to, epoch, isLast }) => {
     const lane = laneOf(node);
@@ -124,7 +126,7 @@ function tokenMarks(
     const created: LaneMark = {
       lane,
       at: from,
-      place,
+      place: y,
       symbol: "diamond",
       isFilled: true,
       color: "var(--fg)",
@@ -133,7 +135,7 @@ function tokenMarks(
     const last: LaneMark = {
       lane,
       at: to,
-      place,
+      place: y,
       symbol: "times",
       isFilled: false,
       color: "var(--fg)",

@@ -9,9 +9,9 @@ import type { LockUse, RingReport, TokenStay } from "../../ring_report.ts";
 
 /** Returns the steps in time order. */
 export function ringSteps(ring: RingReport): Step[] {
-  const { nodes, stays, requests } = ring;
+  const { nodes, stays: visits, requests } = ring;
   const protocolSteps = [
-    ...tokenSteps(stays.items, stays.first > 0, nodes),
+    ...tokenSteps(visits.items, visits.first > 0, nodes),
     ...requests.items.flatMap((use) => lockSteps(use, nodes)),
   ];
   return worldSteps(ring, protocolSteps, ringBreaches(ring), nodes);
@@ -45,14 +45,16 @@ function tokenSteps(
     // between.
     const sender = before?.sequence === sequence - 1 ? before.node : node;
     const from = sender === node ? "" : ` from ${nodes[sender]}`;
-    const text = `${nodes[node]} got the token${from} (epoch ${epoch}, hop ${formatInteger(sequence)})`;
+    const text = `${nodes[node]} got the token${from} (epoch ${epoch}, hop ${
+      formatInteger(sequence)
+    })`;
     return { at, processes: [node, sender], kind: "routine", words: text };
   });
 }
 
 /** Returns the steps of one lock request. */
 function lockSteps(
-  { node, askedAt, grantedAt, endedAt, fence }: LockUse,
+  { node, askedAt: requestedAt, grantedAt, endedAt, fence }: LockUse,
   nodes: readonly string[],
 ): Step[] {
   const name = nodes[node]!;
@@ -60,16 +62,16 @@ function lockSteps(
     at === null ? [] : [{ at, processes: [node], kind: "normal", words: text }];
   if (grantedAt === null) {
     return [
-      ...step(askedAt, `${name} requested the lock`),
+      ...step(requestedAt, `${name} requested the lock`),
       ...step(endedAt, `${name} stopped waiting for the lock`),
     ];
   }
   const number = `fencing number ${formatInteger(fence ?? 0)}`;
   return [
-    ...step(askedAt, `${name} requested the lock`),
+    ...step(requestedAt, `${name} requested the lock`),
     ...step(
       grantedAt,
-      `${name} got the lock after ${formatSpan(grantedAt - askedAt)}, with ${number}`,
+      `${name} got the lock after ${formatSpan(grantedAt - requestedAt)}, with ${number}`,
     ),
     ...step(endedAt, `${name} stopped using the lock (${number})`),
   ];

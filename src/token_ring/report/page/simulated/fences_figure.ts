@@ -65,7 +65,11 @@ export function fencesFigure(ring: RingReport): Figure {
       "div",
       {},
       processLegend(ring.nodes),
-      h("p", { class: "legend muted" }, explanation(fences, grants.some(({ isWrong }) => isWrong))),
+      h(
+        "p",
+        { class: "legend muted" },
+        explanation(fences, grants.some(({ isWrong: isViolation }) => isViolation)),
+      ),
     ),
     table: () => grantTable(grants, ring.nodes),
   });
@@ -110,7 +114,8 @@ function grantMarks(
   width: number,
 ): Plot.Markish[] {
   const x = ({ grantedAt }: Grant) => grantedAt / 1000;
-  const color = ({ node, isWrong }: Grant) => isWrong ? "var(--bad)" : processColor(node);
+  const color = ({ node, isWrong: isViolation }: Grant) =>
+    isViolation ? "var(--bad)" : processColor(node);
   const visible = thinOut(grants, (grant) => ({
     x: grant.grantedAt * width / durationMs,
     y: grant.rank * HEIGHT / count,
@@ -126,7 +131,7 @@ function grantMarks(
       // A violating grant is hollow, and its thick outline makes it larger.
       fill: (grant: Grant) => grant.isWrong ? "var(--bg)" : color(grant),
       stroke: color,
-      strokeWidth: ({ isWrong }: Grant) => isWrong ? 2.5 : 1,
+      strokeWidth: ({ isWrong: isViolation }: Grant) => isViolation ? 2.5 : 1,
       symbol: ({ node }: Grant) => processSymbol(node),
       title: ({ node, fence, grantedAt }) =>
         `${nodes[node]}: fencing number ${formatCount(fence)}\n${formatAt(grantedAt)}`,
@@ -166,12 +171,12 @@ function grantTable(grants: readonly Grant[], nodes: readonly string[]): HTMLEle
   return dataTable(
     "Grants of the lock",
     ["fencing number", "node", "requested", "granted", "waited", "released"],
-    grants.map(({ fence, node, askedAt, grantedAt, endedAt }) => [
+    grants.map(({ fence, node, askedAt: requestedAt, grantedAt, endedAt }) => [
       formatCount(fence),
       nodes[node]!,
-      formatAt(askedAt),
+      formatAt(requestedAt),
       formatAt(grantedAt),
-      formatSpan(grantedAt - askedAt),
+      formatSpan(grantedAt - requestedAt),
       formatMaybe(endedAt),
     ]),
   );

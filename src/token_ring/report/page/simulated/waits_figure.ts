@@ -53,17 +53,17 @@ export function waitsFigure({ nodes, requests, durationMs }: RingReport): Figure
 }
 
 function toDuration(
-  { node, askedAt, grantedAt, waitedMs }: Wait,
+  { node, askedAt: requestedAt, grantedAt, waitedMs }: Wait,
   nodes: readonly string[],
 ): Duration {
   const isGranted = grantedAt !== null;
   return {
-    at: askedAt,
+    at: requestedAt,
     tookMs: waitedMs,
     shape: node,
     isFilled: isGranted,
     tip: `${nodes[node]}: ${isGranted ? "got the lock" : "didn't get the lock"} after ` +
-      `${formatSpan(waitedMs)}\nrequested at ${formatAt(askedAt)}`,
+      `${formatSpan(waitedMs)}\nrequested at ${formatAt(requestedAt)}`,
   };
 }
 
