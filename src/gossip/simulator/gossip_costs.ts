@@ -106,8 +106,8 @@ function sendsPerNode({ events, settledAt, tellings }: GossipHistory, up: number
     if (event.event === "said" && event.at >= settledAt) said.add(`${event.run}.${event.seq}`);
   }
   let times = 0;
-  for (const telling of tellings) {
-    if (said.has(`${telling.rumor.run}.${telling.rumor.seq}`)) times += telling.times;
+  for (const sends of tellings) {
+    if (said.has(`${sends.rumor.run}.${sends.rumor.seq}`)) times += sends.times;
   }
   return said.size === 0 ? null : times / said.size / up;
 }

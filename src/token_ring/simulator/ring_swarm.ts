@@ -1,6 +1,5 @@
 /** Swarm testing for token rings: each seed draws its own ring, load and faults. */
 
-import type { Millis } from "../../core/protocol/process.ts";
 import { Random } from "../../core/protocol/random.ts";
 import { GRANTS_PER_EPOCH } from "../protocol/messages.ts";
 import { MAX_DRIFT } from "../protocol/ring_options.ts";
