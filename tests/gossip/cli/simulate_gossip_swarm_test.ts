@@ -28,7 +28,7 @@ testCampaign(SWARM, {
   printed: [
     "no-anti-entropy",
     /^seed \d+: everywhere was violated: at the end, rumor \d+ .* a residue of [\d.]+ %\.$/m,
-    /^rumors said +[\d,]+$/m,
+    /^rumors started +[\d,]+$/m,
   ],
   uneventful: "--plain --seed 1 --nodes 3",
   refused: [
