@@ -309,7 +309,7 @@ test("a lab uses the given secret, and refuses an invalid file", ["eu"], async (
   await lab.end();
   await Deno.writeTextFile(key, "nonsense\n");
   const refused = await runHere([...hosts.words, "--secret-file", key]);
-  assertRefused(refused, 2, /^mpcomm lab: .*group\.key: this is no secret: make one with /);
+  assertRefused(refused, 2, /^mpcomm lab: .*group\.key: this isn't a secret: create one with /);
 });
 
 test("an mpcomm too old for closed groups is reported with its host", ["eu"], async (hosts) => {

@@ -43,7 +43,7 @@ export async function trySessions(ssh: SshHost, count: number): Promise<void> {
 }
 
 /** Matches the start of the command line of an mpcomm process. */
-const MPCOMM_COMMAND = /^.*\/mpcomm\.js /;
+const OWN_COMMAND_PREFIX = /^.*\/mpcomm\.js /;
 const MAX_COMMAND_LENGTH = 60;
 
 /**
@@ -68,7 +68,7 @@ pid=$({ ss -Hlnp --${transport} "sport = :${port}" | sed -n 's/.*pid=\\([0-9]*\\
   const [, pid, command] = /^owner (\d+) (.*)$/m.exec(printed) ?? [];
   if (pid === undefined || command === undefined) return null;
   if (command.includes(`/${FOLDER}/`)) return '"mpcomm deploy", whose "down" ends it';
-  const short = command.replace(MPCOMM_COMMAND, "mpcomm ");
+  const short = command.replace(OWN_COMMAND_PREFIX, "mpcomm ");
   const cut = short.length > MAX_COMMAND_LENGTH
     ? `${short.slice(0, MAX_COMMAND_LENGTH - 1)}…`
     : short;
