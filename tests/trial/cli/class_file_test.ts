@@ -123,16 +123,22 @@ Deno.test("comments stay comments", async () => {
 Deno.test("an ignored line that may be data causes a warning", async () => {
   const title = "name,workload,command\n";
   const cases: readonly (readonly [text: string, warning: RegExp, ...args: string[]])[] = [
-    ["ada echo ./a\n#42 echo ./b", /^f:2: "#42 echo .\/b" is taken for a comment: if it isn't one/],
-    [`${title}ada,echo,./a\n#ben,echo,./b`, /^f:3: "#ben,echo,.\/b" is taken/],
-    [`${title}ada,echo,./a\n# 42,echo,./b`, /^f:3: "# 42,echo,.\/b" is taken/],
-    [`${title}ada,echo,./a\n//ben,echo,./b`, /^f:3: "\/\/ben,echo,.\/b" is taken/],
-    [`${title}ada,echo,./a\n##1,echo,./b`, /^f:3: "##1,echo,.\/b" is taken/],
-    ["command,workload,name\n./a,echo,ada # 3", /^f:2: "# 3" is taken/],
-    [`${title}ada,echo,./a\n#1 is late, again, sorry`, /^f:3: "#1 is late, again, sorry" is taken/],
-    [`${title}ada,echo,./a #3`, /^f:2: "#3" is taken/],
-    ["- name: ada #3\n  workload: echo\n  command: ./a", /^f:1: "#3" is taken/],
-    [`ben echo ./b\n${title}ada,echo,./a`, /^f:1: .* taken for a heading$/],
+    [
+      "ada echo ./a\n#42 echo ./b",
+      /^f:2: "#42 echo .\/b" is treated as a comment: if it isn't one/,
+    ],
+    [`${title}ada,echo,./a\n#ben,echo,./b`, /^f:3: "#ben,echo,.\/b" is treated/],
+    [`${title}ada,echo,./a\n# 42,echo,./b`, /^f:3: "# 42,echo,.\/b" is treated/],
+    [`${title}ada,echo,./a\n//ben,echo,./b`, /^f:3: "\/\/ben,echo,.\/b" is treated/],
+    [`${title}ada,echo,./a\n##1,echo,./b`, /^f:3: "##1,echo,.\/b" is treated/],
+    ["command,workload,name\n./a,echo,ada # 3", /^f:2: "# 3" is treated/],
+    [
+      `${title}ada,echo,./a\n#1 is late, again, sorry`,
+      /^f:3: "#1 is late, again, sorry" is treated/,
+    ],
+    [`${title}ada,echo,./a #3`, /^f:2: "#3" is treated/],
+    ["- name: ada #3\n  workload: echo\n  command: ./a", /^f:1: "#3" is treated/],
+    [`ben echo ./b\n${title}ada,echo,./a`, /^f:1: .* treated as a heading$/],
     [`${title}ada,echo,./a\nben,kafka,./b`, /^f:3: "ben" has no program for echo/, "echo"],
   ];
   for (const [text, warning, ...args] of cases) {
@@ -147,7 +153,7 @@ Deno.test("an entry is neither taken for a title nor lost above one", async () =
   assert.deepEqual(found, ["team: ./run", "ben: ./b"]);
   await assert.rejects(
     read("ada\techo\t./a\nname\tworkload\tcommand\nben\techo\t./b"),
-    /class.txt:1: .* is above the title line: move it below/,
+    /class.txt:1: .* is above the header line: move it below/,
   );
   await assert.rejects(read('name;workload;command\nada;",";./a'), /:2: expected a workload/);
 });
@@ -189,7 +195,7 @@ Deno.test("a comment that starts with a number doesn't become a student", async 
   ) {
     const { found, warnings } = await readWithWarnings(text, "echo");
     assert.deepEqual(found, ["ada: ./a"], text);
-    assert.match(warnings.join(), /^f:\d: "#2.*" is taken for a comment/, text);
+    assert.match(warnings.join(), /^f:\d: "#2.*" is treated as a comment/, text);
   }
   for (const title of ["", "name,command\n"]) {
     const { found } = await readWithWarnings(`${title}#42,./b\nada,./a`, "echo");

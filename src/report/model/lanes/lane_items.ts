@@ -33,7 +33,7 @@ export interface LaneMark {
   readonly color: string;
   readonly tip: string;
   /** Called on a click. */
-  readonly onChoose?: () => void;
+  readonly onSelect?: () => void;
 }
 
 /** A line from one lane to another. */

@@ -117,8 +117,8 @@ function barMarks(bars: readonly LaneBar[], labels: readonly BarLabel[]): Plot.M
       x: "at",
       y: ({ bar }: BarLabel) => middle(bar),
       textAnchor: "start",
-      text: ({ bar }) => bar.label,
-      fill: ({ bar }) => bar.ink,
+      text: ({ bar }: BarLabel) => bar.label,
+      fill: ({ bar }: BarLabel) => bar.ink,
       ...halo,
     });
   return [
@@ -173,8 +173,8 @@ function pointMarks(marks: readonly LaneMark[]): Plot.Markish[] {
       x: "at",
       stroke: "color",
       strokeWidth: 1.6,
-      y1: ({ lane, place: y }) => lane + y - 0.14,
-      y2: ({ lane, place: y }) => lane + y + 0.14,
+      y1: ({ lane, place: y }: LaneMark) => lane + y - 0.14,
+      y2: ({ lane, place: y }: LaneMark) => lane + y + 0.14,
       render: clickable(ticks),
     }),
     Plot.dot(others, {
@@ -185,7 +185,7 @@ function pointMarks(marks: readonly LaneMark[]): Plot.Markish[] {
       // A diamond may be on a bar of its own colour.
       stroke: ({ isFilled, symbol, color }) =>
         isFilled && symbol === "diamond" ? "var(--bg)" : color,
-      y: ({ lane, place: y }) => lane + y,
+      y: ({ lane, place: y }: LaneMark) => lane + y,
       fill: ({ isFilled, color }) => isFilled ? color : "var(--bg)",
       render: clickable(others),
     }),
@@ -197,7 +197,7 @@ function clickable(marks: readonly LaneMark[]): Plot.RenderFunction {
   return (index, scales, values, dimensions, context, next) => {
     const drawn = next?.(index, scales, values, dimensions, context) ?? null;
     for (const [position, i] of index.entries()) {
-      const { onChoose: onSelect } = marks[i]!;
+      const { onSelect } = marks[i]!;
       const shape = drawn?.children[position];
       if (onSelect === undefined || shape === undefined) continue;
       shape.classList.add("clickable");

@@ -57,7 +57,7 @@ export function persistentLanes(
       ...messages.flatMap((message, i) =>
         messageMarks(message, report, isHighlighted(i)).map((mark) => ({
           ...mark,
-          onChoose: () => onSelect(i),
+          onSelect: () => onSelect(i),
           rank: paintOrder(mark, selected === i),
         }))
       ).sort((a, b) => a.rank - b.rank),
