@@ -6,8 +6,8 @@
 
 import type { CommandTable } from "./src/core/cli/command.ts";
 import { startUp } from "./src/app/cli/start_up.ts";
-import { isProbe, probeToExit } from "./src/lab/host/check/probe_channel.ts";
-import { guardToExit, isGuard } from "./src/token_ring/host/guard/guard_channel.ts";
+import { isProbe, runProbeAndExit } from "./src/lab/host/check/probe_channel.ts";
+import { isGuard, runGuardAndExit } from "./src/token_ring/host/guard/guard_channel.ts";
 
 /** All commands. Each is loaded only when it is needed, which keeps the others fast. */
 export const COMMANDS: CommandTable = {
@@ -155,8 +155,8 @@ export const COMMANDS: CommandTable = {
 
 if (import.meta.main) {
   await startUp();
-  if (isGuard(Deno.args)) await guardToExit(Deno.args);
-  if (isProbe(Deno.args)) await probeToExit();
+  if (isGuard(Deno.args)) await runGuardAndExit(Deno.args);
+  if (isProbe(Deno.args)) await runProbeAndExit();
   // Imported late, so that a guard doesn't load it, and SIGUSR1 is ignored early.
   const { runToExit } = await import("./src/app/cli/program.ts");
   await runToExit(COMMANDS, Deno.args);

@@ -47,7 +47,7 @@ class Sender implements AsyncDisposable {
   async fill(count: number): Promise<void> {
     let last: Promise<unknown> | undefined;
     while (this.sent < count) {
-      await this.#stream.untilRoom();
+      await this.#stream.waitForCapacity();
       last = this.#send();
     }
     await last;

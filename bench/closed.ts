@@ -8,7 +8,7 @@
  */
 
 import { parseArgs } from "node:util";
-import { Door } from "../src/core/host/door.ts";
+import { Authenticator } from "../src/core/host/door.ts";
 import { newSecret, readSecretFile } from "../src/core/host/secret_file.ts";
 import { selfCommand } from "../src/core/host/self_command.ts";
 import { Initiator, respond } from "../src/core/wire/sealing/noise.ts";
@@ -158,13 +158,13 @@ async function acknowledgements(isClosed: boolean): Promise<number> {
     const words = ["--id", id, "--log", `${work}/${id}.log`, "--coordinator", coordinator];
     children.push(await start(["participant", ...words, "--exec", "register"], "connected"));
   }
-  const door = isClosed ? new Door(await readSecretFile(secretFile)) : undefined;
-  const stream = new RequestStream({ host: "127.0.0.1", port }, { door });
+  const authenticator = isClosed ? new Authenticator(await readSecretFile(secretFile)) : undefined;
+  const stream = new RequestStream({ host: "127.0.0.1", port }, { authenticator });
   const payload = new Uint8Array(100).fill(65);
   const send = async (count: number, prefix: string) => {
     const answers: Promise<unknown>[] = [];
     for (let i = 0; i < count; i++) {
-      await stream.untilRoom();
+      await stream.waitForCapacity();
       answers.push(stream.send({ type: "msend", request: `${prefix}-${i}`, id: "a", payload }));
     }
     await Promise.all(answers);
@@ -185,7 +185,7 @@ function handshakeMs(): number {
   const secret = new Uint8Array(32);
   const shake = () => {
     const initiator = new Initiator(secret);
-    initiator.finish(respond(secret, initiator.question)!.message);
+    initiator.finish(respond(secret, initiator.message)!.message);
   };
   for (let i = 0; i < 500; i++) shake();
   const since = performance.now();

@@ -8,7 +8,7 @@
  * @module
  */
 
-import { judge } from "../src/multicast/checkers/judge.ts";
+import { checkRun } from "../src/multicast/checkers/judge.ts";
 import { Journal } from "../src/core/history/journal.ts";
 import type { Run } from "../src/core/history/run.ts";
 
@@ -50,6 +50,6 @@ for (const processes of [4, 10]) {
     const run = makeRun(processes, ordered);
     const name = `judge ${DELIVERIES} deliveries, ${processes} processes, ` +
       (ordered ? "one order" : "each its own order");
-    Deno.bench({ name, fn: () => void judge(run), n: 5, warmup: 1 });
+    Deno.bench({ name, fn: () => void checkRun(run), n: 5, warmup: 1 });
   }
 }

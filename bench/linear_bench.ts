@@ -10,7 +10,7 @@
  */
 
 import { Random } from "../src/core/protocol/random.ts";
-import { judgeLinearizability } from "../src/multicast/checkers/linearizability.ts";
+import { checkLinearizability } from "../src/multicast/checkers/linearizability.ts";
 import type { Operation, OperationKind } from "../src/multicast/history/operation.ts";
 
 interface Load {
@@ -93,10 +93,10 @@ const LOADS: Readonly<Record<string, Load>> = {
 
 for (const [name, load] of Object.entries(LOADS)) {
   const history = makeHistory(load);
-  const { outcome } = judgeLinearizability(history);
+  const { outcome } = checkLinearizability(history);
   Deno.bench({
     name: `${name}: ${outcome}`,
-    fn: () => void judgeLinearizability(history),
+    fn: () => void checkLinearizability(history),
     n: 3,
     warmup: 1,
   });

@@ -12,7 +12,11 @@
 
 import { COORDINATOR_LIMITS } from "../src/persistent/protocol/limits.ts";
 import type { MemberRecord } from "../src/persistent/protocol/message_log.ts";
-import type { Checkpoint, Entry, Mark } from "../src/persistent/protocol/replication/entries.ts";
+import type {
+  Checkpoint,
+  Entry,
+  StreamPosition,
+} from "../src/persistent/protocol/replication/entries.ts";
 import { REPLICATION_LIMITS } from "../src/persistent/protocol/replication/limits.ts";
 import type { Call } from "../src/persistent/protocol/replication/tasks.ts";
 import { encodeEntry } from "../src/persistent/wire/stored_data.ts";
@@ -66,7 +70,7 @@ class Backlog {
     return true;
   }
 
-  #mark(index: number): Mark {
+  #mark(index: number): StreamPosition {
     const [lastSeq, time] = [index * this.#load.messagesPerEntry, index * this.#load.entryEveryMs];
     return { index, lastSeq, lastAt: time, time, answered: lastSeq, prunedUpTo: 0 };
   }

@@ -112,7 +112,7 @@ async function takePart(share: number, port: number, folder: string): Promise<vo
       log: `${folder}/p${i}.log`,
       coordinator: { host: "127.0.0.1", port },
       takeOver: false,
-      patienceMs: 60_000,
+      timeoutMs: 60_000,
       onEvent(event) {
         if (event.type === "connected") connected.resolve();
         if (event.type !== "message") return;

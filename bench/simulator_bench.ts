@@ -9,14 +9,14 @@
  */
 
 import { NO_FAULTS } from "../src/simulation/simulator/faults.ts";
-import type { SimulationOptions } from "../src/multicast/simulator/order_simulation_options.ts";
+import type { OrderSimulationOptions } from "../src/multicast/simulator/order_simulation_options.ts";
 import { simulateOrder } from "../src/multicast/simulator/order_simulation.ts";
-import { drawSwarmRun } from "../src/multicast/simulator/order_swarm.ts";
+import { drawOrderRun } from "../src/multicast/simulator/order_swarm.ts";
 
 const MINUTE_MS = 60_000;
 
 /** Six processes, a minute of 60 multicasts a second each. */
-const SIX: SimulationOptions = {
+const SIX: OrderSimulationOptions = {
   seed: 1,
   order: "lamport",
   processes: 6,
@@ -31,10 +31,13 @@ const SIX: SimulationOptions = {
   livenessMs: MINUTE_MS,
 };
 
-const CASES: readonly { readonly name: string; readonly runs: readonly SimulationOptions[] }[] = [
+const CASES: readonly {
+  readonly name: string;
+  readonly runs: readonly OrderSimulationOptions[];
+}[] = [
   {
     name: "100 swarm runs",
-    runs: Array.from({ length: 100 }, (_, seed) => drawSwarmRun(seed + 1, "lamport")),
+    runs: Array.from({ length: 100 }, (_, seed) => drawOrderRun(seed + 1, "lamport")),
   },
   { name: "6 processes, 60 multicasts a second each", runs: [SIX] },
 ];

@@ -1,7 +1,7 @@
 /** The prefix of every page that mpcomm writes. */
 
 /** Hardly any other file starts with these lines, so mpcomm may overwrite a file that does. */
-export const HTML_BEGINNING = [
+export const HTML_PREFIX = [
   "<!DOCTYPE html>",
   '<html lang="en">',
   "<head>",

@@ -5,7 +5,7 @@
  */
 
 import { createHash } from "node:crypto";
-import { HTML_BEGINNING } from "./html_beginning.ts";
+import { HTML_PREFIX } from "./html_beginning.ts";
 import { PAGE_SCRIPT, PAGE_STYLE } from "./page.generated.ts";
 import type { ReportData } from "./report_data.ts";
 import { formatRuns, type TableStyles } from "./run_table.ts";
@@ -30,7 +30,7 @@ export function htmlReport(data: ReportData): string {
 
 /** Renders the text that is shown when JavaScript is disabled. */
 function noscriptText(
-  { title, story: summary, orders, ring, gossip, persistent }: ReportData,
+  { title, summary, orders, ring, gossip, persistent }: ReportData,
 ): string {
   const worlds = [ring, gossip?.swarm ?? null, persistent].filter((world) => world !== null);
   const violations = worlds.flatMap(({ run }) => describeViolations(run));
@@ -80,7 +80,7 @@ function htmlDocument({ title, data, noscript, mayConnect }: DocumentOptions): s
     "form-action 'none'",
   ].join("; ");
   return [
-    `${HTML_BEGINNING}${policy}">`,
+    `${HTML_PREFIX}${policy}">`,
     '<meta name="viewport" content="width=device-width, initial-scale=1">',
     '<meta name="color-scheme" content="light dark">',
     '<link rel="icon" href="data:,">',

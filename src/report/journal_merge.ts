@@ -144,7 +144,7 @@ export class JournalMerge {
 
 function numberMulticasts(sources: readonly Source[]): MessageNumbers {
   const numbers = new MessageNumbers();
-  forEachMulticast(sources, (sender, seq) => numbers.survey(sender, seq));
+  forEachMulticast(sources, (sender, seq) => numbers.register(sender, seq));
   numbers.layOut();
   forEachMulticast(sources, (sender, seq) => void numbers.add(sender, seq));
   return numbers;

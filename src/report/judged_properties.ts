@@ -12,7 +12,7 @@ export function isDemanded({ isPromised, isDemanded = isPromised }: PropertyStat
 }
 
 /** Returns "promised" or "not promised" or, with `--check`, whether the property was checked. */
-export function describeStanding(status: PropertyStatus): string {
+export function describePropertyStatus(status: PropertyStatus): string {
   const { isPromised } = status;
   if (isDemanded(status) === isPromised) return isPromised ? "promised" : "not promised";
   return isPromised ? "promised, not checked" : "checked";
@@ -22,7 +22,7 @@ export function describeStanding(status: PropertyStatus): string {
  * Whether the membership changed or a process crashed. The page then opens at that change, unless a
  * promised property was violated.
  */
-export function isAboutGroup(
+export function hasMembershipChange(
   { trace, views }: { readonly trace: NetworkTrace | null; readonly views?: unknown },
 ): boolean {
   return views !== undefined || (trace?.faults ?? []).some(({ kind }) => kind === "crash");
@@ -37,7 +37,7 @@ export function countsEvents(property: string): boolean {
 }
 
 /** A delivery that violates a property. */
-export interface FirstSighting {
+export interface FirstViolation {
   readonly property: string;
   readonly sighting: ReportedSighting;
 }
@@ -46,13 +46,13 @@ export interface FirstSighting {
  * Returns the first delivery that violates a checked property, or else any other property. Returns
  * null if nothing is violated.
  */
-export function firstSighting(verdicts: readonly ReportedVerdict[]): FirstSighting | null {
+export function firstViolation(verdicts: readonly ReportedVerdict[]): FirstViolation | null {
   const violated = verdicts.filter(({ sightings }) => sightings.length > 0);
   const first = violated.find(isDemanded) ?? violated[0];
   return first === undefined ? null : { property: first.property, sighting: first.sightings[0]! };
 }
 
 /** Returns the start of an excerpt of at most `max` items that contains the item at `position`. */
-export function firstHeld(position: number, total: number, max: number): number {
+export function excerptStart(position: number, total: number, max: number): number {
   return Math.max(0, Math.min(position - Math.floor(max * FRACTION_BEFORE), total - max));
 }

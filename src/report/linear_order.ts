@@ -69,7 +69,7 @@ export class LinearOrder {
    * Converts an index in a process's journal to a position in this order; -1 if there is no such
    * event.
    */
-  placeOf(process: ProcessId, event: number): number {
+  positionOf(process: ProcessId, event: number): number {
     if (this.#positions === null) {
       const counts = this.countBefore(this.length);
       this.#positions = Array.from(counts, (count) => new Uint32Array(count));

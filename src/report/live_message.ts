@@ -8,7 +8,7 @@ import type { ReportData } from "./report_data.ts";
 import type { RunEvent } from "./run_event.ts";
 
 /** An experiment starts, replacing any earlier one. */
-export interface LiveBegin {
+export interface LiveStart {
   readonly type: "begin";
   /** The orders, which run one after the other. */
   readonly orders: readonly string[];
@@ -55,7 +55,7 @@ export interface LiveJoined {
 }
 
 /** A process was restarted under the next free number. A `joined` message follows as usual. */
-export interface LiveReturned extends LiveMember {
+export interface LiveRestarted extends LiveMember {
   readonly type: "returned";
   readonly process: number;
   /** The number of its previous incarnation. */
@@ -124,11 +124,11 @@ export interface LiveEnd {
 }
 
 export type LiveMessage =
-  | LiveBegin
+  | LiveStart
   | LiveMembers
   | LiveOrder
   | LiveJoined
-  | LiveReturned
+  | LiveRestarted
   | LiveView
   | LiveProgress
   | LiveEvents

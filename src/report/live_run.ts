@@ -8,7 +8,7 @@ import type {
   LiveJoined,
   LiveOrder,
   LiveProgress,
-  LiveReturned,
+  LiveRestarted,
   LiveView,
 } from "./live_message.ts";
 import type { OrderReport, ReportedProcess, ReportedView } from "./report_data.ts";
@@ -87,7 +87,7 @@ export class LiveRun {
   }
 
   /** Adds a restarted process. */
-  return({ process, formerly, name, region }: Omit<LiveReturned, "type">): void {
+  addRestarted({ process, formerly, name, region }: Omit<LiveRestarted, "type">): void {
     if (process !== this.#journals.length) return;
     this.#journals.push(new Journal(process));
     this.#reported.push(new Uint32Array(3));
@@ -182,7 +182,7 @@ export class LiveRun {
         isComplete: this.#journals[p]!.length < this.maxEventsEach,
         hasLog: true,
         ...(this.#previousIncarnations.has(p)
-          ? { formerly: this.#previousIncarnations.get(p)! }
+          ? { previousIncarnation: this.#previousIncarnations.get(p)! }
           : {}),
       })),
       log: {

@@ -14,7 +14,7 @@ export class ByteWriter {
   #length = 0;
 
   /** Writes a non-negative safe integer. */
-  whole(value: number): void {
+  unsigned(value: number): void {
     this.#ensure(8);
     let rest = value;
     while (rest >= TWO_7) {
@@ -26,7 +26,7 @@ export class ByteWriter {
 
   /** Writes an integer between -2^52 and 2^52 in zigzag encoding. */
   signed(value: number): void {
-    this.whole(value < 0 ? -2 * value - 1 : 2 * value);
+    this.unsigned(value < 0 ? -2 * value - 1 : 2 * value);
   }
 
   /** Writes any number, in 8 bytes. */
@@ -62,7 +62,7 @@ export class ByteReader {
   }
 
   /** Reads a non-negative integer. */
-  whole(): number {
+  unsigned(): number {
     let value = 0;
     for (let unit = 1;; unit *= TWO_7) {
       const byte = this.#bytes[this.#next++];
@@ -74,7 +74,7 @@ export class ByteReader {
 
   /** Reads a zigzag-encoded integer. */
   signed(): number {
-    const value = this.whole();
+    const value = this.unsigned();
     return value % 2 === 0 ? value / 2 : -(value + 1) / 2;
   }
 

@@ -23,9 +23,9 @@ const DELTA_MAX = 2 ** 50;
 export async function packEvents(events: EventColumns): Promise<string> {
   const writer = new ByteWriter();
   const { kind, process, sender, seq, time, at } = events;
-  for (const value of kind) writer.whole(value);
-  for (const value of process) writer.whole(value);
-  for (const value of sender) writer.whole(value);
+  for (const value of kind) writer.unsigned(value);
+  for (const value of process) writer.unsigned(value);
+  for (const value of sender) writer.unsigned(value);
   const lastSeqs = new LastSeqs();
   seq.forEach((value, i) => {
     writer.signed(value - lastSeqs.replace(kind[i]!, process[i]!, sender[i]!, value));
@@ -50,9 +50,9 @@ export async function unpackLog(
 ): Promise<EventColumns> {
   const reader = new ByteReader(await decompressBase64(packed.base64));
   const { count } = packed;
-  const kind = Uint8Array.from({ length: count }, () => reader.whole());
-  const process = Uint32Array.from({ length: count }, () => reader.whole());
-  const sender = Uint32Array.from({ length: count }, () => reader.whole());
+  const kind = Uint8Array.from({ length: count }, () => reader.unsigned());
+  const process = Uint32Array.from({ length: count }, () => reader.unsigned());
+  const sender = Uint32Array.from({ length: count }, () => reader.unsigned());
   const lastSeqs = new LastSeqs();
   const seq = Uint32Array.from(
     { length: count },
@@ -73,8 +73,8 @@ export async function unpackLog(
 export async function packRounds(processes: readonly DeliveredRounds[]): Promise<string> {
   const writer = new ByteWriter();
   for (const { sender, seq } of processes) {
-    writer.whole(sender.length);
-    for (const value of sender) writer.whole(value);
+    writer.unsigned(sender.length);
+    for (const value of sender) writer.unsigned(value);
     const lastSeqs = new LastSeqs();
     seq.forEach((value, i) => writer.signed(value - lastSeqs.replace(0, 0, sender[i]!, value)));
   }
@@ -93,8 +93,8 @@ export async function unpackMatrix(
 ): Promise<DeliveredRounds[]> {
   const reader = new ByteReader(await decompressBase64(packed.base64));
   return Array.from({ length: processes }, () => {
-    const length = reader.whole();
-    const sender = Uint32Array.from({ length }, () => reader.whole());
+    const length = reader.unsigned();
+    const sender = Uint32Array.from({ length }, () => reader.unsigned());
     const lastSeqs = new LastSeqs();
     const seq = Uint32Array.from(
       { length },
@@ -127,16 +127,16 @@ class LastSeqs {
 /** Writes a number, where NaN means unknown. Returns the base for the next delta. */
 function writeNumber(writer: ByteWriter, value: number, last: number): number {
   if (Number.isNaN(value)) {
-    writer.whole(UNKNOWN);
+    writer.unsigned(UNKNOWN);
     return last;
   }
   const delta = value - last;
   if (!Number.isSafeInteger(value) || Math.abs(delta) > DELTA_MAX) {
-    writer.whole(RAW_FLOAT);
+    writer.unsigned(RAW_FLOAT);
     writer.float(value);
     return last;
   }
-  writer.whole(CODES + (delta < 0 ? -2 * delta - 1 : 2 * delta));
+  writer.unsigned(CODES + (delta < 0 ? -2 * delta - 1 : 2 * delta));
   return value;
 }
 
@@ -150,7 +150,7 @@ class NumberReader {
   }
 
   next(): number {
-    const code = this.#reader.whole();
+    const code = this.#reader.unsigned();
     if (code === UNKNOWN) return NaN;
     if (code === RAW_FLOAT) return this.#reader.float();
     const zigzag = code - CODES;

@@ -6,8 +6,8 @@
 import { sum } from "../core/protocol/sum.ts";
 import { formatInteger } from "../core/protocol/plural.ts";
 import { BUSY_RATE, type PathLimit, type RunPath } from "../core/protocol/path_state.ts";
-import { milliseconds } from "./model/event_words.ts";
-import { formatShare } from "./model/formats.ts";
+import { formatMillis } from "./model/event_words.ts";
+import { formatPercent } from "./model/formats.ts";
 import { type RunEvent, runTitle } from "./run_event.ts";
 
 /** The columns of a path, after its endpoints. */
@@ -19,8 +19,8 @@ export function pathCells(path: RunPath): string[] {
   return [
     limitedBy,
     formatRate(bytesPerSecond),
-    roundTripMs === null ? "–" : milliseconds(roundTripMs),
-    formatShare(Math.round(1000 * lostRate) / 1000),
+    roundTripMs === null ? "–" : formatMillis(roundTripMs),
+    formatPercent(Math.round(1000 * lostRate) / 1000),
     `${formatInteger(datagramBytes)} B`,
   ];
 }
@@ -34,7 +34,7 @@ export function formatRate(bytesPerSecond: number): string {
 }
 
 /** Describes the bottleneck of a run whose processes multicast at full speed. */
-export function tellLimit(run: RunEvent): string[] {
+export function describeBottleneck(run: RunEvent): string[] {
   const { paths = [], slowest, deliveredPerSecond } = run;
   if (paths.length === 0 || !deliveredPerSecond) return [];
   return [
@@ -66,6 +66,8 @@ function describeLimits({ paths = [], busyRates = [] }: RunEvent): string {
   const known = busyRates.filter((rate) => rate !== null);
   const busy = sum(known) / Math.max(1, known.length);
   return busy >= BUSY_RATE
-    ? `the processors were the limit: the processes were busy for ${formatShare(busy)} of the time`
+    ? `the processors were the limit: the processes were busy for ${
+      formatPercent(busy)
+    } of the time`
     : "the senders were the limit, and not their paths";
 }

@@ -4,7 +4,7 @@ import type { NetworkTrace } from "../core/history/network_trace.ts";
 import type { LatencyOf } from "../core/history/run.ts";
 import type { ViewRecord } from "../core/history/journal.ts";
 import type { ReportedOutcome, RunEvent } from "./run_event.ts";
-import type { SimulatedWorld } from "./simulated_run.ts";
+import type { SimulatedRunReport } from "./simulated_run.ts";
 
 /** Increased when newer pages can no longer read older data. */
 export const REPORT_FORMAT = 1;
@@ -13,20 +13,20 @@ export interface ReportData {
   readonly format: typeof REPORT_FORMAT;
   /** A short description of what was run: "6 processes, 50 messages each". */
   readonly title: string;
-  readonly made: Provenance;
+  readonly provenance: Provenance;
   /** The findings, in sentences. */
-  readonly story: readonly string[];
+  readonly summary: readonly string[];
   /** Runs of ordered multicast, side by side. */
   readonly orders: readonly OrderReport[];
   /** Simulated runs of the other protocols. Only a protocol's own section knows its additional
    * fields. */
-  readonly ring: SimulatedWorld | null;
+  readonly ring: SimulatedRunReport | null;
   readonly gossip:
-    | { readonly epidemic: object | null; readonly swarm: SimulatedWorld | null }
+    | { readonly epidemic: object | null; readonly swarm: SimulatedRunReport | null }
     | null;
-  readonly persistent: SimulatedWorld | null;
+  readonly persistent: SimulatedRunReport | null;
   /** The test run of a user's program; only present in a report of `mpcomm test`. */
-  readonly trial?: object;
+  readonly testRun?: object;
 }
 
 /** How a report was made. */
@@ -97,7 +97,7 @@ export interface ReportedProcess {
   /** Whether some lines of its log were unreadable, so that missing events prove nothing. */
   readonly hasHoles?: boolean;
   /** The number of its previous incarnation; only present if the process was restarted. */
-  readonly formerly?: number;
+  readonly previousIncarnation?: number;
 }
 
 /** A view of the group. */
@@ -106,7 +106,7 @@ export interface ReportedView {
   readonly number: number;
   readonly members: readonly number[];
   /** The members that joined and left, relative to the previous view. */
-  readonly came: readonly number[];
+  readonly joined: readonly number[];
   readonly left: ViewRecord["left"];
   /** The installation at each member whose log records it, ordered by process number. */
   readonly starts: readonly ViewStart[];
@@ -117,11 +117,11 @@ export interface ViewStart {
   readonly process: number;
   readonly at: number;
   /** Whether the process joined with this view. */
-  readonly isNew: boolean;
+  readonly isJoiner: boolean;
   /** When the process stalled for the view change; equal to `at` for a joiner. */
   readonly since: number;
   /** The number of the run's events that precede the installation. */
-  readonly place: number;
+  readonly position: number;
   /**
    * How many messages the process had delivered before the installation. It received the last
    * `restored` of them by state transfer.

@@ -2,7 +2,7 @@
 
 import { DELIVER, type Departure, type Journal, type ViewRecord } from "../core/history/journal.ts";
 import type { Run } from "../core/history/run.ts";
-import { waitsFor } from "../core/history/view_waits.ts";
+import { measureViewWaits } from "../core/history/view_waits.ts";
 import type { ProcessId } from "../core/protocol/process.ts";
 import type { LinearOrder } from "./linear_order.ts";
 import type { ReportedView, ViewStart } from "./report_data.ts";
@@ -29,11 +29,11 @@ export function reportedViews({ journals }: Run, order: LinearOrder): ReportedVi
     return {
       number,
       members,
-      came: joined,
+      joined,
       left,
-      starts: startsByView.get(viewKey(version[0]!))!.map(({ start, follows: hasPrevious }) => {
+      starts: startsByView.get(viewKey(version[0]!))!.map(({ start, hasPrevious }) => {
         const isJoiner = joined.includes(start.process) || (!hasPrevious && number > first);
-        return { ...start, isNew: isJoiner, since: isJoiner ? start.at : start.since };
+        return { ...start, isJoiner, since: isJoiner ? start.at : start.since };
       }),
     };
   });
@@ -62,9 +62,9 @@ function mergeDepartures(version: readonly ViewRecord[]): ViewRecord["left"] {
 /** The installation of a view at a process. */
 interface ProcessStart {
   readonly record: ViewRecord;
-  readonly start: Omit<ViewStart, "isNew">;
+  readonly start: Omit<ViewStart, "isJoiner">;
   /** Whether the process had also installed the preceding view. */
-  readonly follows: boolean;
+  readonly hasPrevious: boolean;
 }
 
 /** Returns the view installations of one process. */
@@ -74,7 +74,7 @@ function viewStarts(
 ): ProcessStart[] {
   const { process, views } = journal;
   const startAt = order.startAt ?? 0;
-  const waits = waitsFor(journal);
+  const waits = measureViewWaits(journal);
   const { kind } = journal.columns();
   let counted = 0;
   let delivered = 0;
@@ -82,15 +82,15 @@ function viewStarts(
     for (; counted < Math.min(record.after, kind.length); counted++) {
       if (kind[counted] === DELIVER) delivered++;
     }
-    const position = order.placeOf(process, record.after);
+    const position = order.positionOf(process, record.after);
     return {
       record,
-      follows: views[i - 1]?.number === record.number - 1,
+      hasPrevious: views[i - 1]?.number === record.number - 1,
       start: {
         process,
         at: record.at - startAt,
         since: record.since - startAt,
-        place: position < 0 ? order.length : position,
+        position: position < 0 ? order.length : position,
         delivered,
         // In a run in progress, some events may not have been reported yet.
         restored: Math.max(0, Math.min(kind.length, record.after) - record.after + record.restored),

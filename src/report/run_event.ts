@@ -122,23 +122,25 @@ export interface RunEvent {
 }
 
 /** Returns all properties that the order promises, including `views` if the run has any. */
-export function promisesOf({ promised, properties }: RunEvent): readonly PromisedProperty[] {
+export function promisedProperties(
+  { promised, properties }: RunEvent,
+): readonly PromisedProperty[] {
   return properties.views === undefined ? promised : [...promised, "views"];
 }
 
 /** Returns the number of missing deliveries that are no longer pending. */
-export function lostForGood({ lost, undelivered = 0 }: RunEvent): number | null {
+export function permanentlyLost({ lost, undelivered = 0 }: RunEvent): number | null {
   return lost === null ? null : lost - undelivered;
 }
 
 /** Whether missing deliveries may still be pending, because a process didn't finish. */
-export function mayStillCome({ properties }: RunEvent): boolean {
+export function mayBePending({ properties }: RunEvent): boolean {
   return properties.agreement === "inconclusive";
 }
 
 /** Whether rounds may be out of order only because deliveries are still pending. */
 export function mayStillAgree(run: RunEvent): boolean {
-  return mayStillCome(run) && run.properties.total !== "violated";
+  return mayBePending(run) && run.properties.total !== "violated";
 }
 
 /** Returns a run's order, with its number if there are several. */

@@ -5,18 +5,18 @@
  */
 
 import { formatInteger } from "../core/protocol/plural.ts";
-import { PATH_COLUMNS, pathCells, tellLimit } from "./path_words.ts";
+import { describeBottleneck, PATH_COLUMNS, pathCells } from "./path_words.ts";
 import {
-  lostForGood,
+  mayBePending,
   mayStillAgree,
-  mayStillCome,
+  permanentlyLost,
   PROMISED_PROPERTIES,
-  promisesOf,
+  promisedProperties,
   type RunEvent,
   runTitle,
 } from "./run_event.ts";
 import { formatTable } from "./table.ts";
-import { tellViews } from "./view_words.ts";
+import { describeViews } from "./view_words.ts";
 
 /** How to highlight text without changing its width. */
 export interface TableStyles {
@@ -45,7 +45,7 @@ export function formatRuns(
   const rows = [
     row("rounds", (run) => formatInteger(run.rounds)),
     row("rounds out of order", (run) => alarm(run.roundsOutOfOrder, styles, mayStillAgree(run))),
-    row("lost", (run) => alarm(lostForGood(run), styles, mayStillCome(run))),
+    row("lost", (run) => alarm(permanentlyLost(run), styles, mayBePending(run))),
     ...(runs.some(({ undelivered }) => undelivered !== undefined)
       ? [row("still undelivered", ({ undelivered = 0 }) => formatInteger(undelivered))]
       : []),
@@ -54,7 +54,7 @@ export function formatRuns(
       row(property, (run) => {
         const outcome = run.properties[property];
         if (outcome === undefined) return "-";
-        const isRequired = (run.demanded ?? promisesOf(run)).includes(property);
+        const isRequired = (run.demanded ?? promisedProperties(run)).includes(property);
         const text = `${isRequired ? "* " : ""}${outcome}`;
         if (outcome === "holds") return isRequired ? styles.green(text) : text;
         if (outcome === "violated") {
@@ -93,7 +93,7 @@ export function formatRuns(
     ? "* checked"
     : "* promised by the order";
   const legend = `${mark}; latency ${describeLatency(runs)}${describeUncounted(runs)}${unknown}`;
-  const notes = [tellViews, tellLimit, tellOverflow, tellClockJump]
+  const notes = [describeViews, describeBottleneck, describeOverflow, describeClockJump]
     .flatMap((describe) => runs.flatMap(describe));
   return [table, styles.dim(legend), ...formatPaths(runs, styles, maxWidth), ...notes].join("\n");
 }
@@ -135,10 +135,12 @@ function describeLatency(runs: readonly RunEvent[]): string {
  * Explains deliveries that were lost because the machine was too busy. This only matters without an
  * order, because orders retransmit.
  */
-export function tellOverflow(run: RunEvent): string[] {
+export function describeOverflow(run: RunEvent): string[] {
   const { order, overflowed } = run;
-  if (order !== "none" || overflowed === undefined || lostForGood(run) === 0) return [];
-  const dropped = overflowed === 1 ? "1 datagram was" : `${formatInteger(overflowed)} datagrams were`;
+  if (order !== "none" || overflowed === undefined || permanentlyLost(run) === 0) return [];
+  const dropped = overflowed === 1
+    ? "1 datagram was"
+    : `${formatInteger(overflowed)} datagrams were`;
   return [
     `${runTitle(run)}: the machine was too busy: ${dropped} lost not on the network, but by ` +
     "arriving faster than the processes could read. Use fewer processes, or a longer --interval.",
@@ -146,10 +148,12 @@ export function tellOverflow(run: RunEvent): string[] {
 }
 
 /** Warns that a clock jumped during the run, if one did. */
-export function tellClockJump(run: RunEvent): string[] {
+export function describeClockJump(run: RunEvent): string[] {
   const { clockJumpMs } = run;
   if (clockJumpMs === undefined) return [];
-  const by = clockJumpMs < 1000 ? "less than 1 s" : `${formatInteger(Math.round(clockJumpMs / 1000))} s`;
+  const by = clockJumpMs < 1000
+    ? "less than 1 s"
+    : `${formatInteger(Math.round(clockJumpMs / 1000))} s`;
   return [
     `${
       runTitle(run)
@@ -163,7 +167,9 @@ function describeUncounted(runs: readonly RunEvent[]): string {
   const parts = runs.flatMap((run) => {
     const { latencyMessages, messages } = run;
     if (latencyMessages === undefined || messages === null) return [];
-    return [`${formatInteger(latencyMessages)} of ${formatInteger(messages)} with ${runTitle(run)}`];
+    return [
+      `${formatInteger(latencyMessages)} of ${formatInteger(messages)} with ${runTitle(run)}`,
+    ];
   });
   return parts.length === 0
     ? ""

@@ -4,20 +4,20 @@
  * @module
  */
 
-import type { BreachPlace } from "../core/history/breach_place.ts";
+import type { ViolationLocation } from "../core/history/breach_place.ts";
 import type { FaultSpan } from "../core/history/network_trace.ts";
 import type { Millis } from "../core/protocol/process.ts";
 
 /** The verdict on one property. */
-export interface JudgedProperty {
+export interface PropertyVerdict {
   readonly property: string;
   /** Describes the property, without a full stop. */
-  readonly meaning: string;
+  readonly description: string;
   readonly isPromised: boolean;
   /** Describes the violation, without a full stop; null if the property holds. */
   readonly sentence: string | null;
   /** Where it was violated; null if it holds, or if the location is unknown. */
-  readonly place: BreachPlace | null;
+  readonly place: ViolationLocation | null;
 }
 
 /** A campaign, and the one run of it that the report shows. */
@@ -27,7 +27,7 @@ export interface ShownRun {
   readonly runs: number;
   readonly failedRuns: number;
   /** The verdicts on the run that is shown. */
-  readonly properties: readonly JudgedProperty[];
+  readonly properties: readonly PropertyVerdict[];
   /** Event counts of that run. An indented name is a subcategory of the one above it. */
   readonly counts: readonly (readonly [name: string, count: number])[];
 }
@@ -38,22 +38,22 @@ export interface FoundViolation {
   /** A sentence without a full stop. */
   readonly witness: string;
   /** Where it happened, if known. */
-  readonly place?: BreachPlace;
+  readonly place?: ViolationLocation;
 }
 
 /** The verdicts and faults of a simulated run. Times are in milliseconds since its start. */
-export interface SimulatedWorld {
+export interface SimulatedRunReport {
   readonly run: ShownRun;
   readonly durationMs: Millis;
   /** When the faults ended. */
   readonly healedAt: Millis;
   readonly faults: readonly FaultSpan[];
   /** The number of faults that the report omits. */
-  readonly faultsLeft: number;
+  readonly faultsOmitted: number;
 }
 
 /** The input for the report of a simulated run. */
-export interface SimulatedRunParts {
+export interface SimulatedRunInput {
   readonly spans: readonly FaultSpan[];
   readonly healedAt: Millis;
   readonly violations: readonly FoundViolation[];
@@ -73,31 +73,31 @@ const FAULTS_MAX = 2000;
  *
  * @param descriptions The description of each promised property.
  */
-export function simulatedWorld(
-  { spans, healedAt, violations, notPromised = [], campaign }: SimulatedRunParts,
+export function simulatedRunReport(
+  { spans, healedAt, violations, notPromised = [], campaign }: SimulatedRunInput,
   endAt: Millis,
   descriptions: Readonly<Record<string, string>>,
-): SimulatedWorld {
+): SimulatedRunReport {
   return {
-    run: { ...campaign, properties: judgedProperties(descriptions, violations, notPromised) },
-    durationMs: inMicros(endAt),
-    healedAt: inMicros(Math.min(healedAt, endAt)),
-    ...keepFaults(spans),
+    run: { ...campaign, properties: propertyVerdicts(descriptions, violations, notPromised) },
+    durationMs: roundToMicros(endAt),
+    healedAt: roundToMicros(Math.min(healedAt, endAt)),
+    ...truncateFaults(spans),
   };
 }
 
 /** Selects the faults for a report. */
-export function keepFaults(
+export function truncateFaults(
   faults: readonly FaultSpan[],
-): Pick<SimulatedWorld, "faults" | "faultsLeft"> {
+): Pick<SimulatedRunReport, "faults" | "faultsOmitted"> {
   const kept = faults.slice(0, FAULTS_MAX);
   return {
     faults: kept.map((span) => ({
       ...span,
-      at: inMicros(span.at),
-      end: span.end === null ? null : inMicros(span.end),
+      at: roundToMicros(span.at),
+      end: span.end === null ? null : roundToMicros(span.end),
     })),
-    faultsLeft: faults.length - kept.length,
+    faultsOmitted: faults.length - kept.length,
   };
 }
 
@@ -105,29 +105,29 @@ export function keepFaults(
  * Combines the properties' descriptions with the violations found. A described property holds
  * unless it has a violation; other properties are listed only if violated.
  */
-export function judgedProperties(
+export function propertyVerdicts(
   descriptions: Readonly<Record<string, string>>,
   violations: readonly FoundViolation[],
   notPromised: readonly FoundViolation[],
-): JudgedProperty[] {
+): PropertyVerdict[] {
   const found = [...violations, ...notPromised];
   const others = found.filter(({ property }) => !Object.hasOwn(descriptions, property));
   const names = [...Object.keys(descriptions), ...others.map(({ property }) => property)];
   return names.map((property) => {
-    const breach = found.find((violation) => violation.property === property);
+    const violation = found.find((violation) => violation.property === property);
     return {
       property,
-      meaning: descriptions[property] ?? "",
+      description: descriptions[property] ?? "",
       isPromised: !notPromised.some((violation) => violation.property === property),
-      sentence: breach?.witness ?? null,
-      place: breach?.place === undefined ? null : roundLocation(breach.place),
+      sentence: violation?.witness ?? null,
+      place: violation?.place === undefined ? null : roundLocation(violation.place),
     };
   });
 }
 
 /** Rounds the time in the same way as the end of the run, so that it can't end up later. */
-function roundLocation(place: BreachPlace): BreachPlace {
-  return { ...place, at: place.at === null ? null : inMicros(place.at) };
+function roundLocation(place: ViolationLocation): ViolationLocation {
+  return { ...place, at: place.at === null ? null : roundToMicros(place.at) };
 }
 
 /** Describes the violations, or says that there are none. */
@@ -165,16 +165,16 @@ export function excerpt<T>(
 }
 
 /** Truncates a text to `TEXT_MAX` characters, without splitting a surrogate pair. */
-export function beginningOf(text: string): string {
+export function truncateText(text: string): string {
   return [...text.slice(0, 2 * TEXT_MAX)].slice(0, TEXT_MAX).join("");
 }
 
 /** Rounds a time to microseconds, the resolution of the simulator. */
-export function inMicros(ms: Millis): Millis {
+export function roundToMicros(ms: Millis): Millis {
   return Math.round(ms * 1000) / 1000;
 }
 
 /** Rounds a time; returns null for Infinity, which means never. */
 export function timeOrNull(ms: Millis): Millis | null {
-  return Number.isFinite(ms) ? inMicros(ms) : null;
+  return Number.isFinite(ms) ? roundToMicros(ms) : null;
 }

@@ -7,7 +7,7 @@ import { type RunEvent, runTitle } from "./run_event.ts";
 const LISTED_MAX = 6;
 
 /** Describes which processes left the group and which rejoined. Returns nothing if none did. */
-export function tellViews(run: RunEvent): string[] {
+export function describeViews(run: RunEvent): string[] {
   const { views } = run;
   if (views === undefined || views.count === 1) return [];
   const { count, departures } = views;

@@ -100,7 +100,7 @@ ioTest("docs/chat.md lists what can be typed into a chat", async () => {
   const commands = rows.map(([written]) => written!.replaceAll("`", ""));
   assert.deepEqual(
     commands.toSorted(),
-    CHAT_COMMANDS.written.map((each) => `/${each}`).sort(),
+    CHAT_COMMANDS.usages.map((each) => `/${each}`).sort(),
   );
 });
 

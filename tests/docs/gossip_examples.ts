@@ -17,29 +17,29 @@ const RUMOR = { origin: "a", run: 0x1234_5678, seq: 1 };
 
 /** Messages by the example's name. */
 export const GOSSIP_MESSAGES: Readonly<Record<string, GossipMessage>> = {
-  gossip_join: { type: "join", from: B, news: [] },
-  gossip_welcome: { type: "welcome", members: [A, C], from: A, news: [] },
+  gossip_join: { type: "join", from: B, updates: [] },
+  gossip_welcome: { type: "welcome", members: [A, C], from: A, updates: [] },
   gossip_push: {
     type: "push",
     rumors: [{ ...RUMOR, hops: 1, wantsReceipt: true, text: "hi" }],
     from: A,
-    news: [{ ...C, state: "suspect" }],
+    updates: [{ ...C, state: "suspect" }],
   },
-  gossip_feedback: { type: "feedback", known: [], fresh: [RUMOR], from: B, news: [] },
+  gossip_feedback: { type: "feedback", known: [], fresh: [RUMOR], from: B, updates: [] },
   gossip_receipt: {
     ...{ type: "receipt", origin: "a", run: 0x1234_5678 },
     arrivals: [{ seq: 1, hops: 1, isByRumor: true, ageMs: 0 }],
-    ...{ from: B, news: [] },
+    ...{ from: B, updates: [] },
   },
-  gossip_inquiry: { type: "inquiry", run: 0x1234_5678, seqs: [1, 2], from: A, news: [] },
+  gossip_inquiry: { type: "inquiry", run: 0x1234_5678, seqs: [1, 2], from: A, updates: [] },
   gossip_digest: {
     type: "digest",
     entries: [{ origin: "a", run: 0x1234_5678, pieces: [[1, 1], [3, 300]] }],
     isQuestion: true,
     from: C,
-    news: [],
+    updates: [],
   },
-  gossip_ping: { type: "ping", target: "c", probe: 12, from: B, news: [] },
+  gossip_ping: { type: "ping", target: "c", probe: 12, from: B, updates: [] },
 };
 
 /** The names of all. */

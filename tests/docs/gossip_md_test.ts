@@ -20,8 +20,8 @@ function rowsOf(section: string): string[] {
 }
 
 Deno.test("docs/gossip.md: the commands are those of the program", () => {
-  const { written } = GOSSIP_COMMANDS;
-  assert.deepEqual(rowsOf("Commands").slice(0, written.length), written);
+  const { usages } = GOSSIP_COMMANDS;
+  assert.deepEqual(rowsOf("Commands").slice(0, usages.length), usages);
 });
 
 Deno.test("docs/gossip.md: the measures are those of the program", () => {
@@ -56,7 +56,7 @@ Deno.test("docs/gossip.md: the limits are those of the program", () => {
   for (const text of said) assert.ok(page.replaceAll(/\s+/g, " ").includes(text), text);
 
   const tracker = new RumorTracker();
-  for (let seq = 1; seq <= 200; seq++) tracker.said(seq, [], 0);
+  for (let seq = 1; seq <= 200; seq++) tracker.track(seq, [], 0);
   assert.equal(numberIn(/its\s+latest ([\d,]+) rumors/), tracker.measures.length);
   const large = numberIn(/more than ([\d,]+) characters are offered/);
   const rumor = { origin: "a", run: 1, seq: 1, hops: 1, wantsReceipt: false };

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { judge, promised } from "../../src/multicast/checkers/judge.ts";
+import { checkRun, promised } from "../../src/multicast/checkers/judge.ts";
 import type { Millis, ProcessId } from "../../src/core/protocol/process.ts";
 import { Random } from "../../src/core/protocol/random.ts";
 import { faulty, runOf, VirtualGroup } from "../multicast/protocol/virtual_group.ts";
@@ -112,7 +112,7 @@ for (const [order, self] of PARTS) {
         const mixed = new MixedGroup(order, self, seed, loss);
         assert.ok(mixed.run(seed), `seed ${seed} comes to the end`);
         assert.equal(mixed.client.delivered.length, 3 * MESSAGES);
-        const { verdicts } = judge(runOf(mixed.group));
+        const { verdicts } = checkRun(runOf(mixed.group));
         for (const property of promised(order)) {
           const { outcome, witness } = verdicts[property];
           assert.equal(outcome, "holds", `seed ${seed}: ${property}: ${witness?.sentence}`);

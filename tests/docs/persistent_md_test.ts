@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { commandTable, readPage, stateDiagram } from "../../scripts/state_diagram.ts";
-import { formatRemarkLine, parseRemarkLine } from "../../src/persistent/host/log_remarks.ts";
+import { formatMarkerLine, parseMarkerLine } from "../../src/persistent/host/log_remarks.ts";
 import { formatMessageLine } from "../persistent/host/message_line.ts";
 import { MAX_TEXT_BYTES } from "../../src/persistent/protocol/messages.ts";
 import { OK_TABLE, PARTICIPANT_STATES } from "../../src/persistent/protocol/participant_states.ts";
@@ -32,9 +32,9 @@ Deno.test("docs/persistent.md: the example of a log is what the program writes",
   };
   const written = example.trimEnd().split("\n").map((line) => {
     if (line.startsWith("#")) {
-      const remark = parseRemarkLine(line);
+      const remark = parseMarkerLine(line);
       assert.ok(remark !== null, line);
-      return formatRemarkLine(remark);
+      return formatMarkerLine(remark);
     }
     const [seq, time, sender] = line.split("\t");
     const payload = new TextEncoder().encode(texts[Number(seq)]);
@@ -52,7 +52,7 @@ Deno.test("docs/persistent.md: the commands and the longest message are those of
   const written = [...page.matchAll(/^\| `(\w+(?: \[\w+\])?)` +\| [a-z]/gm)].map(([, text]) =>
     text
   );
-  const all = PARTICIPANT_COMMANDS.written;
+  const all = PARTICIPANT_COMMANDS.usages;
   assert.deepEqual(written.slice(0, all.length), all);
   assert.ok(page.includes(`at most ${MAX_TEXT_BYTES.toLocaleString("en")} bytes`));
 });

@@ -22,8 +22,8 @@ export const PROGRAM_EXAMPLES: readonly string[] = ["program_message", "program_
 
 function makeState(): ReplicaState {
   const log = new ReplicaLog(true, true);
-  log.note(BEN, writeMessage(MessageKind.text, 1, 1, encoder.encode("+2")));
+  log.add(BEN, writeMessage(MessageKind.text, 1, 1, encoder.encode("+2")));
   log.compact({ isJson: true, content: encoder.encode("2") }, log.mark());
-  log.note(BEN, writeMessage(MessageKind.text, 2, 2, encoder.encode("+3")));
+  log.add(BEN, writeMessage(MessageKind.text, 2, 2, encoder.encode("+3")));
   return log.state;
 }

@@ -23,13 +23,13 @@ import { encodeFrame, MAX_FRAME_BYTES } from "../../src/core/wire/framing.ts";
 import { MAX_MEMBERS } from "../../src/multicast/wire/manager_messages.ts";
 import { decodeValue } from "../../src/core/wire/msgpack.ts";
 import {
+  bestEffortFrame,
   dataFrame,
   datagramsOf,
   decoded,
   documentedArray,
   fieldsOf,
   helloFrame,
-  looseFrame,
   read,
   RUN,
   stopPayload,
@@ -85,7 +85,7 @@ const DATAGRAMS: Record<string, Frame> = {
     firstSeq: 12,
     segments: [[0, 3, writePositions([[1, 5], [2, 9]])]],
   }),
-  loose: looseFrame(17, text("best effort")),
+  loose: bestEffortFrame(17, text("best effort")),
 };
 
 const ADDRESS = { host: "10.0.0.7", port: 40001 };

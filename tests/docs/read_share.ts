@@ -7,7 +7,7 @@
  */
 
 import project from "../../deno.json" with { type: "json" };
-import { HERE } from "../../src/lab/host/lab_place.ts";
+import { LOCAL_LAUNCHER } from "../../src/lab/host/lab_place.ts";
 import { spawnHere } from "../core/cli/run_here.ts";
 import { NOT_RUN } from "./exceptions.ts";
 import { commandLines } from "./page.ts";
@@ -25,7 +25,7 @@ const TASK = /^npx -y deno@[\d.]+ task (\w+)$/;
  * processes. */
 const NOT_HERE = / lock | --(?:crash|stop) /;
 
-HERE.spawn = spawnHere;
+LOCAL_LAUNCHER.spawn = spawnHere;
 
 const [share, placeAsJson] = Deno.args as [string, string];
 const given: Place = JSON.parse(placeAsJson);

@@ -3,7 +3,7 @@ import { DatagramSeal } from "../../src/core/wire/sealing/datagram_seal.ts";
 import { SEALED_PROLOGUE } from "../../src/core/wire/sealing/envelope.ts";
 import { Initiator, respond } from "../../src/core/wire/sealing/noise.ts";
 import { RecordSeal } from "../../src/core/wire/sealing/record_seal.ts";
-import { connectionKey, writeSecret } from "../../src/core/wire/sealing/secret.ts";
+import { connectionKey, formatSecret } from "../../src/core/wire/sealing/secret.ts";
 import { NaiveSeal } from "./naive_seal.ts";
 import { exampleBytes, PAGE } from "./protocol_md.ts";
 import { SEALED_CONNECTION, SEALED_DATAGRAMS } from "./sealed_examples.ts";
@@ -15,17 +15,17 @@ const SESSIONS = { a: 0xa1, b: 0xb2 } as const;
 type Name = keyof typeof SESSIONS;
 
 Deno.test("docs/PROTOCOL.md: the sealed connection begins as mpcomm's do", () => {
-  assert.ok(PAGE.includes(writeSecret(SECRET)));
+  assert.ok(PAGE.includes(formatSecret(SECRET)));
   const key = connectionKey(SECRET);
   const prologue = new TextEncoder().encode(SEALED_PROLOGUE);
   const ephemeral = (name: Name) => new Uint8Array(32).fill(SESSIONS[name]);
   const a = new Initiator(key, { prologue, ephemeral: ephemeral("a") });
-  const b = respond(key, a.question, { prologue, ephemeral: ephemeral("b") })!;
+  const b = respond(key, a.message, { prologue, ephemeral: ephemeral("b") })!;
   const record = new RecordSeal(a.finish(b.message)!).seal(new TextEncoder().encode("hi"));
   const greeting = (message: Uint8Array) => prologue.toHex() + message.toHex();
   assert.deepEqual(
     SEALED_CONNECTION.map((name) => exampleBytes(name).toHex()),
-    [greeting(a.question), greeting(b.message), record.toHex()],
+    [greeting(a.message), greeting(b.message), record.toHex()],
   );
 });
 

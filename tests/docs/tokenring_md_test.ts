@@ -20,7 +20,7 @@ Deno.test("docs/tokenring.md: every state can be reached and left", () => {
 
 Deno.test("docs/tokenring.md: commands, exit codes and limits are those of the program", () => {
   const written = [...page.matchAll(/^\| `(\w+)` +\| [a-z]/gm)].map(([, word]) => word);
-  assert.deepEqual(written, TOKENRING_COMMANDS.written);
+  assert.deepEqual(written, TOKENRING_COMMANDS.usages);
   const codes = [[EXIT_BUSY, "--try"], [EXIT_TIMEOUT, "--timeout"], [EXIT_LOST, "lost"]] as const;
   for (const [code, word] of codes) {
     assert.match(page, new RegExp(`^\\| ${code} +\\| .*${word}`, "m"));

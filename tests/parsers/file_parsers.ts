@@ -14,8 +14,8 @@ import { parseLog } from "../../src/core/history/parse_log.ts";
 import { ProcessKeys } from "../../src/core/history/process_keys.ts";
 import { asUtf8, decodeText } from "../../src/core/host/text_source.ts";
 import { parseInventory } from "../../src/lab/cli/hosts/inventory_file.ts";
-import { readState } from "../../src/lab/host/deploy/deployed_state.ts";
-import { judgeLinearizability } from "../../src/multicast/checkers/linearizability.ts";
+import { parseState } from "../../src/lab/host/deploy/deployed_state.ts";
+import { checkLinearizability } from "../../src/multicast/checkers/linearizability.ts";
 import { findRuns } from "../../src/multicast/history/logged_run.ts";
 import {
   formatNetworkTrace,
@@ -296,7 +296,7 @@ export const FILE_PARSERS: readonly Parser[] = [
       for (const { file, line, reason } of reader.problems) {
         assert.ok(file === "c1.jsonl" && line > 0 && reason !== "");
       }
-      return judgeLinearizability(reader.operations, { effort: 10_000 });
+      return checkLinearizability(reader.operations, { effort: 10_000 });
     },
     isText: true,
   },
@@ -389,7 +389,7 @@ export const FILE_PARSERS: readonly Parser[] = [
   {
     what: "the state of a host",
     samples: [bytesOf(DEPLOYED)],
-    read: (input) => readState(new TextDecoder().decode(input)),
+    read: (input) => parseState(new TextDecoder().decode(input)),
     isText: true,
   },
 ];

@@ -15,11 +15,11 @@ import { nkeys } from "@nats-io/transport-node";
 import { parseLog } from "../../src/core/history/parse_log.ts";
 import { ProcessKeys } from "../../src/core/history/process_keys.ts";
 import { asUtf8, decodeText } from "../../src/core/host/text_source.ts";
-import { readSecret, writeSecret } from "../../src/core/wire/sealing/secret.ts";
+import { formatSecret, parseSecret } from "../../src/core/wire/sealing/secret.ts";
 import { parseWords } from "../../src/gossip/cli/gossip_words.ts";
 import { parseChecksums } from "../../src/lab/cli/hosts/executables.ts";
 import { parseInventory } from "../../src/lab/cli/hosts/inventory_file.ts";
-import { judgeLogged } from "../../src/multicast/cli/judge_run.ts";
+import { checkLoggedRun } from "../../src/multicast/cli/judge_run.ts";
 import { findRuns } from "../../src/multicast/history/logged_run.ts";
 import { readNetworkTrace } from "../../src/multicast/history/network_trace_file.ts";
 import { OperationReader } from "../../src/multicast/history/parse_operations.ts";
@@ -27,7 +27,7 @@ import {
   parseCoordinatorConfig,
   parseParticipantConfig,
 } from "../../src/persistent/cli/persistent_config.ts";
-import { type LogEntry, LogLines, UnreadableLog } from "../../src/persistent/host/log_reader.ts";
+import { type LogEntry, LogParser, UnreadableLog } from "../../src/persistent/host/log_reader.ts";
 import { readLogTail } from "../../src/persistent/host/participant_log_line.ts";
 import { LoginFile } from "../../src/persistent/host/replication/nats_login.ts";
 import { parseCosts } from "../../src/simulation/cli/earlier_costs.ts";
@@ -91,7 +91,7 @@ async function judgeLog(bytes: Uint8Array, facts: Uint8Array | null = null): Pro
     facts: facts && { file: "run.json", text: textOf(facts) },
   });
   return runs.map((logged) => {
-    const { event } = judgeLogged(logged);
+    const { event } = checkLoggedRun(logged);
     if (event.properties.fifo === "inconclusive") refuse("inconclusive");
     const journals = [...logged.run.journals.values()].map((each) => [each.columns(), each.views]);
     return { event, journals, notes: logged.notes };
@@ -208,9 +208,9 @@ export const FILE_READERS: readonly FileReader[] = [
   {
     what: "a secret",
     sources: ["core/host/secret_file.ts"],
-    samples: [["lines", `# ours\n${writeSecret(new Uint8Array(32).fill(251))}\n`]],
+    samples: [["lines", `# ours\n${formatSecret(new Uint8Array(32).fill(251))}\n`]],
     read(bytes) {
-      const secret = readSecret(textOf(bytes));
+      const secret = parseSecret(textOf(bytes));
       return typeof secret === "string" ? refuse(secret) : secret;
     },
   },
@@ -318,7 +318,7 @@ export const FILE_READERS: readonly FileReader[] = [
     samples: [["lines", PARTICIPANT_LOG, ...AT_LINE_END, "no final newline"]],
     read(bytes) {
       const entries: LogEntry[] = [];
-      const lines = new LogLines("f");
+      const lines = new LogParser("f");
       lines.push(bytes, entries);
       lines.end(entries);
       return entries;

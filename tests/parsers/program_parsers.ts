@@ -6,7 +6,7 @@
 
 import { JsonChannel } from "../../src/member/host/json_channel.ts";
 import { MsgpackChannel } from "../../src/member/host/msgpack_channel.ts";
-import type { Channel, Requests } from "../../src/member/host/channel.ts";
+import type { Channel, RequestHandler } from "../../src/member/host/channel.ts";
 import { writeMessage } from "../../src/member/protocol/program_message.ts";
 import { ReplicaLog, type ReplicaState } from "../../src/member/protocol/replica_log.ts";
 import { stateCodec } from "../../src/member/wire/replica_state.ts";
@@ -15,17 +15,17 @@ import { NO_PLAN } from "../../src/core/protocol/fault_plan.ts";
 import { parseClass } from "../../src/trial/cli/class_file.ts";
 import { parseLine } from "../../src/trial/wire/node_lines.ts";
 import type { Parser } from "./parser.ts";
-import type { Choices } from "../../src/trial/cli/test_options.ts";
+import type { TestFlags } from "../../src/trial/cli/test_options.ts";
 
 const encoder = new TextEncoder();
 
-const NO_CHOICES = { ...NO_PLAN, uniform: false } as Choices;
+const NO_CHOICES = { ...NO_PLAN, uniform: false } as TestFlags;
 
 /** A state with a snapshot, and two messages since. */
 function makeState(): ReplicaState {
   const log = new ReplicaLog(true, true);
   const say = (id: number, name: string, seq: number, text: string) =>
-    log.note({ id, name }, writeMessage(seq % 2, seq, seq, encoder.encode(text)));
+    log.add({ id, name }, writeMessage(seq % 2, seq, seq, encoder.encode(text)));
   say(7, "Bén", 1, "one");
   log.compact({ isJson: true, content: encoder.encode('{"count":1}') }, log.mark());
   say(2 ** 32 - 1, "ada", 1, "two");
@@ -34,14 +34,18 @@ function makeState(): ReplicaState {
 }
 
 /** What a program asks for; mistakes are answered, and never thrown. */
-function channel(what: string, make: (requests: Requests) => Channel, sample: Uint8Array): Parser {
+function channel(
+  what: string,
+  make: (requests: RequestHandler) => Channel,
+  sample: Uint8Array,
+): Parser {
   return {
     what,
     samples: [sample],
     read(input) {
       const asked: unknown[] = [];
       const it = make({
-        say: (...message) => asked.push(message),
+        multicast: (...message) => asked.push(message),
         snapshot: (snapshot) => asked.push(snapshot),
         leave: () => asked.push("leave"),
         refuse: (reason) => asked.push(reason),

@@ -4,11 +4,15 @@
  * @module
  */
 
-import { decodeNote, encodeNote, type ToldRefusal } from "../../src/core/host/door.ts";
+import {
+  decodeRefusalNotice,
+  encodeRefusalNotice,
+  type ReportedRefusal,
+} from "../../src/core/host/door.ts";
 import { DatagramSeal, SEAL_RULES } from "../../src/core/wire/sealing/datagram_seal.ts";
 import { Initiator, respond } from "../../src/core/wire/sealing/noise.ts";
 import { RecordSeal } from "../../src/core/wire/sealing/record_seal.ts";
-import { readSecret, writeSecret } from "../../src/core/wire/sealing/secret.ts";
+import { formatSecret, parseSecret } from "../../src/core/wire/sealing/secret.ts";
 import type { Parser } from "./parser.ts";
 
 const SECRET = new Uint8Array(32).fill(7);
@@ -22,7 +26,7 @@ function sealOf(session: number, send = (_: Uint8Array) => {}): DatagramSeal<str
     keyOf: String,
     send,
   };
-  return new DatagramSeal<string>(options, { ...SEAL_RULES, meetsSenders: false });
+  return new DatagramSeal<string>(options, { ...SEAL_RULES, verifiesFreshness: false });
 }
 
 /** What the first socket sends until it gets a text into the second one. */
@@ -51,7 +55,7 @@ export const SEALED_PARSERS: readonly Parser[] = [
   },
   {
     what: "the beginning of a sealed connection",
-    samples: [new Initiator(SECRET, { ephemeral: SECRET }).question],
+    samples: [new Initiator(SECRET, { ephemeral: SECRET }).message],
     read: (input) => respond(SECRET, input),
   },
   {
@@ -61,18 +65,18 @@ export const SEALED_PARSERS: readonly Parser[] = [
   },
   {
     what: "a refusal",
-    samples: [encodeNote("open")],
-    read: decodeNote,
-    write: (why: ToldRefusal) => encodeNote(why),
+    samples: [encodeRefusalNotice("open")],
+    read: decodeRefusalNotice,
+    write: (why: ReportedRefusal) => encodeRefusalNotice(why),
   },
   {
     what: "the file of a secret",
-    samples: [new TextEncoder().encode(`# ours\n${writeSecret(SECRET)}\n`)],
+    samples: [new TextEncoder().encode(`# ours\n${formatSecret(SECRET)}\n`)],
     read: (input) => {
-      const secret = readSecret(new TextDecoder().decode(input));
+      const secret = parseSecret(new TextDecoder().decode(input));
       return typeof secret === "string" ? null : secret;
     },
-    write: (secret: Uint8Array) => new TextEncoder().encode(writeSecret(secret)),
+    write: (secret: Uint8Array) => new TextEncoder().encode(formatSecret(secret)),
     isText: true,
   },
 ];

@@ -18,7 +18,7 @@ import {
   FrameDecoder,
 } from "../../src/core/host/relay_frames.ts";
 import { describeAnswer } from "../../src/core/host/who_listens.ts";
-import { encodeFrame, frameOf, FrameReader } from "../../src/core/wire/framing.ts";
+import { encodeFrame, frameBody, FrameReader } from "../../src/core/wire/framing.ts";
 import { decodeValue, encodeValue } from "../../src/core/wire/msgpack.ts";
 import { decodeGossip, encodeGossip } from "../../src/gossip/wire/gossip_messages.ts";
 import {
@@ -28,13 +28,13 @@ import {
 } from "../../src/multicast/host/journal_transfer.ts";
 import { Frame, FrameKind, PATH_KINDS, SegmentKind } from "../../src/multicast/protocol/frame.ts";
 import {
-  partsOfSegments,
-  partsOfState,
-  readSegment,
-  readState,
+  decodeSegmentPart,
+  decodeStateParts,
+  encodeSegmentParts,
+  encodeStateParts,
 } from "../../src/multicast/protocol/views/transfer_parts.ts";
 import type { Successor } from "../../src/multicast/protocol/views/view.ts";
-import type { ViewNews } from "../../src/multicast/protocol/views/view_messages.ts";
+import type { ViewMessageBody } from "../../src/multicast/protocol/views/view_messages.ts";
 import {
   decodeControlReply,
   decodeControlRequest,
@@ -98,10 +98,10 @@ import { gossip, GOSSIP_BODIES } from "../gossip/wire/gossip_fixture.ts";
 import * as control from "../multicast/wire/control_fixture.ts";
 import {
   assertInRange,
+  bestEffortFrame,
   dataFrame,
   datagramsOf,
   helloFrame,
-  looseFrame,
   RUN,
   SELF,
   SIZE,
@@ -171,8 +171,8 @@ function protectedDatagrams(row: number, firstSeq: number, payloads: number): Ui
   return written(frame);
 }
 
-function parityDatagrams(row: number, clock: number): Uint8Array[] {
-  const fields = { kind: FrameKind.parity, from: 1, clock, row, parity: 0 };
+function parityDatagrams(stripe: number, clock: number): Uint8Array[] {
+  const fields = { kind: FrameKind.parity, from: 1, clock, stripe, parity: 0 };
   return written(Object.assign(new Frame(SIZE), fields));
 }
 
@@ -193,7 +193,7 @@ const FRAMES: Parser = {
   what: "a group's datagram",
   samples: [
     ...datagramsOf(helloFrame(12.5, 3.25, 3)),
-    ...datagramsOf(looseFrame(300, text("loose"), 1, 3)),
+    ...datagramsOf(bestEffortFrame(300, text("loose"), 1, 3)),
     ...datagramsOf(dataFrame({
       ...{ flags: 1, clock: 300, sent: 70_002, acks: [70_000, 300, 3], gaps: [3, 3, 5, 300] },
       firstSeq: 70_000,
@@ -219,13 +219,13 @@ const FRAMES: Parser = {
 // --- views
 
 const MEMBERS = [
-  { id: 7, life: 0, name: "ada", host: "127.0.0.1", port: 7001 },
-  { id: 2 ** 32 - 1, life: 3, name: "Bén", host: "2001:db8::1", port: 65_535 },
+  { id: 7, incarnation: 0, name: "ada", host: "127.0.0.1", port: 7001 },
+  { id: 2 ** 32 - 1, incarnation: 3, name: "Bén", host: "2001:db8::1", port: 65_535 },
 ];
 const SUCCESSOR: Successor = {
-  ...{ members: MEMBERS, newcomers: [1], left: [0], cut: [300, 70_000], time: 2 ** 40 },
+  ...{ members: MEMBERS, joiners: [1], left: [0], cut: [300, 70_000], time: 2 ** 40 },
 };
-const VIEW_NEWS: readonly ViewNews[] = [
+const VIEW_NEWS: readonly ViewMessageBody[] = [
   { type: "alive" },
   { type: "missed", silent: [1], ended: [] },
   { type: "freeze", ballot: 4 },
@@ -319,7 +319,7 @@ export const WIRE_PARSERS: readonly Parser[] = [
       return frames;
     },
     refusals: [RangeError],
-    write: (frames: Uint8Array[]) => joined(...frames.map(frameOf)),
+    write: (frames: Uint8Array[]) => joined(...frames.map(frameBody)),
   },
   {
     what: "the output of a comparison server elsewhere",
@@ -373,8 +373,8 @@ export const WIRE_PARSERS: readonly Parser[] = [
   },
   {
     what: "a message about a view",
-    samples: VIEW_NEWS.map((news) =>
-      encodeViewMessage({ group: RUN, view: 3, from: MEMBERS[0]!, news })
+    samples: VIEW_NEWS.map((body) =>
+      encodeViewMessage({ group: RUN, view: 3, from: MEMBERS[0]!, body })
     ),
     read: (input) => isViewDatagram(input) ? decodeViewMessage(input) : null,
     refusals: MALFORMED,
@@ -382,13 +382,13 @@ export const WIRE_PARSERS: readonly Parser[] = [
   },
   {
     what: "the beginning of a group's state",
-    samples: [[...partsOfState(STATE)][0]!],
-    read: (input) => readState([input, text("lines")]),
+    samples: [[...encodeStateParts(STATE)][0]!],
+    read: (input) => decodeStateParts([input, text("lines")]),
   },
   {
     what: "a segment of an ended view",
-    samples: [...partsOfSegments([SEGMENT])],
-    read: (input) => readSegment(input, 3),
+    samples: [...encodeSegmentParts([SEGMENT])],
+    read: (input) => decodeSegmentPart(input, 3),
   },
   messages("a request of the comparison server", decodeControlRequest, control.requests),
   messages("a peer's reply", decodeControlReply, control.replies),

@@ -10,7 +10,7 @@
 
 import { basename, dirname } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { HERE } from "../../src/lab/host/lab_place.ts";
+import { LOCAL_LAUNCHER } from "../../src/lab/host/lab_place.ts";
 import { type PrintedEvent, Program, RunningProcess } from "../core/cli/processes.ts";
 import { spawnHere, startHere } from "../core/cli/run_here.ts";
 import { ask as tell } from "../core/cli/nodes.ts";
@@ -26,7 +26,7 @@ export interface Outcome {
 
 /** How long to wait for the runs. One that waits for an event that has been renamed never gets any
  * further, and what the others printed is enough to say which event is missing. */
-const PATIENCE_MS = 100_000;
+const FAILURE_TIMEOUT_MS = 100_000;
 
 /** What came of all runs. */
 export interface Outcomes {
@@ -47,22 +47,22 @@ export async function everydayRuns(more: readonly string[]): Promise<Outcomes> {
       failures.push((error as Error).message);
     }
   };
-  const patience = new AbortController();
-  HERE.spawn = spawnHere;
+  const failureTimeout = new AbortController();
+  LOCAL_LAUNCHER.spawn = spawnHere;
   try {
     await attempt(simulations); // They keep the processor busy, and nothing else would get an answer.
     const runs = [multicast, lab, chat, openChat, persistentMulticast, tokenRing, lock, gossip];
     const ended = await Promise.race([
       Promise.all(runs.map(attempt)),
-      pause(PATIENCE_MS, null, patience),
+      pause(FAILURE_TIMEOUT_MS, null, failureTimeout),
     ]);
-    if (ended === null) failures.push(`the runs didn't end within ${PATIENCE_MS} ms`);
+    if (ended === null) failures.push(`the runs didn't end within ${FAILURE_TIMEOUT_MS} ms`);
     await stage.stop();
     for (const line of more) {
       if (!stage.outcomes.some((outcome) => outcome.line === line)) await stage.run(line);
     }
   } finally {
-    patience.abort();
+    failureTimeout.abort();
     await stage.stop();
     await Deno.remove(folder, { recursive: true });
   }

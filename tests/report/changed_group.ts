@@ -4,7 +4,7 @@ import { Journal } from "../../src/core/history/journal.ts";
 import type { Run } from "../../src/core/history/run.ts";
 import type { ViewRecord } from "../../src/core/protocol/view_record.ts";
 import { LinearOrder } from "../../src/report/linear_order.ts";
-import { makeScene, type Scene } from "../../src/report/model/scene.ts";
+import { createScene, type Scene } from "../../src/report/model/scene.ts";
 import type { OrderReport } from "../../src/report/report_data.ts";
 import { reportedViews } from "../../src/report/reported_views.ts";
 
@@ -99,5 +99,5 @@ export function sceneOf(run: Run): Scene {
     trace: null,
     views: reportedViews(run, order) ?? undefined,
   };
-  return makeScene(report as unknown as OrderReport, events);
+  return createScene(report as unknown as OrderReport, events);
 }

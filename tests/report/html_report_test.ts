@@ -10,8 +10,8 @@ const HOSTILE = "</script><script>alert(1)</script><!--";
 const EMPTY: ReportData = {
   format: 1,
   title: HOSTILE,
-  made: { version: "1.2.3", command: null, facts: [] },
-  story: [HOSTILE],
+  provenance: { version: "1.2.3", command: null, facts: [] },
+  summary: [HOSTILE],
   orders: [],
   ring: null,
   gossip: null,

@@ -63,7 +63,7 @@ Deno.test("a slice of the order equals that part of the whole", () => {
     const before = order.countBefore(first);
     assert.equal(before.reduce((sum, n) => sum + n, 0), Math.min(first, order.length));
     const at = part.process[0];
-    if (at !== undefined) assert.equal(order.placeOf(at, before[at]!), first);
+    if (at !== undefined) assert.equal(order.positionOf(at, before[at]!), first);
   }));
 });
 
@@ -81,8 +81,8 @@ Deno.test("cyclic waits are broken, and missing events have no position", () => 
   const order = new LinearOrder(run, false);
   assertOrder(run, order.columns());
   assert.equal(order.length, 6);
-  assert.equal(order.placeOf(2, 2), -1);
-  assert.equal(order.placeOf(5, 0), -1);
+  assert.equal(order.positionOf(2, 2), -1);
+  assert.equal(order.positionOf(5, 0), -1);
   assert.equal(new LinearOrder(runOf([null, ""]), true).length, 0);
 });
 

@@ -162,8 +162,8 @@ Deno.test("installed views and restarted processes appear in the snapshot", () =
   assert.equal(run.snapshot(false).report.views, undefined, "it is as new as the newest event");
   assert.deepEqual(run.snapshot(true).report.views!.map(({ members }) => members), [[0, 1], [0]]);
 
-  run.return({ process: 2, formerly: 1, name: "bob", region: null });
-  run.return({ process: 7, formerly: 1, name: "eve", region: null });
+  run.addRestarted({ process: 2, formerly: 1, name: "bob", region: null });
+  run.addRestarted({ process: 7, formerly: 1, name: "eve", region: null });
   run.add({ ...batch(2, [DELIVER, 0, 1, 0]), at: [null] });
   run.view({
     ...view,
@@ -177,14 +177,14 @@ Deno.test("installed views and restarted processes appear in the snapshot", () =
   });
   const { report, events } = run.snapshot(true);
   assert.deepEqual(
-    report.processes.map(({ name, formerly: previousIncarnation }) => [name, previousIncarnation]),
+    report.processes.map(({ name, previousIncarnation }) => [name, previousIncarnation]),
     [
       ["ada", undefined],
       ["bob", undefined],
       ["bob", 1],
     ],
   );
-  assert.deepEqual(report.views!.at(-1)!.came, [2]);
+  assert.deepEqual(report.views!.at(-1)!.joined, [2]);
   assert.equal(events.at.at(-1), 590);
   assert.equal(run.counts.length, 3);
   assert.deepEqual(run.names, ["ada", "bob", "bob again"]);

@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
-import { type PathLimit, type RunPath, slowestOf } from "../../src/core/protocol/path_state.ts";
-import { formatRate, pathCells, tellLimit } from "../../src/report/path_words.ts";
+import {
+  findBottleneck,
+  type PathLimit,
+  type RunPath,
+} from "../../src/core/protocol/path_state.ts";
+import { describeBottleneck, formatRate, pathCells } from "../../src/report/path_words.ts";
 import type { RunEvent } from "../../src/report/run_event.ts";
 
 const PATH = {
@@ -36,24 +40,27 @@ Deno.test("a path's numbers have a readable precision", () => {
 });
 
 Deno.test("a member is the slowest if all others wait for it, and for no other", () => {
-  assert.equal(slowestOf(paths({})), null);
-  assert.equal(slowestOf(paths({ "0>2": "path", "1>2": "receiver" })), 2);
+  assert.equal(findBottleneck(paths({})), null);
+  assert.equal(findBottleneck(paths({ "0>2": "path", "1>2": "receiver" })), 2);
   // A slow link is slow in both directions.
-  assert.equal(slowestOf(paths({ "0>2": "path", "1>2": "path", "2>0": "path", "2>1": "path" })), 2);
-  assert.equal(slowestOf(paths({ "0>2": "path" })), null);
-  assert.equal(slowestOf(paths({ "0>2": "path", "1>2": "path", "0>1": "path" })), null);
+  assert.equal(
+    findBottleneck(paths({ "0>2": "path", "1>2": "path", "2>0": "path", "2>1": "path" })),
+    2,
+  );
+  assert.equal(findBottleneck(paths({ "0>2": "path" })), null);
+  assert.equal(findBottleneck(paths({ "0>2": "path", "1>2": "path", "0>1": "path" })), null);
   // Processes that multicast nothing don't wait.
   const fromFirst = paths({ "0>2": "path" })
     .map((path) => ({ ...path, bytesPerSecond: path.from === 0 ? 1000 : 0 }));
-  assert.equal(slowestOf(fromFirst), 2);
+  assert.equal(findBottleneck(fromFirst), 2);
 });
 
 Deno.test("a sentence describes the bottleneck of a run", () => {
   const describe = (limits: Readonly<Record<string, PathLimit>>, more: Partial<RunEvent> = {}) => {
     const known = paths(limits);
-    const slowest = slowestOf(known);
+    const slowest = findBottleneck(known);
     const run = { order: "fifo", paths: known, deliveredPerSecond: 5, ...more };
-    return tellLimit({ ...run, ...(slowest === null ? {} : { slowest }) } as RunEvent)[0];
+    return describeBottleneck({ ...run, ...(slowest === null ? {} : { slowest }) } as RunEvent)[0];
   };
   assert.equal(
     describe({ "0>2": "receiver", "1>2": "path" }),

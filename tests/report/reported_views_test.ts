@@ -17,13 +17,13 @@ Deno.test("views record who joined and left, and the cost to each member", () =>
   const [first, second, third, ...others] = reportedViews(CHANGED, order)!;
   assert.deepEqual(others, []);
   assert.deepEqual(first!.starts.map(({ process, at }) => [process, at]), [[0, 0], [1, 0], [2, 0]]);
-  assert.deepEqual([second!.members, second!.came], [[0, 1], []]);
+  assert.deepEqual([second!.members, second!.joined], [[0, 1], []]);
   assert.deepEqual(second!.left, [{ process: 2, why: "ended" }]);
   // Message 2:1 had arrived at process 1, but no process could deliver it.
-  assert.deepEqual(second!.starts.map(({ place: _, ...start }) => start), [
+  assert.deepEqual(second!.starts.map(({ position: _, ...start }) => start), [
     {
       process: 0,
-      isNew: false,
+      isJoiner: false,
       at: 60,
       since: 40,
       delivered: 1,
@@ -33,7 +33,7 @@ Deno.test("views record who joined and left, and the cost to each member", () =>
     },
     {
       process: 1,
-      isNew: false,
+      isJoiner: false,
       at: 62,
       since: 42,
       delivered: 1,
@@ -42,11 +42,11 @@ Deno.test("views record who joined and left, and the cost to each member", () =>
       longestMs: 27,
     },
   ]);
-  assert.deepEqual([third!.members, third!.came, third!.left], [[0, 1, 3], [3], []]);
-  assert.deepEqual(third!.starts.map(({ place: _, ...start }) => start), [
+  assert.deepEqual([third!.members, third!.joined, third!.left], [[0, 1, 3], [3], []]);
+  assert.deepEqual(third!.starts.map(({ position: _, ...start }) => start), [
     {
       process: 0,
-      isNew: false,
+      isJoiner: false,
       at: 100,
       since: 95,
       delivered: 2,
@@ -56,7 +56,7 @@ Deno.test("views record who joined and left, and the cost to each member", () =>
     },
     {
       process: 1,
-      isNew: false,
+      isJoiner: false,
       at: 101,
       since: 96,
       delivered: 2,
@@ -66,7 +66,7 @@ Deno.test("views record who joined and left, and the cost to each member", () =>
     },
     {
       process: 3,
-      isNew: true,
+      isJoiner: true,
       at: 105,
       since: 105,
       delivered: 2,
@@ -76,7 +76,7 @@ Deno.test("views record who joined and left, and the cost to each member", () =>
     },
   ]);
   const { process, sender, seq } = order.columns();
-  for (const { process: member, place: position } of third!.starts) {
+  for (const { process: member, position } of third!.starts) {
     assert.deepEqual([process[position], sender[position], seq[position]], [member, 0, 3]);
   }
 });
@@ -119,9 +119,9 @@ Deno.test("a process that missed the view that admitted it joins with the next o
     ),
     journalOf(2, {}, "m2:1 1", { number: 4, since: 6, at: 22 }),
   )!;
-  assert.deepEqual(views.map(({ came: joined }) => joined), [[], [], [2], []]);
+  assert.deepEqual(views.map(({ joined }) => joined), [[], [], [2], []]);
   assert.deepEqual(
-    views[3]!.starts.map(({ isNew: isJoiner, since, at }) => [isJoiner, at - since]),
+    views[3]!.starts.map(({ isJoiner, since, at }) => [isJoiner, at - since]),
     [
       [false, 5],
       [true, 0],

@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import {
-  beginningOf,
   describeViolations,
   excerpt,
-  judgedProperties,
-  keepFaults,
+  propertyVerdicts,
   timeOrNull,
+  truncateFaults,
+  truncateText,
 } from "../../src/report/simulated_run.ts";
 
 const PLACE = { message: "4", processes: [1], at: null } as const;
 
 Deno.test("a property holds unless a violation says otherwise", () => {
-  const properties = judgedProperties(
+  const properties = propertyVerdicts(
     { safe: "Nothing bad happens", live: "Something good does" },
     [{ property: "live", witness: "nothing happened", place: PLACE }, {
       property: "defect",
@@ -22,21 +22,21 @@ Deno.test("a property holds unless a violation says otherwise", () => {
   assert.deepEqual(properties, [
     {
       property: "safe",
-      meaning: "Nothing bad happens",
+      description: "Nothing bad happens",
       isPromised: true,
       sentence: null,
       place: null,
     },
     {
       property: "live",
-      meaning: "Something good does",
+      description: "Something good does",
       isPromised: true,
       sentence: "nothing happened",
       place: PLACE,
     },
     {
       property: "defect",
-      meaning: "",
+      description: "",
       isPromised: true,
       sentence: "node 1 spins",
       place: null,
@@ -46,12 +46,12 @@ Deno.test("a property holds unless a violation says otherwise", () => {
 
 Deno.test("a violation's time is rounded to microseconds", () => {
   const place = { ...PLACE, at: 105.0004 };
-  const [property] = judgedProperties({}, [{ property: "live", witness: "", place }], []);
+  const [property] = propertyVerdicts({}, [{ property: "live", witness: "", place }], []);
   assert.equal(property?.place?.at, 105);
 });
 
 Deno.test("an unpromised property is marked as such", () => {
-  const properties = judgedProperties({ everywhere: "All have all" }, [], [
+  const properties = propertyVerdicts({ everywhere: "All have all" }, [], [
     { property: "everywhere", witness: "node 2 has nothing" },
   ]);
   assert.equal(properties[0]?.isPromised, false);
@@ -61,9 +61,9 @@ Deno.test("an unpromised property is marked as such", () => {
 Deno.test("violations are described in sentences", () => {
   const run = { seed: 1, runs: 1, failedRuns: 1, counts: [] };
   const meanings = { safe: "Nothing bad happens", live: "Something good does" };
-  const held = judgedProperties(meanings, [], []);
+  const held = propertyVerdicts(meanings, [], []);
   assert.deepEqual(describeViolations({ ...run, properties: held }), ["No violations."]);
-  const properties = judgedProperties(
+  const properties = propertyVerdicts(
     meanings,
     [{ property: "safe", witness: "it fell" }],
     [{ property: "live", witness: "it stood" }],
@@ -89,13 +89,16 @@ Deno.test("times are rounded to microseconds, and Infinity becomes null", () => 
   assert.equal(timeOrNull(1.23456), 1.235);
   assert.equal(timeOrNull(Infinity), null);
   const span = { kind: "pause", process: 1, links: [], at: 0.00049, end: null } as const;
-  assert.deepEqual(keepFaults([span]), { faults: [{ ...span, at: 0 }], faultsLeft: 0 });
+  assert.deepEqual(truncateFaults([span]), { faults: [{ ...span, at: 0 }], faultsOmitted: 0 });
   const many = Array.from({ length: 2001 }, () => span);
-  assert.deepEqual([keepFaults(many).faults.length, keepFaults(many).faultsLeft], [2000, 1]);
+  assert.deepEqual([truncateFaults(many).faults.length, truncateFaults(many).faultsOmitted], [
+    2000,
+    1,
+  ]);
 });
 
 Deno.test("a long text is truncated without splitting a character", () => {
-  assert.equal(beginningOf("short"), "short");
-  assert.equal(beginningOf("a".repeat(81)), "a".repeat(80));
-  assert.equal(beginningOf("a" + "🎲".repeat(100)), "a" + "🎲".repeat(79));
+  assert.equal(truncateText("short"), "short");
+  assert.equal(truncateText("a".repeat(81)), "a".repeat(80));
+  assert.equal(truncateText("a" + "🎲".repeat(100)), "a" + "🎲".repeat(79));
 });

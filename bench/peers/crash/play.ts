@@ -12,7 +12,7 @@ import { combine, type Contender, type Course, type Outcome } from "./measuremen
 /** All members are in full flow by then. */
 const BEFORE_FAULT_MS = 3000;
 /** Nobody takes longer to start, or to come to an end after the last multicast. */
-const PATIENCE_MS = 120_000;
+const FAILURE_TIMEOUT_MS = 120_000;
 
 /** Plays a course with a system.
  *
@@ -25,13 +25,13 @@ export async function play(
   const { members, fault, victim, delayMs, seconds } = course;
   // One more than members, for whoever needs it to begin and to watch.
   await using machines = await Machines.start(folder, members + 1, () => ({ delayMs }));
-  const group = await within(PATIENCE_MS, contender.start(machines, folder, course));
+  const group = await within(FAILURE_TIMEOUT_MS, contender.start(machines, folder, course));
   await using _load = fault === "busy" ? new Load() : undefined;
   await pause(BEFORE_FAULT_MS);
   const faultAtMs = Date.now();
   if (fault === "kill") group.kill(victim!);
   if (fault === "unplug") await machines.unplug(victim!);
-  const reports = await within(seconds * 1000 + PATIENCE_MS, group.reports(victim));
+  const reports = await within(seconds * 1000 + FAILURE_TIMEOUT_MS, group.reports(victim));
   return combine(reports, victim, faultAtMs);
 }
 

@@ -15,7 +15,7 @@ const DELAY_MS = 20;
 const SECONDS = 25;
 /** Both have found their rates by then, and go on for longer. */
 const [FROM_MS, UNTIL_MS] = [8000, 23_000];
-const PATIENCE_MS = 60_000;
+const FAILURE_TIMEOUT_MS = 60_000;
 
 /** The shares of a bottleneck that mpcomm and TCP get, from 0 to 1.
  *
@@ -36,7 +36,7 @@ export async function sharesBesideTcp(
   });
   const load = { members: MEMBERS, payloadBytes: 1000, seconds: SECONDS, intervalMs: 0 };
   const [shares] = await within(
-    PATIENCE_MS,
+    FAILURE_TIMEOUT_MS,
     Promise.all([
       watch(machines, narrow),
       runMpcomm(machines, load),

@@ -6,7 +6,7 @@
 
 import { AWS_2020 } from "../../../src/core/host/links/topologies.ts";
 import { regionOf } from "../../../src/core/host/links/topology.ts";
-import { promisesOf, type RunEvent } from "../../../src/report/run_event.ts";
+import { promisedProperties, type RunEvent } from "../../../src/report/run_event.ts";
 import { selfCommand } from "../../../src/core/host/self_command.ts";
 import { complain } from "../output.ts";
 
@@ -80,7 +80,7 @@ async function runLab(
 export function judged(event: RunEvent): RunEvent {
   const { paths, slowest, busyRates, overflowed } = event;
   complain(`  ${JSON.stringify({ paths, slowest, busyRates, overflowed })}`);
-  const violated = promisesOf(event).find((name) => event.properties[name] === "violated");
+  const violated = promisedProperties(event).find((name) => event.properties[name] === "violated");
   if (violated !== undefined) throw new Error(`${violated} was violated`);
   return event;
 }

@@ -28,7 +28,7 @@ export interface Contender {
 }
 
 const SECONDS = 12;
-const PATIENCE_MS = 120_000;
+const FAILURE_TIMEOUT_MS = 120_000;
 
 /** The rate of a group on machines as far apart as the first regions of `aws-2020`. */
 export async function rateOf({ rate }: Contender, payloadBytes: number): Promise<number> {
@@ -39,7 +39,7 @@ export async function rateOf({ rate }: Contender, payloadBytes: number): Promise
     return AWS_2020.link(regionOf(AWS_2020, from - 1), regionOf(AWS_2020, to - 1));
   });
   const load = { members: MEMBERS, payloadBytes, seconds: SECONDS, intervalMs: 0 };
-  return await within(PATIENCE_MS, rate(machines, folder, load));
+  return await within(FAILURE_TIMEOUT_MS, rate(machines, folder, load));
 }
 
 /** All of them. */

@@ -14,7 +14,7 @@ import { pause } from "../../../src/core/host/pause.ts";
 import { addressOf } from "../machines/machines.ts";
 
 const PORT = 7000;
-const PATIENCE_MS = 10_000;
+const FAILURE_TIMEOUT_MS = 10_000;
 /** Messages are written and read in parts of about this size. */
 const PART_BYTES = 2 ** 16;
 
@@ -43,7 +43,7 @@ async function reach(hostname: string): Promise<Deno.TcpConn> {
     try {
       return await Deno.connect({ hostname, port: PORT });
     } catch (error) {
-      if (Date.now() - since > PATIENCE_MS) throw error;
+      if (Date.now() - since > FAILURE_TIMEOUT_MS) throw error;
       await pause(100);
     }
   }

@@ -12,7 +12,7 @@ import type { Machines } from "./machines.ts";
 import type { Group, Load, MemberReport } from "./group.ts";
 
 /** Over long distances they take 20 s. */
-const PATIENCE_MS = 60_000;
+const FAILURE_TIMEOUT_MS = 60_000;
 
 /** What a cluster of corosync may do in another way than it ships. */
 export interface Cluster {
@@ -62,7 +62,7 @@ export async function startCorosync(
 /** Resolves when a node has all others in its ring. */
 async function joined(machines: Machines, node: number, members: number): Promise<void> {
   const count = "corosync-cmapctl 2>/dev/null | grep -c 'members.*status.*= joined'";
-  for (const since = Date.now(); Date.now() - since < PATIENCE_MS; await pause(100)) {
+  for (const since = Date.now(); Date.now() - since < FAILURE_TIMEOUT_MS; await pause(100)) {
     if (await machines.run(node, "sh", ["-c", `test "$(${count})" = ${members}`])) return;
   }
   throw new Error("the daemons didn't find each other");

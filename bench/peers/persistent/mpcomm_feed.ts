@@ -90,8 +90,8 @@ class MpcommFeed implements Feed {
         this.#options.onMessage(this.#next);
       }),
     );
-    const signOfLife = setInterval(() => say({ type: "logged", seq: this.#next }), 1000);
-    stream.ended.finally(() => clearInterval(signOfLife)).catch(() => {/* `ended` tells of it. */});
+    const heartbeat = setInterval(() => say({ type: "logged", seq: this.#next }), 1000);
+    stream.ended.finally(() => clearInterval(heartbeat)).catch(() => {/* `ended` tells of it. */});
     return stream;
   }
 }

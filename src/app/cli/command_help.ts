@@ -14,7 +14,7 @@ import {
   seeAlso,
   usageLines,
 } from "../../core/cli/help_page.ts";
-import { topicsOf } from "./topics.ts";
+import { relatedTopics } from "./topics.ts";
 
 /** Returns a command's help page. `table` is used to find its subcommands. */
 export function commandHelp(
@@ -31,7 +31,7 @@ export function commandHelp(
     subcommands.length > 0 ? commandList(subcommands, table, layout) : "",
     optionList(command, maxWidth, layout),
     [heading("Examples", layout), ...exampleLines(command.examples, layout)].join("\n"),
-    seeAlso(topicsOf(name).map((topic) => `mpcomm help ${topic}`), layout),
+    seeAlso(relatedTopics(name).map((topic) => `mpcomm help ${topic}`), layout),
   ]);
 }
 

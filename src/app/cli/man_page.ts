@@ -18,14 +18,14 @@ import {
   joinParts,
   pageTitle,
   paragraph,
+  rawParagraph,
   section,
   subsection,
   synopsis,
   tagged,
   verbatim,
-  written,
 } from "./roff.ts";
-import { type TopicEntry, TOPICS, topicsOf } from "./topics.ts";
+import { relatedTopics, type TopicEntry, TOPICS } from "./topics.ts";
 import { FENCE_VARIABLE } from "../../token_ring/host/guard/guard_channel.ts";
 import { DATA_VARIABLE } from "../../trial/protocol/messages.ts";
 import { CERTIFICATE_VARIABLES } from "../../core/host/runtime_variables.ts";
@@ -116,7 +116,7 @@ const FILES: readonly Item[] = [
 ];
 
 /** The build that the page describes. */
-export interface ManOrigin {
+export interface BuildInfo {
   readonly version: string;
   /** The commit date in ISO 8601, or empty if unknown. */
   readonly day: string;
@@ -125,7 +125,7 @@ export interface ManOrigin {
 /** Returns the roff source of mpcomm(1). */
 export async function manPage(
   commands: CommandTable,
-  { version, day }: ManOrigin,
+  { version, day }: BuildInfo,
 ): Promise<string> {
   const loaded = await Promise.all(
     Object.entries(commands).map(async ([name, { load }]) => ({
@@ -167,7 +167,7 @@ function overview(commands: CommandTable): readonly string[] {
     section("Name"),
     `mpcomm \\- ${escapeRoff("run, compare and check group-communication protocols")}`,
     section("Synopsis"),
-    written(["mpcomm COMMAND [OPTIONS]", "mpcomm help [COMMAND | TOPIC]", "mpcomm --version"]
+    rawParagraph(["mpcomm COMMAND [OPTIONS]", "mpcomm help [COMMAND | TOPIC]", "mpcomm --version"]
       .map(synopsis)),
     section("Description"),
     paragraph(
@@ -183,13 +183,13 @@ function overview(commands: CommandTable): readonly string[] {
 }
 
 function commandParts(name: string, command: Command): readonly string[] {
-  const topics = topicsOf(name);
+  const topics = relatedTopics(name);
   return [
     subsection(`mpcomm ${name}`),
-    written(command.usage.map((line) => synopsis(`mpcomm ${line}`))),
+    rawParagraph(command.usage.map((line) => synopsis(`mpcomm ${line}`))),
     ...command.description.map(paragraph),
     ...optionSections(command).filter(({ title }) => title !== OUTPUT).flatMap(optionParts),
-    written([`${bold("Examples")}:`]),
+    rawParagraph([`${bold("Examples")}:`]),
     exampleLines(command.examples),
     ...(topics.length === 0 ? [] : [paragraph(`See also the topics below: ${topics.join(", ")}.`)]),
   ];
@@ -202,7 +202,7 @@ function optionSections({ parser }: Command): readonly DocSection[] {
 function optionParts({ title, entries }: DocSection): readonly string[] {
   const options = entries.map(optionPart).filter((part) => part !== null);
   if (options.length === 0) return [];
-  return [...(title === undefined ? [] : [written([`${bold(title)}:`])]), ...options];
+  return [...(title === undefined ? [] : [rawParagraph([`${bold(title)}:`])]), ...options];
 }
 
 /** Formats an option and its description. Returns null for a hidden option. */

@@ -16,7 +16,7 @@ import {
   type TerminalOptions,
 } from "../../core/cli/terminal/terminal.ts";
 import { versionLine } from "../../core/cli/version.ts";
-import { changedArgument } from "../../core/host/process_bytes.ts";
+import { findInvalidArgument } from "../../core/host/process_bytes.ts";
 import { exitWith } from "./start_up.ts";
 
 const HELP = ["-h", "--help"];
@@ -55,7 +55,7 @@ export async function runToExit(table: CommandTable, args: readonly string[]): P
   });
   // Deno replaces invalid UTF-8, so such an argument would name a different file or reach a child
   // process altered.
-  const changed = changedArgument();
+  const changed = findInvalidArgument();
   if (changed !== undefined) await fail(new UsageError(`${quote(changed)} isn't valid UTF-8`));
   const code = await runProgram(table, args);
   // Deno writes its code cache in the first turn of the event loop. Without that turn, `--help`
@@ -104,9 +104,9 @@ export async function runProgram(
  */
 async function drainOutput(code: number, timeoutMs: number, streams?: Streams): Promise<number> {
   const terminal = new Terminal({ command: "mpcomm", ...streams && { streams } });
-  if (await terminal.written(QUICK_DRAIN_MS)) return terminal.exitCode(code);
+  if (await terminal.drain(QUICK_DRAIN_MS)) return terminal.exitCode(code);
   using signals = catchSignals();
-  await Promise.race([terminal.written(timeoutMs), signals.untilStopped()]);
+  await Promise.race([terminal.drain(timeoutMs), signals.untilStopped()]);
   return signals.exitCode(terminal.exitCode(code));
 }
 
@@ -119,7 +119,7 @@ function reportError(error: unknown, terminalOptions: TerminalOptions): number {
   // JSON mode sends human-readable text to stderr, where the stack belongs.
   const terminal = new Terminal({ ...terminalOptions, json: true, color: !Deno.noColor });
   terminal.error(error instanceof Error ? error.message || error.name : String(error));
-  if (isDebugEnabled() && error instanceof Error) terminal.say(error.stack ?? "");
+  if (isDebugEnabled() && error instanceof Error) terminal.print(error.stack ?? "");
   return error instanceof UsageError ? EXIT_USAGE : EXIT_FAILURE;
 }
 
@@ -175,10 +175,10 @@ async function runCommand(
   const color = terminalOptions.color === true && !noColor;
   const { takesStdout: isStdoutTaken } = command;
   const terminal = new Terminal({ ...terminalOptions, json, isStdoutTaken, quiet, color });
-  const { inService } = await import("../../core/cli/service.ts");
+  const { runAsService } = await import("../../core/cli/service.ts");
   const { withRollback } = await import("../../core/cli/rollback.ts");
   const run = () => withRollback(terminal, () => command.run(options, terminal, table));
-  const code = await inService(options, terminal, run);
+  const code = await runAsService(options, terminal, run);
   terminal.progress("");
   return code;
 }

@@ -90,7 +90,7 @@ export function paragraph(text: string): string {
 }
 
 /** Formats a paragraph of already escaped lines, keeping the line breaks. */
-export function written(lines: readonly string[]): string {
+export function rawParagraph(lines: readonly string[]): string {
   return `.PP\n${lines.join("\n.br\n")}`;
 }
 

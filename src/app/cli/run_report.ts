@@ -6,24 +6,24 @@ import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { fileReason, overwrite } from "../../core/host/files.ts";
 import {
-  isMeaningless,
-  type JudgedLog,
-  judgeLogged,
-  ofKnownOrders,
-  tellNothing,
-  tellSkipped,
+  type CheckedLog,
+  checkLoggedRun,
+  filterKnownOrders,
+  isUnusable,
+  reportSkipped,
+  reportUncheckable,
 } from "../../multicast/cli/judge_run.ts";
 import { loggedReport } from "../../multicast/cli/logged_report.ts";
-import { placeOf, protectLogs } from "../../multicast/cli/protect_logs.ts";
+import { protectLogs, resolvePath } from "../../multicast/cli/protect_logs.ts";
 import { type LoggedRun, readRuns } from "../../multicast/host/log_directory.ts";
-import { exportShiviz, SHIVIZ_BEGINNING } from "../../multicast/report/shiviz.ts";
+import { exportShiviz, SHIVIZ_HEADER } from "../../multicast/report/shiviz.ts";
 import { runTitle } from "../../report/run_event.ts";
-import { refuseUnwritableFile, writeReport } from "../../report/cli/write_report.ts";
+import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
 import type { OutputOptions } from "../../core/cli/options.ts";
 import { formatInteger } from "../../core/protocol/plural.ts";
 import type { Order } from "../../core/protocol/process.ts";
 
-const SHIVIZ_FILE = { beginning: SHIVIZ_BEGINNING, name: "a file for ShiViz" };
+const SHIVIZ_FILE = { prefix: SHIVIZ_HEADER, name: "a file for ShiViz" };
 
 /** The options of `mpcomm report`. */
 export interface ReportOptions extends OutputOptions {
@@ -42,26 +42,29 @@ export async function runReport(options: ReportOptions, terminal: Terminal): Pro
   const folders = read.map(({ directory }) => directory);
   if (out !== undefined) {
     await protectLogs(out, "--out", folders);
-    await refuseUnwritableFile(out, "--out");
+    await checkOutputFile(out, "--out");
   }
   if (shiviz !== undefined) {
     await protectLogs(shiviz, "--shiviz", folders);
-    await refuseUnwritableFile(shiviz, "--shiviz", SHIVIZ_FILE);
+    await checkOutputFile(shiviz, "--shiviz", SHIVIZ_FILE);
   }
-  if (out !== undefined && shiviz !== undefined && await placeOf(out) === await placeOf(shiviz)) {
+  if (
+    out !== undefined && shiviz !== undefined &&
+    await resolvePath(out) === await resolvePath(shiviz)
+  ) {
     throw new UsageError(`--shiviz: ${shiviz} is already the file for the page`);
   }
-  const runs = selectRuns(ofKnownOrders(read, dir, terminal), options);
-  for (const run of runs) tellSkipped(run, terminal);
+  const runs = selectRuns(filterKnownOrders(read, dir, terminal), options);
+  for (const run of runs) reportSkipped(run, terminal);
   // The export may reject the logs, so do it before writing anything.
   const exported = shiviz === undefined ? null : { file: shiviz, ...toShiviz(runs) };
   let isComplete = runs.every(isFullyRead);
   if (out !== undefined) {
-    const checked: JudgedLog[] = [];
+    const checked: CheckedLog[] = [];
     for (const [i, run] of runs.entries()) {
       terminal.progress(`Checking ${run.order}: ${i + 1} of ${runs.length}`);
-      const log = judgeLogged(run);
-      tellNothing(run, runTitle(log.event), terminal);
+      const log = checkLoggedRun(run);
+      reportUncheckable(run, runTitle(log.event), terminal);
       checked.push(log);
     }
     terminal.progress("");
@@ -79,7 +82,7 @@ export async function runReport(options: ReportOptions, terminal: Terminal): Pro
  * counts.
  */
 function isFullyRead(run: LoggedRun): boolean {
-  return !isMeaningless(run) && run.damaged.size === 0 && run.unseen === null;
+  return !isUnusable(run) && run.damaged.size === 0 && run.unseen === null;
 }
 
 async function readAll({ dir, order }: ReportOptions): Promise<LoggedRun[]> {
@@ -125,14 +128,14 @@ async function writeShiviz(
     throw new Error(`Cannot write ${file}: ${fileReason(error)}`, { cause: error });
   }
   terminal.event({ event: "shiviz", file, runs: parts });
-  terminal.say(`For ShiViz: ${file}`);
+  terminal.print(`For ShiViz: ${file}`);
   const shortened = parts.filter(({ events, total }) => events < total);
   for (const { title, events, total } of shortened) {
     const shown = formatInteger(events);
     const all = formatInteger(total);
-    terminal.say(`${title}: only the first ${shown} of ${all} events are included.`);
+    terminal.print(`${title}: only the first ${shown} of ${all} events are included.`);
   }
   if (shortened.length > 0 && parts.length > 1) {
-    terminal.say("Use --order to include only one run, and more of its events.");
+    terminal.print("Use --order to include only one run, and more of its events.");
   }
 }

@@ -76,7 +76,7 @@ export const TOPICS: Readonly<Record<string, TopicEntry>> = {
 };
 
 /** Returns the names of the topics that a command's help refers to. */
-export function topicsOf(command: string): readonly string[] {
+export function relatedTopics(command: string): readonly string[] {
   return Object.keys(TOPICS).filter((name) => TOPICS[name]!.commands.includes(command));
 }
 

@@ -13,7 +13,7 @@ export {
   MAX_MEMBERS as MAX_GOSSIP_NODES,
   MAX_RUMOR_BYTES,
 } from "../../gossip/protocol/messages.ts";
-export { SILENCE_MS } from "../../persistent/protocol/limits.ts";
+export { HEARTBEAT_TIMEOUT_MS } from "../../persistent/protocol/limits.ts";
 export {
   MAX_MEMBERS as MAX_PARTICIPANTS,
   MAX_TEXT_BYTES,

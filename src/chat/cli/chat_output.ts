@@ -6,7 +6,7 @@ import { SessionOutput } from "../../core/cli/terminal/session_output.ts";
 import { formatRate } from "../../core/cli/values/quantities.ts";
 import { formatAddress } from "../../core/protocol/address.ts";
 import { type PathLimit, roundPath } from "../../core/protocol/path_state.ts";
-import type { Leaver, Presence } from "../../multicast/host/standing_host.ts";
+import type { FormerMember, Presence } from "../../multicast/host/standing_host.ts";
 import type { ChatEvent } from "../host/chat_host.ts";
 
 /** The width of `HH:MM:SS `. */
@@ -48,7 +48,7 @@ export class ChatOutput extends SessionOutput implements Disposable {
       case "deliver": {
         const { sender, seq, text } = event;
         this.event({ event: "deliver", sender, seq, text });
-        const line = this.spoken(sender, text, TIME_COLUMNS);
+        const line = this.formatChatLine(sender, text, TIME_COLUMNS);
         return this.terminal.result(this.interactive ? this.#withTimestamp(line) : line);
       }
       case "earlier": {
@@ -78,7 +78,7 @@ export class ChatOutput extends SessionOutput implements Disposable {
 
   /** Prints a notice, with a timestamp if the output is a terminal. */
   override notice(text: string): void {
-    if (this.interactive) this.terminal.say(this.#withMarker(this.terminal.dim("* "), text));
+    if (this.interactive) this.terminal.print(this.#withMarker(this.terminal.dim("* "), text));
     else this.terminal.notice(text);
   }
 
@@ -86,7 +86,7 @@ export class ChatOutput extends SessionOutput implements Disposable {
    * Announces that the user is leaving, with `inFlight` lines still to be delivered. If the chat
    * starts after this call, the start is not announced.
    */
-  goodbye(inFlight: number): void {
+  leaving(inFlight: number): void {
     this.#hasStarted = true;
     const rest = inFlight === 0 ? "" : `; lines still to be delivered: ${inFlight}`;
     this.notice(`Saying goodbye${rest}`);
@@ -141,7 +141,7 @@ export class ChatOutput extends SessionOutput implements Disposable {
   }
 
   #withMarker(mark: string, text: string): string {
-    return this.#withTimestamp(`${mark}${this.wrapped(text, TIME_COLUMNS + 2)}`);
+    return this.#withTimestamp(`${mark}${this.wrap(text, TIME_COLUMNS + 2)}`);
   }
 
   #withTimestamp(text: string): string {
@@ -169,7 +169,7 @@ export class ChatOutput extends SessionOutput implements Disposable {
     clearTimeout(this.#missingTimer);
     this.#missingTimer = undefined;
     this.#lastMissingNotice = "";
-    this.colors.meet(members);
+    this.colors.assign(members);
     const isKnown = (name: string) => this.#known.has(name);
     if (this.#hasStarted) {
       this.#reportDeparted(departed);
@@ -185,8 +185,8 @@ export class ChatOutput extends SessionOutput implements Disposable {
     for (const name of members) this.#known.add(name);
   }
 
-  #reportDeparted(departed: readonly Leaver[]): void {
-    const namesWith = (why: Leaver["why"]) =>
+  #reportDeparted(departed: readonly FormerMember[]): void {
+    const namesWith = (why: FormerMember["why"]) =>
       departed.filter((each) => each.why === why).map(({ name }) => name);
     this.#announce(namesWith("left"), "has left", "have left");
     this.#announce(namesWith("ended"), "has gone without a goodbye", "have gone without a goodbye");

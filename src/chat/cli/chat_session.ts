@@ -7,7 +7,7 @@ import { CHAT_COMMANDS, parseChatInput } from "./chat_input.ts";
 import type { ChatOutput } from "./chat_output.ts";
 
 /** The part of a chat member that a session uses. */
-export type ChatMemberPort = Pick<ChatHost, "say" | "who" | "underWay">;
+export type ChatMemberPort = Pick<ChatHost, "say" | "who" | "inFlight">;
 
 /** The maximum length of a line in UTF-8. */
 const MAX_LINE_BYTES = 65_536;
@@ -68,12 +68,12 @@ export class ChatSession {
   }
 
   /** Attaches the session to a chat member. */
-  enter(port: ChatMemberPort): void {
+  attach(port: ChatMemberPort): void {
     this.#port = port;
     this.#maybeStartGenerator();
   }
 
-  follow(event: ChatEvent): void {
+  handleEvent(event: ChatEvent): void {
     if (event.type === "warning" && event.isTaken) {
       this.#refusal = event.reason;
       return this.end();
@@ -146,7 +146,7 @@ export class ChatSession {
   }
 
   get #inFlight(): number {
-    return this.#port?.underWay ?? 0;
+    return this.#port?.inFlight ?? 0;
   }
 
   /** Returns false if the send queue is full. */

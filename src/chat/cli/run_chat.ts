@@ -1,13 +1,13 @@
 /** Runs `mpcomm chat`. */
 
 import type { OutputOptions } from "../../core/cli/options.ts";
-import { openDoor, type SecretOptions } from "../../core/cli/secret_option.ts";
+import { createAuthenticator, type SecretOptions } from "../../core/cli/secret_option.ts";
 import { serve, type ServiceOptions } from "../../core/cli/service.ts";
 import { ChatGenerator } from "../../core/cli/random_lines.ts";
 import { Prompt } from "../../core/cli/terminal/prompt.ts";
 import type { Signals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import type { LinkSpec } from "../../core/host/links/link_spec.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import { Random } from "../../core/protocol/random.ts";
@@ -21,7 +21,7 @@ import { type ChatEvent, ChatHost } from "../host/chat_host.ts";
 import { GROUP_METRICS } from "../../multicast/cli/group_metrics.ts";
 import { ChatOutput } from "./chat_output.ts";
 import { ChatSession } from "./chat_session.ts";
-import { hintIfAlone, nonsense } from "../../core/cli/warnings.ts";
+import { describeMalformed, hintIfAlone } from "../../core/cli/warnings.ts";
 
 interface CommonOptions extends SecretOptions, ServiceOptions, OutputOptions {
   readonly name: string;
@@ -48,7 +48,7 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
   const group = "peers" in options
     ? await listedGroup("--peers", options.peers, options.name, warn, options.advertise)
     : registeredGroup(options);
-  const door = await openDoor(options, terminal);
+  const authenticator = await createAuthenticator(options, terminal);
   const { name, listen, witness } = options;
   using output = new ChatOutput(terminal, name);
   const random = createRandom(options);
@@ -58,16 +58,16 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
     generatePerSecond: witness ? 0 : options.generate ?? 0,
     createGenerator: (say) => new ChatGenerator(random, say),
   });
-  const host = await openHost(options, group, door, (event) => {
-    session.follow(event);
+  const host = await openHost(options, group, authenticator, (event) => {
+    session.handleEvent(event);
     if (event.type !== "listening") return;
-    warnAboutAddress(event.address.host, { name, group, door, listen }, terminal);
+    warnAboutAddress(event.address.host, { name, group, authenticator, listen }, terminal);
   });
   const isAlone = () => !host.who.some(({ state, self }) => state !== "missing" && !self);
   using _hint = hintIfAlone(group.kind === "static" ? group.members : [], isAlone, terminal);
   try {
-    session.enter(host);
-    serve(terminal, door, GROUP_METRICS, () => host.figures);
+    session.attach(host);
+    serve(terminal, authenticator, GROUP_METRICS, () => host.stats);
     await prompt.open({
       output,
       feed: (line) => session.feed(line, signals.stop),
@@ -89,7 +89,7 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
   const unseen = host.unseen + session.backlog;
   if (unseen > 0) output.undelivered(unseen);
   if (session.refusal !== null) throw new Error(session.refusal);
-  if (malformed > 0) terminal.warn(nonsense(malformed));
+  if (malformed > 0) terminal.warn(describeMalformed(malformed));
   return signals.exitCode(unseen > 0 ? 1 : 0);
 }
 
@@ -100,7 +100,7 @@ export async function runChat(options: ChatOptions, terminal: Terminal): Promise
 async function openHost(
   { name, listen, link }: ChatOptions,
   group: GroupSource,
-  door: Door,
+  authenticator: Authenticator,
   onEvent: (event: ChatEvent) => void,
 ): Promise<ChatHost> {
   const early: ChatEvent[] = [];
@@ -108,7 +108,7 @@ async function openHost(
   const host = await ChatHost.open({
     name,
     group,
-    door,
+    authenticator,
     ...(listen === undefined ? {} : { listen }),
     ...(link === undefined ? {} : { link }),
     onEvent: (event) => emit(event),
@@ -130,7 +130,7 @@ function createRandom(
  * signal always does. Closing the terminal window does not.
  */
 async function leaveChat(host: ChatHost, signals: Signals, output: ChatOutput): Promise<void> {
-  output.goodbye(host.underWay);
+  output.leaving(host.inFlight);
   const reminder = setTimeout(() => {
     output.notice("The others haven't answered yet; press Ctrl-C to quit at once");
   }, SLOW_LEAVE_NOTICE_MS);

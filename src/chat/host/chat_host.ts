@@ -8,9 +8,9 @@ import type { Address } from "../../core/protocol/address.ts";
 import { ChatGroup } from "../protocol/chat_group.ts";
 import type { ChatNews } from "../protocol/chat_messages.ts";
 import {
-  hashOf,
-  StandingHost,
-  type StandingHostOptions,
+  hashNames,
+  NamedGroupHost,
+  type NamedGroupHostOptions,
 } from "../../multicast/host/standing_host.ts";
 import type { Contact, Presence } from "../../multicast/protocol/standing/standing_news.ts";
 import { chatCodec } from "../wire/chat_messages.ts";
@@ -24,7 +24,8 @@ import {
 export type ChatEvent = { readonly type: "listening"; readonly address: Address } | ChatNews;
 
 export interface ChatHostOptions
-  extends Pick<StandingHostOptions<ChatGroup>, "name" | "group" | "listen" | "link" | "door"> {
+  extends
+    Pick<NamedGroupHostOptions<ChatGroup>, "name" | "group" | "listen" | "link" | "authenticator"> {
   /** Called with each event, `listening` first. */
   readonly onEvent: (event: ChatEvent) => void;
 }
@@ -34,7 +35,7 @@ const MAX_LEGACY_PEERS = 1000;
 
 export class ChatHost {
   readonly #onEvent: (event: ChatEvent) => void;
-  #host!: StandingHost<ChatGroup>;
+  #host!: NamedGroupHost<ChatGroup>;
   /** The hash of the member list, as legacy peers compute it. */
   readonly #listHash: number;
   /** The names of peers that speak the legacy chat protocol. */
@@ -49,14 +50,14 @@ export class ChatHost {
   static async open(options: ChatHostOptions): Promise<ChatHost> {
     const chat = new ChatHost(options);
     const { onEvent, ...rest } = options;
-    await StandingHost.open({
+    await NamedGroupHost.open({
       ...rest,
       order: "lamport",
       makeGroup: (context, network, now) =>
-        new ChatGroup({ ...context, codec: chatCodec }, { ...network, news: onEvent }, now),
+        new ChatGroup({ ...context, codec: chatCodec }, { ...network, onEvent }, now),
       onListening: (address) => onEvent({ type: "listening", address }),
-      onTrouble: (reason) => onEvent({ type: "warning", reason }),
-      onBegin: (contacts, host) => chat.#start(contacts, host),
+      onWarning: (reason) => onEvent({ type: "warning", reason }),
+      onStart: (contacts, host) => chat.#start(contacts, host),
       receiveOther: (bytes) => isOldGreeting(bytes) && chat.#receiveLegacyGreeting(bytes),
     });
     return chat;
@@ -64,7 +65,9 @@ export class ChatHost {
 
   private constructor({ group, onEvent }: ChatHostOptions) {
     this.#onEvent = onEvent;
-    this.#listHash = hashOf(group.kind === "static" ? group.members.map(({ name }) => name) : []);
+    this.#listHash = hashNames(
+      group.kind === "static" ? group.members.map(({ name }) => name) : [],
+    );
   }
 
   get address(): Address {
@@ -81,13 +84,13 @@ export class ChatHost {
     return this.#host.who;
   }
 
-  get figures(): StandingHost<ChatGroup>["figures"] {
-    return this.#host.figures;
+  get stats(): NamedGroupHost<ChatGroup>["stats"] {
+    return this.#host.stats;
   }
 
   /** The number of this member's lines that haven't been delivered yet. */
-  get underWay(): number {
-    return this.#host.group.underWay;
+  get inFlight(): number {
+    return this.#host.group.inFlight;
   }
 
   /** The number of this member's latest lines that no other member is known to have seen. */
@@ -116,7 +119,7 @@ export class ChatHost {
     await this.#host.close();
   }
 
-  #start(contacts: readonly Contact[], host: StandingHost<ChatGroup>): void {
+  #start(contacts: readonly Contact[], host: NamedGroupHost<ChatGroup>): void {
     this.#host = host;
     for (const contact of contacts) {
       // Legacy peers reply to this greeting, and otherwise ignore it.
@@ -136,7 +139,7 @@ export class ChatHost {
   #receiveLegacyGreeting(bytes: Uint8Array): true {
     const greeting = decodeOldGreeting(bytes);
     if (greeting === null) {
-      this.#host.refuse();
+      this.#host.countMalformed();
       return true;
     }
     const { state, name, group }: OldGreeting = greeting;

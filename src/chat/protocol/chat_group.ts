@@ -1,16 +1,16 @@
 /** A chat: a named group whose messages are lines of text, in Lamport's total order. */
 
 import type { Millis } from "../../core/protocol/process.ts";
-import type { Application, Restored } from "../../multicast/protocol/standing/application.ts";
-import { StandingGroup } from "../../multicast/protocol/standing/standing_group.ts";
+import type { Application, RestoreResult } from "../../multicast/protocol/standing/application.ts";
+import { NamedGroup } from "../../multicast/protocol/standing/standing_group.ts";
 import type {
-  StandingGroupOptions,
-  StandingOutbox,
+  NamedGroupOptions,
+  NamedGroupOutbox,
 } from "../../multicast/protocol/standing/standing_options.ts";
-import type { StandingNews } from "../../multicast/protocol/standing/standing_news.ts";
+import type { NamedGroupEvent } from "../../multicast/protocol/standing/standing_news.ts";
 import type { Member } from "../../multicast/protocol/views/view.ts";
 import type { ChatCodec, ChatNews } from "./chat_messages.ts";
-import { newsOf, Transcript } from "./transcript.ts";
+import { toLineEvent, Transcript } from "./transcript.ts";
 
 /** A joiner receives at least a part of the transcript within this time. */
 const STATE_TIMEOUT_MS: Millis = 5000;
@@ -21,17 +21,17 @@ const MAX_EARLIER = 30;
 const MAX_QUEUED_LINES = 1000;
 
 export interface ChatGroupOptions
-  extends Pick<StandingGroupOptions, "self" | "list" | "kind" | "fragmentBytes" | "random"> {
+  extends Pick<NamedGroupOptions, "self" | "list" | "kind" | "fragmentBytes" | "random"> {
   readonly codec: ChatCodec;
 }
 
 /** The network below and the user above. The methods must not call back into the chat. */
-export interface ChatOutbox extends StandingOutbox {
-  news(event: ChatNews): void;
+export interface ChatOutbox extends NamedGroupOutbox {
+  onEvent(event: ChatNews): void;
 }
 
 /** One process's part in a chat. */
-export class ChatGroup extends StandingGroup {
+export class ChatGroup extends NamedGroup {
   readonly #codec: ChatCodec;
 
   constructor({ codec, ...options }: ChatGroupOptions, outbox: ChatOutbox, now: Millis) {
@@ -40,9 +40,9 @@ export class ChatGroup extends StandingGroup {
         ...options,
         noun: "chat",
         order: "lamport",
-        isCareful: false, // Nothing is lost if two chats merge.
-        toldWithinMs: STATE_TIMEOUT_MS,
-        waitingMax: MAX_QUEUED_LINES,
+        isStrict: false, // Nothing is lost if two chats merge.
+        stateTimeoutMs: STATE_TIMEOUT_MS,
+        maxQueued: MAX_QUEUED_LINES,
       },
       new Conversation(options.self.id, codec, outbox),
       outbox,
@@ -66,7 +66,7 @@ export class ChatGroup extends StandingGroup {
 class Conversation implements Application {
   readonly #self: number;
   readonly #codec: ChatCodec;
-  readonly #outbox: Pick<ChatOutbox, "news">;
+  readonly #outbox: Pick<ChatOutbox, "onEvent">;
   readonly #transcript = new Transcript();
   #hasJoined = false;
   /** The events for missed lines, which are held back until the view has been reported. */
@@ -78,7 +78,7 @@ class Conversation implements Application {
    */
   readonly hasHistory = false;
 
-  constructor(self: number, codec: ChatCodec, outbox: Pick<ChatOutbox, "news">) {
+  constructor(self: number, codec: ChatCodec, outbox: Pick<ChatOutbox, "onEvent">) {
     this.#self = self;
     this.#codec = codec;
     this.#outbox = outbox;
@@ -88,7 +88,7 @@ class Conversation implements Application {
     const line = this.#codec.decodeLine(payload);
     if (line === null) return 0;
     const sentLine = { ...line, sender: id, name };
-    if (this.#transcript.note(sentLine)) this.#outbox.news(newsOf("deliver", sentLine));
+    if (this.#transcript.append(sentLine)) this.#outbox.onEvent(toLineEvent("deliver", sentLine));
     return line.seq;
   }
 
@@ -96,35 +96,35 @@ class Conversation implements Application {
     return this.#codec.encodeState(this.#transcript.state);
   }
 
-  restore(bytes: Uint8Array): Restored | null {
+  restore(bytes: Uint8Array): RestoreResult | null {
     const state = this.#codec.decodeState(bytes);
     if (state === null) return null;
-    const own = state.counts.get(this.#self) ?? 0;
-    const toResend = this.#transcript.linesOf(this.#self, own)
+    const ownCount = state.counts.get(this.#self) ?? 0;
+    const toResend = this.#transcript.linesAfter(this.#self, ownCount)
       .map((line) => this.#codec.encodeLine(line));
     const { lines, lost } = this.#transcript.restore(state);
     if (!this.#hasJoined) {
-      this.#missed = lines.slice(-MAX_EARLIER).map((line) => newsOf("earlier", line));
-      return { own, again: toResend };
+      this.#missed = lines.slice(-MAX_EARLIER).map((line) => toLineEvent("earlier", line));
+      return { ownCount, toResend };
     }
     const reason = `${lost} lines that you missed are no longer known`;
     this.#missed = [
       ...lost === 0 ? [] : [{ type: "warning", reason } as const],
-      ...lines.map((line) => newsOf("deliver", line)),
+      ...lines.map((line) => toLineEvent("deliver", line)),
     ];
-    return { own, again: toResend };
+    return { ownCount, toResend };
   }
 
   describeUnmerged(): never {
     throw new Error("A chat has no history");
   }
 
-  news(event: StandingNews): void {
-    this.#outbox.news(event);
+  onEvent(event: NamedGroupEvent): void {
+    this.#outbox.onEvent(event);
     if (event.type !== "view") return;
     this.#hasJoined = true;
     const missed = this.#missed;
     this.#missed = [];
-    for (const missedEvent of missed) this.#outbox.news(missedEvent);
+    for (const missedEvent of missed) this.#outbox.onEvent(missedEvent);
   }
 }

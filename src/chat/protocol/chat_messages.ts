@@ -1,6 +1,6 @@
 /** The messages of a chat, before encoding, and the events that it reports to its user. */
 
-import type { StandingNews } from "../../multicast/protocol/standing/standing_news.ts";
+import type { NamedGroupEvent } from "../../multicast/protocol/standing/standing_news.ts";
 
 /** A line of the chat, as its sender multicasts it. */
 export interface ChatLine {
@@ -10,7 +10,7 @@ export interface ChatLine {
 }
 
 /** A line with its sender. */
-export interface SaidLine extends ChatLine {
+export interface SentLine extends ChatLine {
   /** The sender's member ID. */
   readonly sender: number;
   readonly name: string;
@@ -19,7 +19,7 @@ export interface SaidLine extends ChatLine {
 /** The state that a joiner receives. */
 export interface ChatState {
   /** The latest lines. */
-  readonly lines: readonly SaidLine[];
+  readonly lines: readonly SentLine[];
   /** The number of lines that each process has sent, by ID. */
   readonly counts: ReadonlyMap<number, number>;
 }
@@ -39,7 +39,7 @@ export interface ChatCodec {
 }
 
 export type ChatNews =
-  | StandingNews
+  | NamedGroupEvent
   /** A line, delivered in the same order at all members. */
   | {
     readonly type: "deliver";

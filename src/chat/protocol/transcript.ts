@@ -1,6 +1,6 @@
 /** The recent lines of a chat, kept for joiners and for members that were cut off. */
 
-import type { ChatNews, ChatState, SaidLine } from "./chat_messages.ts";
+import type { ChatNews, ChatState, SentLine } from "./chat_messages.ts";
 
 /**
  * The limits of a transcript.
@@ -12,14 +12,14 @@ const MAX_CHARACTERS = 256 * 1024;
 
 /** The lines that a process missed. */
 export interface Missed {
-  readonly lines: readonly SaidLine[];
+  readonly lines: readonly SentLine[];
   /** The number of earlier missed lines that are no longer kept. */
   readonly lost: number;
 }
 
 /** The latest lines, and the number of lines from each sender. */
 export class Transcript {
-  #lines: SaidLine[] = [];
+  #lines: SentLine[] = [];
   #characters = 0;
   /**
    * Entries are never removed: a rejoining member learns from its entry which of its lines the
@@ -36,7 +36,7 @@ export class Transcript {
    * Appends a line. Returns false for a duplicate, which occurs if a group ended before the sender
    * learned of the delivery.
    */
-  note(line: SaidLine): boolean {
+  append(line: SentLine): boolean {
     if (line.seq <= this.countOf(line.sender)) return false;
     this.#counts.set(line.sender, line.seq);
     this.#lines.push(line);
@@ -48,7 +48,7 @@ export class Transcript {
   }
 
   /** Returns the sender's retained lines after its first `count`. */
-  linesOf(sender: number, count: number): readonly SaidLine[] {
+  linesAfter(sender: number, count: number): readonly SentLine[] {
     return this.#lines.filter((line) => line.sender === sender && line.seq > count);
   }
 
@@ -62,7 +62,7 @@ export class Transcript {
     for (const [sender, sentCount] of counts) {
       count += Math.max(0, sentCount - this.countOf(sender));
     }
-    const missed = lines.filter((line) => this.note(line));
+    const missed = lines.filter((line) => this.append(line));
     for (const [sender, sentCount] of counts) {
       this.#counts.set(sender, Math.max(sentCount, this.countOf(sender)));
     }
@@ -70,6 +70,6 @@ export class Transcript {
   }
 }
 
-export function newsOf(type: "deliver" | "earlier", { name, seq, text }: SaidLine): ChatNews {
+export function toLineEvent(type: "deliver" | "earlier", { name, seq, text }: SentLine): ChatNews {
   return { type, sender: name, seq, text };
 }

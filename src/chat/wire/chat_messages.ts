@@ -4,11 +4,11 @@
  * They are rare, so unlike frames they use the msgpack library.
  */
 
-import type { ChatCodec, ChatLine, ChatState, SaidLine } from "../protocol/chat_messages.ts";
+import type { ChatCodec, ChatLine, ChatState, SentLine } from "../protocol/chat_messages.ts";
 import { MAX_SEQ } from "../../multicast/protocol/frame.ts";
 import { decodeValue, encodeValue } from "../../core/wire/msgpack.ts";
 import { table, Tuple } from "../../core/wire/tuples.ts";
-import { type Check, integer, inUtf8, text, wrong } from "../../core/wire/validation.ts";
+import { type Check, integer, inUtf8, invalidField, text } from "../../core/wire/validation.ts";
 
 /** The longest line, in bytes of UTF-8. */
 export const MAX_LINE_BYTES = 65_536;
@@ -27,12 +27,12 @@ const encoder = new TextEncoder();
 
 const lineText: Check<string> = (value, field) => {
   if (typeof value === "string" && encoder.encode(value).length <= MAX_LINE_BYTES) return value;
-  throw wrong(field, `a string of at most ${MAX_LINE_BYTES} bytes`);
+  throw invalidField(field, `a string of at most ${MAX_LINE_BYTES} bytes`);
 };
 
 const line = new Tuple<ChatLine>({ seq: positive, text: lineText });
 const sentLines = table(
-  new Tuple<SaidLine>({
+  new Tuple<SentLine>({
     sender: positive,
     name: inUtf8(text(1, MAX_CHAT_NAME)),
     seq: positive,

@@ -1,19 +1,19 @@
 /** Metrics shared by several commands. */
 
 import type { Refusal, Refusals } from "../host/door.ts";
-import { counter, each, type Metrics } from "../host/metrics.ts";
-import { TURNED_AWAY } from "./warnings.ts";
+import { counter, labeled, type Metrics } from "../host/metrics.ts";
+import { REFUSAL_LABELS } from "./warnings.ts";
 
 /** Traffic rejected by the authenticator. */
-export const DOOR_METRICS: Metrics<{ readonly refused: Refusals }> = {
-  mpcomm_refused_total: each(
+export const AUTHENTICATOR_METRICS: Metrics<{ readonly refused: Refusals }> = {
+  mpcomm_refused_total: labeled(
     "reason",
     "counter",
     "Datagrams and connections that were rejected, for example for lack of a closed group's " +
       "secret",
     // Report zeros too: a counter that first appears with a non-zero value shows no increase.
     ({ refused }) =>
-      Object.keys(TURNED_AWAY).map((reason) => [reason, refused[reason as Refusal] ?? 0]),
+      Object.keys(REFUSAL_LABELS).map((reason) => [reason, refused[reason as Refusal] ?? 0]),
   ),
 };
 

@@ -11,7 +11,7 @@ import { writeFully } from "./terminal/write_fully.ts";
 export const RELAY_VARIABLE = "MPCOMM_RELAY";
 
 /** The properties of the lab's terminal. */
-export interface ShownTerminal {
+export interface LabTerminal {
   /** Whether the lab's stdout is a terminal. */
   readonly stdout: boolean;
   /** Whether the lab's stderr is a terminal. */
@@ -34,7 +34,7 @@ export type RelayMessage =
 export const REPORT_NAME = "report";
 
 /** Formats the value of {@linkcode RELAY_VARIABLE}. */
-export function formatShownTerminal(terminal: ShownTerminal): string {
+export function formatLabTerminal(terminal: LabTerminal): string {
   return JSON.stringify(terminal);
 }
 
@@ -62,26 +62,26 @@ export function relayedStreams(): Streams | null {
   };
 }
 
-export function tellLab(message: RelayMessage): void {
+export function sendToLab(message: RelayMessage): void {
   send("message", new TextEncoder().encode(JSON.stringify(message)));
 }
 
-export function handOverReport(html: string): void {
-  tellLab({ type: "file", name: REPORT_NAME });
+export function sendReportToLab(html: string): void {
+  sendToLab({ type: "file", name: REPORT_NAME });
   send("data", new TextEncoder().encode(html));
-  tellLab({ type: "end" });
+  sendToLab({ type: "end" });
 }
 
 /** Sends the files of a folder to the lab, in a folder called `name`. The file called `last` is
  * sent last. */
-export async function handOverFolder(folder: string, name: string, last: string): Promise<void> {
+export async function sendFolderToLab(folder: string, name: string, last: string): Promise<void> {
   const files = Array.from(Deno.readDirSync(folder)).filter(({ isFile }) => isFile)
     .map((entry) => entry.name).filter((file) => file !== last);
   for (const entry of [...files.toSorted(), last]) {
-    tellLab({ type: "file", name: `${name}/${entry}` });
+    sendToLab({ type: "file", name: `${name}/${entry}` });
     using file = await Deno.open(`${folder}/${entry}`);
     for await (const bytes of file.readable) send("data", bytes);
-    tellLab({ type: "end" });
+    sendToLab({ type: "end" });
   }
 }
 
@@ -91,7 +91,7 @@ function send(kind: FrameKind, bytes: Uint8Array): void {
   if (!writeFully(Deno.stdout, encodeFrames(kind, bytes))) throw new Deno.errors.BrokenPipe();
 }
 
-function readLabTerminal(): ShownTerminal | null {
+function readLabTerminal(): LabTerminal | null {
   const text = Deno.env.get(RELAY_VARIABLE);
   if (text === undefined) return null;
   try {

@@ -17,9 +17,9 @@
 import { type Address, formatAddress, isUnspecified } from "../protocol/address.ts";
 import { inContext, readTextFile } from "../host/files.ts";
 import { quote } from "./quote.ts";
-import { type Entry, FileKind } from "./typed_files/file_kind.ts";
+import { type Entry, FileSchema } from "./typed_files/file_kind.ts";
 import { readEntries, type Warn } from "./typed_files/typed_file.ts";
-import { parseTypedAddress } from "./values/address.ts";
+import { parseLenientAddress } from "./values/address.ts";
 import { parseName } from "./values/words.ts";
 
 export interface GroupMember {
@@ -37,7 +37,7 @@ const MAX_FILE_BYTES = 2 ** 20;
 /** The default limit on a group's size. */
 export const MEMBERS_MAX = 200;
 
-const MEMBERS = new FileKind({
+const MEMBERS = new FileSchema({
   fields: {
     name: ["node", "machine", "peer", "member", "process", "id"]
       .flatMap((word) => [word, `${word} name`, `${word} id`]),
@@ -55,7 +55,7 @@ const MEMBERS = new FileKind({
     port: ["port number", "udp port"],
   },
   columns: ["name", "address"],
-  allowsOthers: true,
+  allowsUnknownFields: true,
   lists: ["peers", "machines", "members", "nodes", "hosts", "processes", "participants", "group"],
   expected: "NAME HOST:PORT",
 });
@@ -156,7 +156,7 @@ function validateMember(
   taken: Map<string, GroupMember & { readonly line: number }>,
 ): GroupMember {
   const name = parseName(raw.name);
-  const address = parseTypedAddress(raw.address);
+  const address = parseLenientAddress(raw.address);
   if (isUnspecified(address.host)) {
     throw new SyntaxError(
       `${address.host} isn't an address that others can send to: write the machine's own address`,

@@ -4,7 +4,7 @@
  */
 
 import process from "node:process";
-import { counter, each, gauge, type Metrics } from "../host/metrics.ts";
+import { counter, gauge, labeled, type Metrics } from "../host/metrics.ts";
 import { BUILD } from "./version.ts";
 
 const US_PER_S = 1e6;
@@ -21,9 +21,14 @@ export const PROCESS_METRICS: Metrics<unknown> = {
     "When the process started, in seconds since 1970",
     () => performance.timeOrigin / 1000,
   ),
-  mpcomm_build_info: each("version", "gauge", "Always 1; the label gives mpcomm's version", () => [
-    [BUILD, 1],
-  ]),
+  mpcomm_build_info: labeled(
+    "version",
+    "gauge",
+    "Always 1; the label gives mpcomm's version",
+    () => [
+      [BUILD, 1],
+    ],
+  ),
 };
 
 function countOpenFiles(): number | null {

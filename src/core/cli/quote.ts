@@ -23,7 +23,7 @@ const LOGIN_IN_WORD = /\b((?:nats|tls)[:/]{2,}).*@/gis;
 const LOGIN_IN_SENTENCE = /\b((?:nats|tls)[:/]{2,})\S*@/gi;
 
 /** Redacts the credentials of NATS URLs in a message. */
-export function withoutLogins(message: string): string {
+export function redactLogins(message: string): string {
   return message.replace(LOGIN_IN_SENTENCE, "$1…@");
 }
 
@@ -46,7 +46,7 @@ export function quote(text: string): string {
  *
  * @throws {SyntaxError} quoting the name.
  */
-export function refuseDamaged(name: string): void {
+export function checkValidUtf8(name: string): void {
   if (!name.includes("\uFFFD") && name.isWellFormed()) return;
   throw new SyntaxError(`${quote(name)} has a character that isn't valid UTF-8`);
 }
@@ -92,7 +92,7 @@ function escapeCharacter(character: string): string {
  * Sanitizes the output of a remote mpcomm process for the local terminal. It escapes all control
  * sequences that mpcomm itself never prints.
  */
-export class HarmlessText {
+export class TerminalSanitizer {
   readonly #decoder = new TextDecoder("utf-8", { ignoreBOM: true });
   readonly #encoder = new TextEncoder();
   #rest = "";

@@ -44,7 +44,7 @@ export const command: Command<SecretCommandOptions> = {
     const secret = newSecret(typed);
     terminal.event({ event: "secret", secret });
     if (!terminal.json) terminal.write(`${secret}\n`);
-    if (terminal.shown) {
+    if (terminal.isStdoutTerminal) {
       terminal.notice("Add > group.key to keep it in a file that only you can read");
     }
     return 0;
@@ -63,14 +63,14 @@ async function askPassphrase(terminal: Terminal): Promise<string> {
       `a passphrase needs at least ${MIN_PASSPHRASE_LENGTH} characters: take five words at random`,
     );
   }
-  if (terminal.typed && await promptHidden("Again: ", terminal) !== passphrase) {
+  if (terminal.isStdinTerminal && await promptHidden("Again: ", terminal) !== passphrase) {
     throw new UsageError("the two passphrases differ");
   }
   return passphrase;
 }
 
 async function promptHidden(question: string, terminal: Terminal): Promise<string> {
-  if (!terminal.typed) return (await terminal.nextLine())?.trim() ?? "";
+  if (!terminal.isStdinTerminal) return (await terminal.nextLine())?.trim() ?? "";
   terminal.request(question);
   const line = await readHiddenLine();
   if (line === null) throw new UsageError("no passphrase was entered");

@@ -1,7 +1,7 @@
 /** The `--secret-file` option, with which a command takes part in a closed group. */
 
 import { object } from "@optique/core/constructs";
-import { Door } from "../host/door.ts";
+import { Authenticator } from "../host/door.ts";
 import { inputError, UsageError } from "./exit_codes.ts";
 import { maybe } from "./options.ts";
 import { quote } from "./quote.ts";
@@ -36,7 +36,7 @@ export function secretOption(otherwise = "anybody can") {
 }
 
 /** Returns the path of the secret file, or undefined if the group is open. */
-export function secretFileOf(options: SecretOptions): string | undefined {
+export function findSecretFile(options: SecretOptions): string | undefined {
   return options.secretFile ?? (Deno.env.get(SECRET_VARIABLE) || undefined);
 }
 
@@ -50,12 +50,15 @@ export interface SecretOptions {
  *
  * @throws {UsageError} if the file contains no secret.
  */
-export async function openDoor(options: SecretOptions, terminal: Terminal): Promise<Door> {
+export async function createAuthenticator(
+  options: SecretOptions,
+  terminal: Terminal,
+): Promise<Authenticator> {
   const line = options.secretFile === undefined ? Deno.env.get(LAB_SECRET_VARIABLE) : undefined;
   const seal = line === undefined
     ? await loadSecret(options, terminal, ({ readSecretFile }) => readSecretFile)
-    : (await import("../host/secret_file.ts")).sealOf(line);
-  return new Door(seal, (reason) => {
+    : (await import("../host/secret_file.ts")).sealFromLine(line);
+  return new Authenticator(seal, (reason) => {
     terminal.event({ event: "warning", reason });
     terminal.warn(reason);
   });
@@ -67,7 +70,7 @@ export async function openDoor(options: SecretOptions, terminal: Terminal): Prom
  *
  * @throws {UsageError} if the file contains no secret.
  */
-export async function secretLineOf(
+export async function loadSecretLine(
   options: SecretOptions,
   terminal: Terminal,
 ): Promise<string | null> {
@@ -80,7 +83,7 @@ async function loadSecret<Secret>(
   terminal: Terminal,
   reader: (files: typeof import("../host/secret_file.ts")) => (path: string) => Promise<Secret>,
 ): Promise<Secret | null> {
-  const path = secretFileOf(options);
+  const path = findSecretFile(options);
   if (path === undefined) return null;
   if (path.startsWith("mpcomm-secret-")) {
     throw new UsageError("--secret-file takes the name of a file, not the secret itself");
@@ -89,7 +92,7 @@ async function loadSecret<Secret>(
   const files = await import("../host/secret_file.ts");
   try {
     const secret = await reader(files)(path);
-    if (await files.isReadByOthers(path)) {
+    if (await files.isReadableByOthers(path)) {
       terminal.warn(`other users can read the secret in ${quote(path)}: run chmod 600 on it`);
     }
     return secret;

@@ -14,12 +14,12 @@
  */
 
 import { object } from "@optique/core/constructs";
-import type { Door } from "../host/door.ts";
+import type { Authenticator } from "../host/door.ts";
 import type { Metrics } from "../host/metrics.ts";
 import type { MetricsServer, Readiness } from "../host/metrics_server.ts";
 import { ServiceNotifier } from "../host/service_manager.ts";
 import { type Address, formatAddress, isUnspecified } from "../protocol/address.ts";
-import { DOOR_METRICS } from "./common_metrics.ts";
+import { AUTHENTICATOR_METRICS } from "./common_metrics.ts";
 import { defaulted, maybe, type OutputOptions } from "./options.ts";
 import { LOG_FORMATS, type Terminal } from "./terminal/terminal.ts";
 import { listenAddress } from "./values/address.ts";
@@ -66,7 +66,7 @@ const notifiers = new WeakMap<Terminal, ServiceNotifier>();
  *
  * @throws {Error} naming the address, if the server can't listen.
  */
-export async function inService(
+export async function runAsService(
   { metrics: address }: OutputOptions & ServiceOptions,
   terminal: Terminal,
   run: () => Promise<number>,
@@ -93,11 +93,11 @@ export async function inService(
  */
 export function serve<State>(
   terminal: Terminal,
-  door: Door,
+  authenticator: Authenticator,
   metrics: Metrics<State>,
   getState: () => State,
 ): void {
-  serveMetrics(terminal, DOOR_METRICS, () => door);
+  serveMetrics(terminal, AUTHENTICATOR_METRICS, () => authenticator);
   serveMetrics(terminal, metrics, getState);
   reportReadiness(terminal, { isReady: true, status: "" });
 }

@@ -17,7 +17,7 @@ import { fileReason, inContext, readTextFile } from "../host/files.ts";
 import { combineLinks, parseLinkSpec, PERFECT_LINK } from "../host/links/link_spec.ts";
 import { BUILT_IN_TOPOLOGIES } from "../host/links/topologies.ts";
 import { createTopology, type DirectedLink, type Topology } from "../host/links/topology.ts";
-import { type Entry, FileKind } from "./typed_files/file_kind.ts";
+import { type Entry, FileSchema } from "./typed_files/file_kind.ts";
 import { quote } from "./quote.ts";
 import { readEntries, type Warn } from "./typed_files/typed_file.ts";
 import { UsageError } from "./exit_codes.ts";
@@ -30,7 +30,7 @@ const SETTINGS = ["delay", "jitter", "loss", "duplicate", "reorder"] as const;
 
 type Field = "from" | "to" | "link" | typeof SETTINGS[number];
 
-const LINKS = new FileKind<Field>({
+const LINKS = new FileSchema<Field>({
   fields: {
     from: ["source", "from region"],
     to: ["destination", "target", "to region"],
@@ -127,7 +127,7 @@ function parseRegion(text: string): string {
  *
  * @throws {UsageError} if it is a pipe, or a descriptor that only this process has.
  */
-export async function refuseOneTimeTopology(name: string): Promise<void> {
+export async function checkTopologyRereadable(name: string): Promise<void> {
   if (BUILT_IN_TOPOLOGIES.has(name)) return;
   const info = await Deno.stat(name).catch(() => null); // Loading the file will report the error.
   if (info?.isFifo || /^\/(?:dev\/stdin$|dev\/fd\/|proc\/self\/)/.test(name)) {

@@ -10,7 +10,7 @@ import { quote } from "./quote.ts";
  *
  * @param command The command as parsed: the positional arguments on both sides of `--`.
  */
-export function wordBeforeSeparator(
+export function findStrayArgument(
   command: readonly string[],
   args: readonly string[],
 ): string | undefined {
@@ -19,7 +19,7 @@ export function wordBeforeSeparator(
 }
 
 /** @throws {UsageError} if an environment variable can't be passed on to the command. */
-export function refuseLostVariables(): void {
+export function checkEnvironmentIsInheritable(): void {
   const variable = binaryVariables().find(({ isInherited }) => !isInherited);
   if (variable === undefined) return;
   throw new UsageError(

@@ -4,16 +4,16 @@
  * @module
  */
 
-import type { Door, Refusal, Refusals } from "../host/door.ts";
-import { isOwnHost, outwardHosts } from "../host/own_addresses.ts";
+import type { Authenticator, Refusal, Refusals } from "../host/door.ts";
+import { externalHosts, isOwnHost } from "../host/own_addresses.ts";
 import { isIP, resolveHost } from "../host/resolve.ts";
 import {
   type Address,
   advertisedAddress,
-  anyHostLike,
   formatAddress,
   isLoopback,
   isUnspecified,
+  wildcardHostFor,
 } from "../protocol/address.ts";
 import type { Millis } from "../protocol/process.ts";
 import type { GroupMember } from "./members_file.ts";
@@ -24,7 +24,7 @@ import type { Terminal } from "./terminal/terminal.ts";
  * Warns if this member's socket is bound to a loopback address that the other members can't reach,
  * for example because `/etc/hosts` resolves its name to 127.0.1.1.
  */
-export function warnIfHidden(
+export function warnIfBoundToLoopback(
   host: string,
   self: GroupMember,
   members: readonly GroupMember[],
@@ -87,7 +87,7 @@ export function warnIfUnreachable(host: string, manager: Address, terminal: Term
  * Warns about members that registered a loopback address although others are on other machines.
  * They should have connected to the manager's external address.
  */
-export async function warnIfApart(
+export async function warnAboutLoopbackMembers(
   members: readonly { readonly name: string; readonly udp: Address }[],
   manager: Address,
   terminal: Terminal,
@@ -98,7 +98,7 @@ export async function warnIfApart(
   const at = await resolveHost(manager.host).catch(() => manager.host);
   const isElsewhere = (host: string) => isIP(host) !== 0 && !isOwnHost(host);
   if (![at, ...members.map(({ udp }) => udp.host)].some(isElsewhere)) return;
-  const host = isLoopback(at) ? outwardHosts()[0] ?? "ADDRESS" : at;
+  const host = isLoopback(at) ? externalHosts()[0] ?? "ADDRESS" : at;
   const { udp } = onLoopback[0]!;
   terminal.warn(
     `other machines can't reach ${udp.host}, where ${
@@ -109,8 +109,12 @@ export async function warnIfApart(
 }
 
 /** Warns if an open group listens on an address that other machines can reach. */
-export function warnIfExposed(host: string, door: Door, terminal: Terminal): void {
-  if (door.seal !== null || isLoopback(host)) return;
+export function warnIfExposed(
+  host: string,
+  authenticator: Authenticator,
+  terminal: Terminal,
+): void {
+  if (authenticator.seal !== null || isLoopback(host)) return;
   terminal.warn(
     `anyone who can reach ${host} can take part and read the messages: close the group with ` +
       "--secret-file",
@@ -121,10 +125,14 @@ export function warnIfExposed(host: string, door: Door, terminal: Terminal): voi
  * Prints who can reach a server at this address, and how to open it to others. The notice goes to
  * stderr, because scripts may parse stdout, and is omitted with `--json`.
  */
-export function tellReach(listening: Address, terminal: Terminal, advertise?: Address): void {
+export function printReachability(
+  listening: Address,
+  terminal: Terminal,
+  advertise?: Address,
+): void {
   if (terminal.json) return;
   const { host, port } = listening;
-  const listen = formatAddress({ host: anyHostLike(host), port });
+  const listen = formatAddress({ host: wildcardHostFor(host), port });
   if (advertise !== undefined) {
     const condition = isLoopback(host) && !isLoopback(advertise.host)
       ? ` only through a proxy on this machine; without one, start it with --listen ${listen}`
@@ -153,7 +161,7 @@ export function advertisedField(
  * Prints how to open this process's page from another machine, if the user is likely to be on one:
  * the page listens on all addresses, or the process was started through ssh.
  */
-export function tellViewers(
+export function printViewerHint(
   { host, port }: Address,
   path: string,
   terminal: Terminal,
@@ -174,19 +182,19 @@ export function tellViewers(
 
 /** Returns the external addresses of a server that listens on all addresses. */
 function externalAddresses({ host, port }: Address): readonly string[] {
-  const hosts = [...outwardHosts(4), ...(host.includes(":") ? outwardHosts(6) : [])];
+  const hosts = [...externalHosts(4), ...(host.includes(":") ? externalHosts(6) : [])];
   return hosts.map((host) => formatAddress({ host, port }));
 }
 
 /** Returns a sentence, without a full stop, about dropped datagrams. */
-export function nonsense(datagrams: number): string {
+export function describeMalformed(datagrams: number): string {
   return datagrams === 1
     ? "1 malformed datagram was dropped"
     : `${datagrams} malformed datagrams were dropped`;
 }
 
 /** A description of each reason for rejecting traffic. */
-export const TURNED_AWAY: Readonly<Record<Refusal, string>> = {
+export const REFUSAL_LABELS: Readonly<Record<Refusal, string>> = {
   open: "without the secret",
   sealed: "with a secret, although this group has none",
   foreign: "with another secret",
@@ -201,12 +209,12 @@ export const TURNED_AWAY: Readonly<Record<Refusal, string>> = {
 /** Summarizes rejected traffic, or returns null if there was none. */
 export function describeRefusals(refusals: Refusals = {}): string | null {
   const parts = Object.entries(refusals).map(([reason, count]) =>
-    `${count} ${TURNED_AWAY[reason as Refusal]}`
+    `${count} ${REFUSAL_LABELS[reason as Refusal]}`
   );
   return parts.length === 0 ? null : `rejected: ${parts.join(", ")}`;
 }
 
-export function warnOfMalformed(connections: number, terminal: Terminal): void {
+export function warnAboutMalformed(connections: number, terminal: Terminal): void {
   if (connections === 0) return;
   const count = connections === 1 ? "1 connection" : `${connections} connections`;
   terminal.warn(`${count} sent malformed data`);

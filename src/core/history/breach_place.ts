@@ -2,7 +2,7 @@
 
 import type { Millis, ProcessId } from "../protocol/process.ts";
 
-export interface BreachPlace {
+export interface ViolationLocation {
   /** The number of the message or the key of the rumor involved, if any. */
   readonly message: string | null;
   /** The processes involved; may be empty. */

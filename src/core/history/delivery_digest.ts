@@ -21,12 +21,12 @@
  * @module
  */
 
-import type { DigestSighting, DigestSummary, SenderSummary } from "../protocol/digest_summary.ts";
+import type { DigestDelivery, DigestSummary, SenderSummary } from "../protocol/digest_summary.ts";
 import type { Millis, ProcessId } from "../protocol/process.ts";
 import { SequenceHash, SetHash } from "./message_hash.ts";
 import type { Recorder } from "./journal.ts";
 
-export type { DigestSighting, DigestSummary, SenderSummary };
+export type { DigestDelivery, DigestSummary, SenderSummary };
 
 /**
  * How many recent sequence numbers of each sender are tracked individually. The bitmap takes 8 KiB
@@ -43,9 +43,9 @@ export class DeliveryDigest implements Recorder {
   #delivered = 0;
   #firstAt: Millis | null = null;
   #lastAt: Millis | null = null;
-  #firstSkip: DigestSighting | null = null;
-  #firstRepeat: DigestSighting | null = null;
-  #firstEarly: DigestSighting | null = null;
+  #firstSkip: DigestDelivery | null = null;
+  #firstRepeat: DigestDelivery | null = null;
+  #firstEarly: DigestDelivery | null = null;
 
   constructor(process: ProcessId, size: number) {
     this.process = process;

@@ -67,7 +67,7 @@ export class Journal implements Recorder {
   }
 
   /** Returns an empty journal preallocated for `events` events. Growing beyond that copies it. */
-  static withRoom(process: ProcessId, events: number): Journal {
+  static withCapacity(process: ProcessId, events: number): Journal {
     const journal = new Journal(process);
     journal.#columns = allocate(Math.min(Math.max(events, 256), MAX_PREALLOCATED));
     return journal;
@@ -139,7 +139,7 @@ export class Journal implements Recorder {
   }
 
   /** When event i happened, in milliseconds since the epoch; NaN if unknown. */
-  atAt(i: number): Millis {
+  wallTimeAt(i: number): Millis {
     return this.#columns.at[i]!;
   }
 

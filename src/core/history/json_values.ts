@@ -21,7 +21,7 @@ export function isObject(value: unknown): value is JsonObject {
 }
 
 /** Whether the value is an integer from `min` to `max`. */
-export function isWhole(value: unknown, min: number, max: number): value is number {
+export function isIntegerIn(value: unknown, min: number, max: number): value is number {
   return Number.isInteger(value) && (value as number) >= min && (value as number) <= max;
 }
 

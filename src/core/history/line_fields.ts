@@ -59,7 +59,7 @@ export function parseRecord(line: string, noun: "event" | "operation"): JsonObje
  * Returns the complete fields of a truncated record, or null if the line isn't the start of a
  * record.
  */
-export function parseCutRecord(line: string): JsonObject | null {
+export function parseTruncatedRecord(line: string): JsonObject | null {
   return readObjectPrefix(withoutLoggerPrefix(line));
 }
 
@@ -73,7 +73,7 @@ interface Table {
 }
 
 /** Parses the lines of one file in order, detecting its format from the first line. */
-export class LineFields {
+export class LineParser {
   #table: Table | null = null;
   /** The error in the first line, if that looks like a table's header. */
   #headerError: string | null = null;

@@ -24,7 +24,7 @@ interface SenderTable {
   /** Messages up to this sequence number have the index `base + seq`. */
   tableSeq: number;
   /** The indices of the messages beyond the table. */
-  beyond: Map<number, number> | null;
+  overflow: Map<number, number> | null;
 }
 
 /**
@@ -48,7 +48,7 @@ export class MessageNumbers {
   }
 
   /** First pass: registers a message. */
-  survey(sender: ProcessId, seq: number): void {
+  register(sender: ProcessId, seq: number): void {
     const table = this.#table(sender) ?? this.#open(sender);
     table.events++;
     if (seq > table.highestSeq) table.highestSeq = seq;
@@ -67,9 +67,9 @@ export class MessageNumbers {
   add(sender: ProcessId, seq: number): number {
     const table = this.#table(sender)!;
     if (seq <= table.tableSeq) return table.base + seq;
-    table.beyond ??= new Map();
-    let number = table.beyond.get(seq);
-    if (number === undefined) table.beyond.set(seq, number = this.#size++);
+    table.overflow ??= new Map();
+    let number = table.overflow.get(seq);
+    if (number === undefined) table.overflow.set(seq, number = this.#size++);
     return number;
   }
 
@@ -78,7 +78,7 @@ export class MessageNumbers {
     const table = this.#table(sender);
     if (table === undefined) return -1;
     if (seq <= table.tableSeq) return table.base + seq;
-    return table.beyond?.get(seq) ?? -1;
+    return table.overflow?.get(seq) ?? -1;
   }
 
   /** Returns the sender and sequence number of each message, by index. */
@@ -88,7 +88,7 @@ export class MessageNumbers {
     for (const table of this.#tables) {
       senders.fill(table.sender, table.base, table.base + table.tableSeq + 1);
       for (let seq = 0; seq <= table.tableSeq; seq++) seqs[table.base + seq] = seq;
-      for (const [seq, number] of table.beyond ?? []) {
+      for (const [seq, number] of table.overflow ?? []) {
         senders[number] = table.sender;
         seqs[number] = seq;
       }
@@ -101,7 +101,7 @@ export class MessageNumbers {
   }
 
   #open(sender: ProcessId): SenderTable {
-    const table = { sender, events: 0, highestSeq: 0, base: 0, tableSeq: 0, beyond: null };
+    const table = { sender, events: 0, highestSeq: 0, base: 0, tableSeq: 0, overflow: null };
     if (sender < NEAR_SENDERS) this.#near[sender] = table;
     else this.#far.set(sender, table);
     this.#tables.push(table);

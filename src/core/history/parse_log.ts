@@ -20,8 +20,8 @@
 import { MAX_LOGGED_PROCESSES, type Millis, type ProcessId } from "../protocol/process.ts";
 import { EVENT_KINDS, Journal, MULTICAST } from "./journal.ts";
 import { MAX_PROBLEMS, type Problem, readLines } from "./json_lines.ts";
-import { isTime, isWhole, type JsonObject } from "./json_values.ts";
-import { LineFields, parseCutRecord } from "./line_fields.ts";
+import { isIntegerIn, isTime, type JsonObject } from "./json_values.ts";
+import { LineParser, parseTruncatedRecord } from "./line_fields.ts";
 import { NUMBER_MAX, type ProcessKeys, tooManyProcesses } from "./process_keys.ts";
 import { readView } from "./view_lines.ts";
 
@@ -140,7 +140,7 @@ class LogParser {
   #hasViews = false;
   readonly #keys: ProcessKeys;
   readonly #owner: string;
-  readonly #fields = new LineFields();
+  readonly #fields = new LineParser();
   readonly #parts: Part[] = [newPart(null)];
   /** The process for events that don't name one; null until it is known. */
   #process: ProcessId | null = null;
@@ -173,7 +173,7 @@ class LogParser {
     const part = this.#parts.at(-1)!;
     if (part.isTorn) part.hasHoles = true;
     else if (reason !== null) {
-      part.isTorn = line !== null && parseCutRecord(line) !== null;
+      part.isTorn = line !== null && parseTruncatedRecord(line) !== null;
       part.hasHoles ||= !part.isTorn;
     }
     return reason;
@@ -227,7 +227,7 @@ class LogParser {
       }, but only the sender multicasts a message: ${formatValue(fields.sender)}`;
     }
     const seq = toNumber(fields.seq);
-    if (!isWhole(seq, 0, MAX_SEQ)) {
+    if (!isIntegerIn(seq, 0, MAX_SEQ)) {
       return `"seq" is ${formatValue(fields.seq)}, not a whole number from 0 to ${MAX_SEQ}`;
     }
     const time = toNumber(fields.time);
@@ -236,9 +236,9 @@ class LogParser {
       kind,
       sender,
       seq,
-      isWhole(time, 0, Number.MAX_SAFE_INTEGER) ? time : NaN,
+      isIntegerIn(time, 0, Number.MAX_SAFE_INTEGER) ? time : NaN,
       toTime(toNumber(fields.at)),
-      isWhole(size, 0, MAX_SIZE_BYTES) ? size : -1,
+      isIntegerIn(size, 0, MAX_SIZE_BYTES) ? size : -1,
     );
     return null;
   }
@@ -350,8 +350,8 @@ function describeMissingKind(fields: JsonObject): string {
 }
 
 function toMark({ run, order, process, peers, name }: JsonObject): RunMark | null {
-  if (typeof order !== "string" || !isWhole(peers, 1, Infinity)) return null;
-  if (!isWhole(process, 0, peers - 1)) return null;
+  if (typeof order !== "string" || !isIntegerIn(peers, 1, Infinity)) return null;
+  if (!isIntegerIn(process, 0, peers - 1)) return null;
   if (peers > MAX_LOGGED_PROCESSES) throw tooManyProcesses();
   return {
     run: typeof run === "string" ? run : null,

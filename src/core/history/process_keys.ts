@@ -4,7 +4,7 @@
  */
 
 import { MAX_LOGGED_PROCESSES } from "../protocol/process.ts";
-import { isWhole } from "./json_values.ts";
+import { isIntegerIn } from "./json_values.ts";
 
 /** A process's number or name, as written in a log. */
 export type ProcessKey = number | string;
@@ -63,7 +63,7 @@ export class ProcessKeys {
  * write numbers as strings, so "3" is 3.
  */
 export function toKey(value: unknown): ProcessKey | null {
-  if (isWhole(value, 0, NUMBER_MAX)) return value;
+  if (isIntegerIn(value, 0, NUMBER_MAX)) return value;
   if (typeof value !== "string") return null;
   // Unicode can encode the same letter in several ways.
   const name = value.trim().normalize("NFKC");

@@ -12,7 +12,7 @@
 import type { ProcessId } from "../protocol/process.ts";
 import type { Journal } from "./journal.ts";
 import { MAX_PROCESSES } from "./json_lines.ts";
-import { isWhole, parseObject } from "./json_values.ts";
+import { isIntegerIn, parseObject } from "./json_values.ts";
 
 /** The input of the checkers. */
 export interface Run {
@@ -90,11 +90,11 @@ export function parseRunFacts(
     events = [],
     ...metadata
   } = parseObject(text);
-  if (!isWhole(processes, 1, MAX_PROCESSES)) {
+  if (!isIntegerIn(processes, 1, MAX_PROCESSES)) {
     throw new RangeError(`"processes" is not a whole number from 1 to ${MAX_PROCESSES}`);
   }
   const isList = (value: unknown): value is ProcessId[] =>
-    Array.isArray(value) && value.every((p) => isWhole(p, 0, processes - 1));
+    Array.isArray(value) && value.every((p) => isIntegerIn(p, 0, processes - 1));
   if (!isList(incomplete)) {
     throw new RangeError(`"incomplete" is not a list of process numbers below ${processes}`);
   }
@@ -110,7 +110,7 @@ export function parseRunFacts(
   }
   if (
     !Array.isArray(events) ||
-    !events.every((count) => count === null || isWhole(count, 0, Number.MAX_SAFE_INTEGER))
+    !events.every((count) => count === null || isIntegerIn(count, 0, Number.MAX_SAFE_INTEGER))
   ) {
     throw new RangeError(`"events" is not a list of whole numbers, or null for what is unknown`);
   }

@@ -13,7 +13,7 @@
 
 import type { ProcessId } from "../protocol/process.ts";
 import type { Departure, ViewRecord } from "../protocol/view_record.ts";
-import { isObject, isTime, isWhole, type JsonObject } from "./json_values.ts";
+import { isIntegerIn, isObject, isTime, type JsonObject } from "./json_values.ts";
 import type { ProcessKeys } from "./process_keys.ts";
 
 const DEPARTURES: readonly unknown[] = ["left", "ended", "silent"] satisfies Departure[];
@@ -41,7 +41,9 @@ export function formatView(process: ProcessId, view: ViewRecord): string {
  */
 export function readView(fields: JsonObject, after: number, keys: ProcessKeys): ViewRecord | null {
   const { number, members, left = [], restored = 0, since = NaN, at = NaN } = fields;
-  if (!isWhole(number, 1, Number.MAX_SAFE_INTEGER) || !isWhole(restored, 0, after)) return null;
+  if (!isIntegerIn(number, 1, Number.MAX_SAFE_INTEGER) || !isIntegerIn(restored, 0, after)) {
+    return null;
+  }
   if (!Array.isArray(members) || !Array.isArray(left)) return null;
   const isDeparture = (value: unknown) => isObject(value) && DEPARTURES.includes(value.why);
   if (!left.every(isDeparture)) return null;

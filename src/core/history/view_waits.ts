@@ -21,7 +21,7 @@ export interface ViewWait {
 }
 
 /** Returns the delays for each view in a journal. */
-export function waitsFor(journal: Journal): ViewWait[] {
+export function measureViewWaits(journal: Journal): ViewWait[] {
   const { views } = journal;
   const waits = views.map(() => ({ waiting: 0, longestMs: 0 }));
   const { kind, sender, seq, at } = journal.columns();

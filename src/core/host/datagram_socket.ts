@@ -6,9 +6,9 @@
 import { setImmediate } from "node:timers";
 import { type Address, unmapHost } from "../protocol/address.ts";
 import type { DatagramSeal } from "../wire/sealing/datagram_seal.ts";
-import { SEALED_BEGINS, SEALED_EXTRA_BYTES } from "../wire/sealing/envelope.ts";
+import { SEALED_MARKER, SEALED_OVERHEAD_BYTES } from "../wire/sealing/envelope.ts";
 import { bind } from "./bind.ts";
-import { decodeNote, Door, encodeNote, type Refusal } from "./door.ts";
+import { Authenticator, decodeRefusalNotice, encodeRefusalNotice, type Refusal } from "./door.ts";
 
 /**
  * Datagrams are received back to back into blocks of this size, and payloads are views of them.
@@ -62,7 +62,7 @@ export interface DatagramCounts {
 export class DatagramSocket {
   readonly #socket: Deno.DatagramConn;
   readonly #handler: DatagramHandler;
-  readonly #door: Door;
+  readonly #authenticator: Authenticator;
   /** Null in an open group. */
   readonly #seal: DatagramSeal<Deno.NetAddr> | null;
   readonly #counts: DatagramCounts = { datagrams: 0, bytes: 0, unsent: 0 };
@@ -88,18 +88,23 @@ export class DatagramSocket {
   static async open(
     address: Address,
     handler: DatagramHandler,
-    door = new Door(),
+    authenticator = new Authenticator(),
   ): Promise<DatagramSocket> {
     const { port } = address;
     const listen = (hostname: string) => Deno.listenDatagram({ transport: "udp", hostname, port });
-    return new DatagramSocket(await bind(address, listen), handler, door);
+    return new DatagramSocket(await bind(address, listen), handler, authenticator);
   }
 
-  private constructor(socket: Deno.DatagramConn, handler: DatagramHandler, door: Door) {
+  private constructor(
+    socket: Deno.DatagramConn,
+    handler: DatagramHandler,
+    authenticator: Authenticator,
+  ) {
     this.#socket = socket;
     this.#handler = handler;
-    this.#door = door;
-    this.#seal = door.seal?.datagrams((datagram, to) => this.#transmit(datagram, to)) ?? null;
+    this.#authenticator = authenticator;
+    this.#seal = authenticator.seal?.datagrams((datagram, to) => this.#transmit(datagram, to)) ??
+      null;
     const { hostname, port } = socket.addr as Deno.NetAddr;
     this.address = { host: hostname, port };
     this.#closed = [this.#receiveAll(socket)];
@@ -110,8 +115,8 @@ export class DatagramSocket {
   }
 
   /** Returns the payload capacity of a datagram of this size, after the overhead of encryption. */
-  roomIn(datagramBytes: number): number {
-    return this.#seal === null ? datagramBytes : datagramBytes - SEALED_EXTRA_BYTES;
+  payloadCapacity(datagramBytes: number): number {
+    return this.#seal === null ? datagramBytes : datagramBytes - SEALED_OVERHEAD_BYTES;
   }
 
   /** The ports of the additional sockets. */
@@ -217,11 +222,11 @@ export class DatagramSocket {
   }
 
   #handleDatagram(bytes: Uint8Array, from: Deno.NetAddr): void {
-    const note = decodeNote(bytes);
-    if (note !== null) return this.#door.refusedBy(unmapHost(from.hostname), note);
+    const note = decodeRefusalNotice(bytes);
+    if (note !== null) return this.#authenticator.refusedBy(unmapHost(from.hostname), note);
     const plaintext = this.#seal !== null
       ? this.#seal.receive(bytes, from, performance.now())
-      : bytes[0] === SEALED_BEGINS && bytes.length >= SEALED_EXTRA_BYTES
+      : bytes[0] === SEALED_MARKER && bytes.length >= SEALED_OVERHEAD_BYTES
       ? "sealed"
       : bytes;
     if (plaintext instanceof Uint8Array) {
@@ -231,8 +236,8 @@ export class DatagramSocket {
   }
 
   #refuse(reason: Refusal, from: Deno.NetAddr): void {
-    if (this.#door.refuse(unmapHost(from.hostname), reason)) {
-      this.#transmit(encodeNote(reason), from);
+    if (this.#authenticator.refuse(unmapHost(from.hostname), reason)) {
+      this.#transmit(encodeRefusalNotice(reason), from);
     }
   }
 

@@ -16,18 +16,18 @@ export type { Refusal, Refusals };
  */
 const REPORTED = {
   open: {
-    here: "has no secret, so it can't take part in this closed group",
-    there: "this group is closed: give its secret with --secret-file",
+    local: "has no secret, so it can't take part in this closed group",
+    remote: "this group is closed: give its secret with --secret-file",
     mirrored: "sealed",
   },
   foreign: {
-    here: "has another secret, so it can't take part",
-    there: "its secret is another one",
+    local: "has another secret, so it can't take part",
+    remote: "its secret is another one",
     mirrored: "foreign",
   },
   sealed: {
-    here: "has a secret, and this process has none: give it with --secret-file",
-    there: "it has no secret",
+    local: "has a secret, and this process has none: give it with --secret-file",
+    remote: "it has no secret",
     mirrored: "open",
   },
 } as const satisfies Partial<Record<Refusal, unknown>>;
@@ -41,20 +41,20 @@ export type ByteStream =
   >;
 
 /** A server rejected this process. */
-export class NotLetIn extends Error {}
+export class RejectedError extends Error {}
 
 /** The server closed the connection without a reason, as a proxy does while its server is down. */
-export class ClosedInHandshake extends NotLetIn {}
+export class ClosedInHandshake extends RejectedError {}
 
 /** A refusal that is reported to both sides. */
-export type ToldRefusal = keyof typeof REPORTED;
+export type ReportedRefusal = keyof typeof REPORTED;
 
 /** Returns the reason to send to the peer, or null if this refusal is only counted. */
-export function reasonThere(reason: Refusal): string | null {
-  return isReported(reason) ? REPORTED[reason].there : null;
+export function remoteReason(reason: Refusal): string | null {
+  return isReported(reason) ? REPORTED[reason].remote : null;
 }
 
-function isReported(reason: string): reason is ToldRefusal {
+function isReported(reason: string): reason is ReportedRefusal {
   return Object.hasOwn(REPORTED, reason);
 }
 
@@ -88,19 +88,19 @@ export interface Seal {
 const NOTICE_PREFIX = "mpcomm refuses ";
 
 /** Encodes the datagram that notifies a sender of a refusal. */
-export function encodeNote(reason: ToldRefusal): Uint8Array {
+export function encodeRefusalNotice(reason: ReportedRefusal): Uint8Array {
   return new TextEncoder().encode(NOTICE_PREFIX + reason);
 }
 
 /** Decodes a refusal notice, or returns null for any other datagram. */
-export function decodeNote(datagram: Uint8Array): ToldRefusal | null {
+export function decodeRefusalNotice(datagram: Uint8Array): ReportedRefusal | null {
   if (datagram.length > 50 || datagram[0] !== NOTICE_PREFIX.charCodeAt(0)) return null;
   const text = new TextDecoder().decode(datagram);
   const reason = text.slice(NOTICE_PREFIX.length);
   return text.startsWith(NOTICE_PREFIX) && isReported(reason) ? reason : null;
 }
 
-export class Door {
+export class Authenticator {
   /** Null in an open group. */
   readonly seal: Seal | null;
   readonly #onWarning: (line: string) => void;
@@ -125,7 +125,7 @@ export class Door {
    * Counts rejected traffic from a host, and returns whether to notify the host. Notices back off
    * exponentially, because the source address may be spoofed.
    */
-  refuse(host: string, reason: Refusal): reason is ToldRefusal {
+  refuse(host: string, reason: Refusal): reason is ReportedRefusal {
     this.#refused.set(reason, (this.#refused.get(reason) ?? 0) + 1);
     if (!isReported(reason)) return false;
     const count = countOccurrence(this.#seen, `${host} ${reason}`);
@@ -134,14 +134,14 @@ export class Door {
   }
 
   /** Handles a host's notice that it rejects our traffic. */
-  refusedBy(host: string, reason: ToldRefusal): void {
+  refusedBy(host: string, reason: ReportedRefusal): void {
     const seen = REPORTED[reason].mirrored;
     const count = countOccurrence(this.#heard, `${host} ${seen}`);
     if (count === 1 && !this.#seen.has(`${host} ${seen}`)) this.#warn(host, seen);
   }
 
-  #warn(host: string, reason: ToldRefusal): void {
-    this.#onWarning(`${host} ${REPORTED[reason].here}`);
+  #warn(host: string, reason: ReportedRefusal): void {
+    this.#onWarning(`${host} ${REPORTED[reason].local}`);
   }
 }
 

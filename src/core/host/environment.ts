@@ -18,7 +18,7 @@
  * @module
  */
 
-import { environmentBytes, exactText, splitAtNul } from "./process_bytes.ts";
+import { decodeStrict, environmentBytes, splitAtNul } from "./process_bytes.ts";
 import { isRuntimeVariable } from "./runtime_variables.ts";
 
 export type Variables = Readonly<Record<string, string>>;
@@ -110,7 +110,7 @@ function undoDeno(current: ReadonlyMap<string, string>): Map<string, string> {
 
 /** Returns null unless the entry is `NAME=VALUE` in UTF-8. */
 function parseEntry(bytes: Uint8Array): [name: string, value: string] | null {
-  const text = exactText(bytes) ?? "";
+  const text = decodeStrict(bytes) ?? "";
   const at = text.indexOf("=");
   return at > 0 ? [text.slice(0, at), text.slice(at + 1)] : null;
 }
@@ -135,7 +135,7 @@ export function userEnvironment(): Variables {
  *
  * @param extra Variables for the child alone, which it reads with {@linkcode ownVariable}.
  */
-export function copyVariables(extra: Variables = {}): Variables {
+export function childVariables(extra: Variables = {}): Variables {
   const variables = { ...Object.fromEntries(own), ...extra };
   variables[OWN_VARIABLES] = Object.keys(variables).join(" ");
   for (const [name, value] of hidden) variables[USER_PREFIX + name] = value;
@@ -152,7 +152,7 @@ export interface BinaryVariable {
 
 /** Returns the user's variables that aren't valid UTF-8. Only Linux exposes them. */
 export function binaryVariables(): BinaryVariable[] {
-  const entries = (snapshot ?? environmentBytes() ?? []).filter((it) => exactText(it) === null);
+  const entries = (snapshot ?? environmentBytes() ?? []).filter((it) => decodeStrict(it) === null);
   return entries.map((entry) => {
     const name = new TextDecoder().decode(entry).split("=", 1)[0]!;
     return { name, isInherited: /^[A-Za-z_]\w*$/.test(name) && hasBinaryValue(name) };

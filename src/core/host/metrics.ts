@@ -32,7 +32,7 @@ export function gauge<State>(help: string, read: (state: State) => number | null
  * Defines a metric with a label. Each label value is a separate time series, so there must be few
  * of them.
  */
-export function each<State>(
+export function labeled<State>(
   label: string,
   type: Metric<State>["type"],
   help: string,

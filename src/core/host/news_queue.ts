@@ -1,6 +1,6 @@
 /** Defers callbacks until the protocol has returned, because they may re-enter it. */
 
-export class NewsQueue {
+export class CallbackQueue {
   #callbacks: (() => void)[] = [];
   #isRunning = false;
 
@@ -11,7 +11,7 @@ export class NewsQueue {
   /**
    * Runs all callbacks in order, including those added meanwhile. A re-entrant call does nothing.
    */
-  tellAll(): void {
+  runAll(): void {
     if (this.#isRunning || this.#callbacks.length === 0) return;
     this.#isRunning = true;
     try {

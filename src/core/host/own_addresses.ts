@@ -25,13 +25,13 @@ const LINK_LOCAL = /^(?:169\.254\.|fe[89ab][\da-f]:)/i;
  * system's order. Unless `family` is given, they are IPv4, or IPv6 as a fallback. Behind NAT and in
  * most clouds, distant machines need a different address, which no interface has.
  */
-export function outwardHosts(
+export function externalHosts(
   family: 0 | 4 | 6 = 0,
   interfaces: readonly Interface[] = ownInterfaces(),
 ): readonly string[] {
   if (family === 0) {
-    const hosts = outwardHosts(4, interfaces);
-    return hosts.length > 0 ? hosts : outwardHosts(6, interfaces);
+    const hosts = externalHosts(4, interfaces);
+    return hosts.length > 0 ? hosts : externalHosts(6, interfaces);
   }
   const usable = interfaces.filter((info) =>
     info.family === `IPv${family}` && !isLoopback(info.address) && !LINK_LOCAL.test(info.address)

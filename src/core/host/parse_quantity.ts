@@ -33,7 +33,7 @@ const MINUTE_MS = 60_000;
  * The longest accepted duration: 2^31 - 1 ms, nearly 25 days. With a longer delay, a JavaScript
  * timer fires immediately.
  */
-export const LONGEST_MS: Millis = 2 ** 31 - 1;
+export const MAX_DURATION_MS: Millis = 2 ** 31 - 1;
 
 /**
  * Parses a decimal number with the unit `us`, `ms`, `s` or `m`.
@@ -45,7 +45,9 @@ export function parseDuration(text: string): Millis {
   const [, digits, unit] = DURATION.exec(text) ?? [];
   if (digits === undefined || unit === undefined) throw notADuration(text);
   const ms = durationMs(digits, unit);
-  if (ms > LONGEST_MS) throw new SyntaxError(`${quote(text)} is too long: use at most 24 days`);
+  if (ms > MAX_DURATION_MS) {
+    throw new SyntaxError(`${quote(text)} is too long: use at most 24 days`);
+  }
   return ms;
 }
 

@@ -50,7 +50,7 @@ export class PacedDeadline {
   }
 
   /** Extends the deadline for the bytes transferred. */
-  moved(bytes: number): void {
+  extend(bytes: number): void {
     this.#endsAt += bytes / BYTES_PER_MS;
   }
 

@@ -31,7 +31,7 @@ export function splitAtNul(bytes: Uint8Array): Uint8Array[] {
 }
 
 /** Decodes the bytes losslessly, or returns null if they aren't valid UTF-8. */
-export function exactText(bytes: Uint8Array): string | null {
+export function decodeStrict(bytes: Uint8Array): string | null {
   try {
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
   } catch {
@@ -43,10 +43,10 @@ export function exactText(bytes: Uint8Array): string | null {
  * Returns the first of `Deno.args` that wasn't valid UTF-8, if any. Where the raw bytes can't be
  * read, any U+FFFD counts, except on Windows, whose arguments aren't bytes.
  */
-export function changedArgument(): string | undefined {
+export function findInvalidArgument(): string | undefined {
   const { args } = Deno;
   const isSuspect = (arg: string) => arg.includes("\uFFFD");
   if (!args.some(isSuspect) || Deno.build.os === "windows") return undefined;
   const bytes = commandLineBytes()?.slice(-args.length);
-  return args.find((arg, i) => isSuspect(arg) && !(bytes?.[i] && exactText(bytes[i]) === arg));
+  return args.find((arg, i) => isSuspect(arg) && !(bytes?.[i] && decodeStrict(bytes[i]) === arg));
 }

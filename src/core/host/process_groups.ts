@@ -14,7 +14,7 @@ export function signalGroup(group: number, signal: Deno.Signal): void {
 }
 
 /** Signals a process group and resumes it, since stopped processes don't handle signals. */
-export function askGroup(group: number, signal: Deno.Signal): void {
+export function signalAndResumeGroup(group: number, signal: Deno.Signal): void {
   signalGroup(group, signal);
   signalGroup(group, "SIGCONT");
 }
@@ -32,7 +32,7 @@ export function groupExists(group: number): boolean {
 /**
  * Whether a process group has a live process other than `except`. True if that can't be determined.
  */
-export async function groupLives(group: number, except = 0): Promise<boolean> {
+export async function isGroupAlive(group: number, except = 0): Promise<boolean> {
   if (!groupExists(group)) return false;
   try {
     return (await listGroup(group)).some((row) => row.pid !== except && !row.isZombie);

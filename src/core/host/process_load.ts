@@ -25,13 +25,13 @@ export async function loadCounts(): Promise<LoadCounts | null> {
   const paths = ["/proc/net/udp", "/proc/net/udp6", "/proc/self/schedstat"];
   // A kernel may have no IPv6, or no scheduler statistics.
   const texts = await Promise.all(paths.map((path) => Deno.readTextFile(path).catch(() => "")));
-  return texts.every((text) => text === "") ? null : readLoadCounts(texts.join("\n"));
+  return texts.every((text) => text === "") ? null : parseLoadCounts(texts.join("\n"));
 }
 
 const NS_PER_MS = 1e6;
 
 /** Parses the concatenated contents of these files. */
-export function readLoadCounts(text: string): LoadCounts {
+export function parseLoadCounts(text: string): LoadCounts {
   const dropped = new Map<number, number>();
   let busyMs = 0;
   for (const line of text.split("\n")) {
@@ -77,7 +77,7 @@ export class LoadMeter {
     this.#before = before;
   }
 
-  static async begin(): Promise<LoadMeter> {
+  static async start(): Promise<LoadMeter> {
     return new LoadMeter(await loadCounts());
   }
 

@@ -117,7 +117,7 @@ export function parseProcesses(text: string, pageBytes = 4096): ProcessTable {
 /**
  * Returns the process groups of `root` and its descendants. Orphaned descendants can't be found.
  */
-export function groupsBelow(table: ProcessTable, root: number): Set<number> {
+export function descendantGroups(table: ProcessTable, root: number): Set<number> {
   const groups = new Set<number>();
   for (const { pid, group } of table.values()) {
     if (group > 1 && isInSubtree(table, pid, root)) groups.add(group);
@@ -140,7 +140,7 @@ function isInSubtree(table: ProcessTable, pid: number, root: number): boolean {
  * in the foreground, and no other member of that group may need the terminal. An ancestor that
  * waits for it, such as a script, doesn't; another process in its pipeline, such as a pager, may.
  */
-export function mayHandOnTerminal(table: ProcessTable, self: number): boolean {
+export function canPassTerminal(table: ProcessTable, self: number): boolean {
   const own = table.get(self);
   if (own === undefined || own.terminalGroup !== own.group) return false;
   return table.values().every(({ pid, group }) =>

@@ -69,7 +69,7 @@ export class FrameDecoder {
   }
 
   /** Whether the stream is at a frame boundary. */
-  get isWhole(): boolean {
+  get isAtBoundary(): boolean {
     return this.#rest.length === 0;
   }
 }
@@ -81,7 +81,7 @@ const MARK = `${RELAY_MARK}\n`;
  *
  * @throws {TypeError} if the marker doesn't arrive within the preamble limit.
  */
-export async function* behindMark(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+export async function* skipPreamble(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let preamble: Buffer | null = Buffer.alloc(0);
   for await (const bytes of stream) {
     if (preamble === null) {

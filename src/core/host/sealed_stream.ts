@@ -17,7 +17,7 @@ import { FrameReader } from "../wire/framing.ts";
 import { SEALED_PROLOGUE } from "../wire/sealing/envelope.ts";
 import { decodeValue } from "../wire/msgpack.ts";
 import { text } from "../wire/validation.ts";
-import { ClosedInHandshake, NotLetIn, reasonThere, type Refusal, type Seal } from "./door.ts";
+import { ClosedInHandshake, type Refusal, RejectedError, remoteReason, type Seal } from "./door.ts";
 import type { ByteStream } from "./tcp_connection.ts";
 
 /** Each side sends this first, and mixes it into the handshake. */
@@ -49,16 +49,16 @@ async function connect(
   onTampered: () => void,
 ): Promise<ByteStream> {
   const initiator = new Initiator(key, { prologue: PROLOGUE });
-  await writeAll(stream, concat(PROLOGUE, initiator.question));
+  await writeAll(stream, concat(PROLOGUE, initiator.message));
   const answer = await readGreeting(stream);
   if (answer === null) throw new ClosedInHandshake("it may have no secret, or be about to end");
-  if (!startsWithPrologue(answer)) throw new NotLetIn(parseRefusal(answer));
+  if (!startsWithPrologue(answer)) throw new RejectedError(parseRefusal(answer));
   if (answer.length < GREETING_BYTES) throw new Error("it closed the connection too early");
   const keys = initiator.finish(answer.subarray(PROLOGUE.length, GREETING_BYTES));
-  if (keys === null) throw new NotLetIn(reasonThere("foreign")!);
+  if (keys === null) throw new RejectedError(remoteReason("foreign")!);
   const sealed = new SealedStream(stream, keys, {
-    begun: answer.subarray(GREETING_BYTES),
-    onChanged: onTampered,
+    initialBytes: answer.subarray(GREETING_BYTES),
+    onTampered,
   });
   // The server waits for a first record, because an attacker could have replayed our handshake
   // message.
@@ -82,10 +82,10 @@ async function accept(
   await writeAll(stream, concat(PROLOGUE, answer.message));
   const initialBytes = greeting.subarray(GREETING_BYTES);
   const sealed = new SealedStream(stream, answer.keys, {
-    begun: initialBytes,
-    onChanged: onTampered,
+    initialBytes,
+    onTampered,
   });
-  return await sealed.hasBegun() ? sealed : "repeated";
+  return await sealed.awaitFirstRecord() ? sealed : "repeated";
 }
 
 /**
@@ -121,9 +121,9 @@ function parseRefusal(bytes: Uint8Array): string {
 
 interface SealedStreamOptions {
   /** Bytes that were read along with the handshake. */
-  readonly begun: Uint8Array;
+  readonly initialBytes: Uint8Array;
   /** Called when a third party has injected data. */
-  readonly onChanged: () => void;
+  readonly onTampered: () => void;
 }
 
 /** One end of an encrypted connection. */
@@ -143,7 +143,7 @@ class SealedStream implements ByteStream {
   constructor(
     stream: ByteStream,
     keys: ConnectionKeys,
-    { begun: initialBytes, onChanged: onTampered }: SealedStreamOptions,
+    { initialBytes, onTampered }: SealedStreamOptions,
   ) {
     this.#onTampered = onTampered;
     this.#buffer.set(initialBytes);
@@ -196,7 +196,7 @@ class SealedStream implements ByteStream {
    * Waits for the first record, which proves that the peer has the secret and isn't a replay.
    * Returns whether it arrives.
    */
-  async hasBegun(): Promise<boolean> {
+  async awaitFirstRecord(): Promise<boolean> {
     while (!this.#openNext()) {
       if (!await this.#readMore()) return false;
     }

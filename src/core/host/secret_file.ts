@@ -1,7 +1,7 @@
 /** Reads and creates the secret file of a closed group. */
 
 import { fchmodSync, fstatSync } from "node:fs";
-import { readSecret, stretchPassphrase, writeSecret } from "../wire/sealing/secret.ts";
+import { formatSecret, parseSecret, stretchPassphrase } from "../wire/sealing/secret.ts";
 import type { Seal } from "./door.ts";
 import { readTextFile } from "./files.ts";
 import { sealWith } from "./sealed_stream.ts";
@@ -19,16 +19,16 @@ export async function readSecretFile(path: string): Promise<Seal> {
 
 /** Like {@linkcode readSecretFile}, but returns the secret as text, to pass to other processes. */
 export async function readSecretLine(path: string): Promise<string> {
-  return writeSecret(await readSecretBytes(path));
+  return formatSecret(await readSecretBytes(path));
 }
 
 /** Creates the encryption for a secret in the format of {@linkcode newSecret}. */
-export function sealOf(line: string): Seal {
-  return sealWith(readSecret(line) as Uint8Array);
+export function sealFromLine(line: string): Seal {
+  return sealWith(parseSecret(line) as Uint8Array);
 }
 
 async function readSecretBytes(path: string): Promise<Uint8Array> {
-  const secret = readSecret(await readTextFile(path, MAX_FILE_BYTES));
+  const secret = parseSecret(await readTextFile(path, MAX_FILE_BYTES));
   if (typeof secret !== "string") return secret;
   throw new SyntaxError(`${path}: ${secret}`);
 }
@@ -37,7 +37,7 @@ async function readSecretBytes(path: string): Promise<Uint8Array> {
  * Whether other users of this machine can read a file. Always false on Windows, where the mode
  * doesn't show it.
  */
-export async function isReadByOthers(path: string): Promise<boolean> {
+export async function isReadableByOthers(path: string): Promise<boolean> {
   if (Deno.build.os === "windows") return false;
   const { isFile, mode } = await Deno.stat(path);
   return isFile && mode !== null && (mode & 0o077) !== 0;
@@ -48,7 +48,7 @@ export function newSecret(passphrase: string | null): string {
   const secret = passphrase === null
     ? crypto.getRandomValues(new Uint8Array(32))
     : stretchPassphrase(passphrase);
-  return writeSecret(secret);
+  return formatSecret(secret);
 }
 
 /** If stdout is a file, makes it readable by its owner only, whatever mode the shell gave it. */

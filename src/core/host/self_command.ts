@@ -7,7 +7,7 @@
  */
 
 import { fileURLToPath } from "node:url";
-import { copyVariables, type Variables } from "./environment.ts";
+import { childVariables, type Variables } from "./environment.ts";
 import { startChild } from "./subprocess.ts";
 
 /**
@@ -69,7 +69,7 @@ export function selfCommand(args: readonly string[], form = runningForm()): Self
   };
 }
 
-export interface CopyOptions extends Omit<Deno.CommandOptions, "args"> {
+export interface SpawnSelfOptions extends Omit<Deno.CommandOptions, "args"> {
   /** Variables for the child alone. Programs that it starts don't inherit them. */
   readonly ownEnv?: Variables;
   /** A command that launches the child, whose command line is appended to it. */
@@ -77,11 +77,14 @@ export interface CopyOptions extends Omit<Deno.CommandOptions, "args"> {
 }
 
 /** Starts a child mpcomm process. */
-export function startCopy(mpcommArgs: readonly string[], options: CopyOptions): Deno.ChildProcess {
+export function spawnSelf(
+  mpcommArgs: readonly string[],
+  options: SpawnSelfOptions,
+): Deno.ChildProcess {
   const { ownEnv, wrapper = [], env, ...rest } = options;
   const self = selfCommand(mpcommArgs);
   const [command, ...args] = [...wrapper, self.command, ...self.args];
-  return startChild(command!, { ...rest, args, env: { ...copyVariables(ownEnv), ...env } });
+  return startChild(command!, { ...rest, args, env: { ...childVariables(ownEnv), ...env } });
 }
 
 function runningForm(): RunningForm {

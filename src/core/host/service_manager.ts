@@ -14,7 +14,7 @@ const ADDRESS = /^[/@]./;
  *
  * @throws {Error} if sending fails.
  */
-export async function tellServiceManager(
+export async function notifyServiceManager(
   state: string,
   address = Deno.env.get("NOTIFY_SOCKET") ?? "",
 ): Promise<void> {
@@ -79,7 +79,7 @@ export class ServiceNotifier {
 
   #send(state: string): void {
     this.#sending = this.#sending
-      .then(() => tellServiceManager(state, this.#address))
+      .then(() => notifyServiceManager(state, this.#address))
       .catch((error) => {
         if (!this.#hasFailed) this.#onError(error);
         this.#hasFailed = true;

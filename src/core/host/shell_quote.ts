@@ -24,7 +24,7 @@ const PIECE = /(\s+)|([^\s'"\\]+)|'([^']*)'|"((?:[^"\\]|\\[^])*)"|\\([^])/y;
  *
  * @throws {SyntaxError} if a quote isn't closed.
  */
-export function shellWords(line: string): string[] {
+export function shellSplit(line: string): string[] {
   const words: string[] = [];
   let isInWord = false;
   for (let at = 0; at < line.length; at = PIECE.lastIndex) {
@@ -39,7 +39,7 @@ export function shellWords(line: string): string[] {
 }
 
 /** Converts options to arguments, omitting those whose value is undefined. */
-export function optionWords(
+export function optionArgs(
   options: Readonly<Record<`--${string}`, string | number | undefined>>,
 ): string[] {
   return Object.entries(options)

@@ -1,9 +1,9 @@
 /** The client side of framed TCP connections. */
 
 import { type Address, isLoopback, unmapHost } from "../protocol/address.ts";
-import { isOwnHost, outwardHosts } from "./own_addresses.ts";
+import { externalHosts, isOwnHost } from "./own_addresses.ts";
 import { isIP, resolveAll } from "./resolve.ts";
-import type { Door } from "./door.ts";
+import type { Authenticator } from "./door.ts";
 import { type ByteStream, type ConnectionOptions, TcpConnection } from "./tcp_connection.ts";
 import { connectError } from "./tcp_errors.ts";
 
@@ -28,7 +28,7 @@ export interface ConnectOptions extends ConnectionOptions {
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
   /** Encrypts the connection if the group is closed. */
-  readonly door?: Door | undefined;
+  readonly authenticator?: Authenticator | undefined;
   /**
    * Whether users start the peer with `--listen`, so that the error can suggest that option.
    *
@@ -54,7 +54,7 @@ export async function connectTcp(
 export async function openTcp(
   what: string,
   address: Address,
-  options: Pick<ConnectOptions, "timeoutMs" | "signal" | "isServer" | "door"> = {},
+  options: Pick<ConnectOptions, "timeoutMs" | "signal" | "isServer" | "authenticator"> = {},
 ): Promise<ByteStream> {
   const { timeoutMs = 5000 } = options;
   const isLocal = address.host === Deno.env.get(OWN_HOST_VARIABLE);
@@ -74,7 +74,9 @@ export async function openTcp(
       signal,
       Math.min(ATTEMPT_DELAY_MS, timeoutMs / hostnames.length),
     );
-    return options.door?.seal ? await handshake(conn, options.door, signal) : conn;
+    return options.authenticator?.seal
+      ? await handshake(conn, options.authenticator, signal)
+      : conn;
   } catch (error) {
     throw connectError(signal.aborted ? signal.reason : error, what, address, options.isServer);
   } finally {
@@ -91,7 +93,7 @@ export async function isOutdated(
   address: Address,
 ): Promise<boolean> {
   if (isLoopback(remote.host)) return false;
-  if (outwardHosts().length > 0 && !isOwnHost(local.host)) return true;
+  if (externalHosts().length > 0 && !isOwnHost(local.host)) return true;
   if (isIP(address.host) !== 0) return false;
   return await resolveAll(address.host).then((hosts) => !hosts.includes(remote.host), () => false);
 }
@@ -185,12 +187,19 @@ async function connect(hostname: string, port: number, signal: AbortSignal): Pro
 }
 
 /** Runs the handshake and returns the encrypted stream. */
-async function handshake(conn: Deno.TcpConn, door: Door, signal: AbortSignal): Promise<ByteStream> {
+async function handshake(
+  conn: Deno.TcpConn,
+  authenticator: Authenticator,
+  signal: AbortSignal,
+): Promise<ByteStream> {
   const abort = () => conn.close();
   signal.addEventListener("abort", abort, { once: true });
   try {
     const host = unmapHost(conn.remoteAddr.hostname);
-    const stream = await door.seal!.connect(conn, () => void door.refuse(host, "changed"));
+    const stream = await authenticator.seal!.connect(
+      conn,
+      () => void authenticator.refuse(host, "changed"),
+    );
     signal.throwIfAborted();
     return stream;
   } catch (error) {

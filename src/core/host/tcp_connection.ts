@@ -29,7 +29,7 @@ import {
 import { decodeValue } from "../wire/msgpack.ts";
 import type { ByteStream } from "./door.ts";
 import { PacedDeadline } from "./pause.ts";
-import { briefly } from "./tcp_errors.ts";
+import { shortReason } from "./tcp_errors.ts";
 
 export type { ByteStream };
 
@@ -130,22 +130,22 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
   }
 
   /** Why nothing more will be received; null while the connection is open. */
-  get ending(): string | null {
+  get closeReason(): string | null {
     return this.#closeReason;
   }
 
   /** Whether the peer closed the connection cleanly, without a reset or any other failure. */
-  get isClosedThere(): boolean {
+  get isClosedByPeer(): boolean {
     return this.#closeReason === CLOSED_BY_PEER;
   }
 
   /** Whether a complete message has arrived. */
-  get hasSpoken(): boolean {
+  get hasReceived(): boolean {
     return this.#hasReceived;
   }
 
   /** Whether the peer started an encryption handshake on this plain connection. */
-  get isSealedThere(): boolean {
+  get isPeerEncrypted(): boolean {
     return !this.#hasReceived && this.#reader.isSealed;
   }
 
@@ -244,7 +244,7 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
         }
       }
     } catch (error) {
-      this.#closeWith(briefly(error));
+      this.#closeWith(shortReason(error));
     } finally {
       this.#receiving = false;
     }
@@ -254,7 +254,7 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
    * Replaces `deadlineMs`, for sessions in which the peer has promised heartbeats. A pending
    * `receive` keeps its deadline.
    */
-  allowSilence(ms: number): void {
+  setDeadline(ms: number): void {
     this.#deadlineMs = this.#messageDeadlineMs = ms;
   }
 
@@ -307,11 +307,11 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
         while (bytes === undefined && this.#closeReason === null) {
           const count = await this.#conn.read(this.#readBuffer);
           this.#handleRead(count);
-          deadline?.moved(count ?? 0);
+          deadline?.extend(count ?? 0);
           bytes = this.#nextFrame(isAll);
         }
       } catch (error) {
-        this.#closeWith(briefly(error));
+        this.#closeWith(shortReason(error));
       }
       this.#receiving = false;
       deadline?.stop();
@@ -390,12 +390,12 @@ export class TcpConnection implements AsyncIterable<unknown>, Disposable {
     try {
       for (let written = 0; written < bytes.length;) {
         const count = await this.#conn.write(written === 0 ? bytes : bytes.subarray(written));
-        deadline?.moved(count);
+        deadline?.extend(count);
         written += count;
       }
       return true;
     } catch (error) {
-      this.#closeWith(briefly(error));
+      this.#closeWith(shortReason(error));
       return false;
     } finally {
       deadline?.stop();

@@ -4,8 +4,8 @@
  * @module
  */
 
-import { NotLetIn } from "./door.ts";
-import { type Address, anyHostLike, formatAddress, isLoopback } from "../protocol/address.ts";
+import { RejectedError } from "./door.ts";
+import { type Address, formatAddress, isLoopback, wildcardHostFor } from "../protocol/address.ts";
 
 /** Wraps a failure to listen on `address`. The original error is the cause. */
 export function listenError(error: unknown, address: Address): Error {
@@ -21,7 +21,7 @@ function describeListenError(error: unknown, address: Address): string {
   if (error instanceof Deno.errors.PermissionDenied) {
     return `No permission to listen on ${formatAddress(address)}`;
   }
-  return `Can't listen on ${formatAddress(address)} (${briefly(error)})`;
+  return `Can't listen on ${formatAddress(address)} (${shortReason(error)})`;
 }
 
 /**
@@ -36,13 +36,13 @@ export function connectError(
   address: Address,
   isServer = false,
 ): Error {
-  if (error instanceof NotLetIn) {
+  if (error instanceof RejectedError) {
     const message = `The ${what} at ${
       formatAddress(address)
     } rejected the connection: ${error.message}`;
     return new Error(message, { cause: error });
   }
-  const reason = `${briefly(error)}${connectHint(error, address, isServer)}`;
+  const reason = `${shortReason(error)}${connectHint(error, address, isServer)}`;
   return new Error(`No ${what} at ${formatAddress(address)} (${reason})`, { cause: error });
 }
 
@@ -51,7 +51,7 @@ function connectHint(error: unknown, { host, port }: Address, isServer: boolean)
   if (error instanceof Deno.errors.ConnectionRefused) {
     if (isLoopback(host)) return ": is it running on this machine?";
     if (!isServer) return "";
-    const listen = formatAddress({ host: anyHostLike(host), port });
+    const listen = formatAddress({ host: wildcardHostFor(host), port });
     return `: is it running, and open to other machines with --listen ${listen}?`;
   }
   return isUnanswered(error) ? `: is the address right, and TCP port ${port} open there?` : "";
@@ -68,7 +68,7 @@ function isUnanswered(error: unknown): boolean {
  * Returns an error's message without the operating system's error number, in lower case to fit into
  * a sentence.
  */
-export function briefly(error: unknown): string {
+export function shortReason(error: unknown): string {
   if (error instanceof Deno.errors.ConnectionRefused) return "connection refused";
   const message = error instanceof Error ? error.message : String(error);
   const reason = (message.split("\n")[0] ?? "").replace(/ \(os error \d+\)$/, "");

@@ -5,7 +5,7 @@
 import { type Address, unmapHost } from "../protocol/address.ts";
 import { bind } from "./bind.ts";
 import { pause } from "./pause.ts";
-import { Door, reasonThere, type Refusal, type Seal } from "./door.ts";
+import { Authenticator, type Refusal, remoteReason, type Seal } from "./door.ts";
 import { type ByteStream, type ConnectionOptions, TcpConnection } from "./tcp_connection.ts";
 
 /** Serves one connection, which is closed when the promise settles. */
@@ -21,7 +21,7 @@ export interface ServerOptions extends ConnectionOptions {
    */
   readonly maxConnections?: number;
   /** Admits connections. The default admits all. */
-  readonly door?: Door | undefined;
+  readonly authenticator?: Authenticator | undefined;
   /** Called when a handler throws. That is a bug, but it closes only the handler's connection. */
   readonly onError?: (error: unknown, remote: Address) => void;
 }
@@ -75,7 +75,7 @@ export class TcpServer {
   /** Oldest first. */
   readonly #clients = new Set<Client>();
   readonly #handlers = new Set<Promise<void>>();
-  readonly #door: Door;
+  readonly #authenticator: Authenticator;
   readonly #closing = new AbortController();
   readonly #accepting: Promise<void>;
   #closed = false;
@@ -102,7 +102,7 @@ export class TcpServer {
     this.#listener = listener;
     this.#handler = handler;
     this.#options = options;
-    this.#door = options.door ?? new Door();
+    this.#authenticator = options.authenticator ?? new Authenticator();
     this.#maxConnections = options.maxConnections ?? 256;
     this.address = { host: listener.addr.hostname, port: listener.addr.port };
     this.counters = this.#counters;
@@ -159,12 +159,12 @@ export class TcpServer {
    */
   #evictSilent(incoming: Deno.TcpConn): boolean {
     const isKnown = ({ connection }: Client) =>
-      connection !== null && (this.#door.seal !== null || connection.hasSpoken);
+      connection !== null && (this.#authenticator.seal !== null || connection.hasReceived);
     const silent = [...this.#clients].filter((client) => !isKnown(client));
     const { hostname } = incoming.remoteAddr;
     const client = silent.find(({ conn }) => conn.remoteAddr.hostname === hostname) ?? silent[0];
     if (client === undefined) return false;
-    this.#door.refuse(remoteHost(client), "silent");
+    this.#authenticator.refuse(remoteHost(client), "silent");
     closeClient(client);
     this.#clients.delete(client);
     return true;
@@ -182,14 +182,14 @@ export class TcpServer {
         this.#options.onError?.(error, connection.remote);
       }
       await connection.finish();
-      if (connection.isSealedThere) this.#door.refuse(connection.remote.host, "sealed");
+      if (connection.isPeerEncrypted) this.#authenticator.refuse(connection.remote.host, "sealed");
       else if (connection.malformed) this.#counters.malformed++;
     }
   }
 
   /** Returns null if the client is rejected. */
   async #authenticate(client: Client): Promise<TcpConnection | null> {
-    const { seal } = this.#door;
+    const { seal } = this.#authenticator;
     const stream = seal === null ? client.conn : await this.#handshake(client, seal);
     if (stream !== null && typeof stream !== "string") {
       return new TcpConnection(stream, this.#options);
@@ -201,11 +201,14 @@ export class TcpServer {
   /** Runs the server's handshake. Returns null if the connection closes meanwhile. */
   async #handshake(client: Client, seal: Seal): Promise<ByteStream | Refusal | null> {
     const timer = setTimeout(() => {
-      this.#door.refuse(remoteHost(client), "silent");
+      this.#authenticator.refuse(remoteHost(client), "silent");
       closeClient(client);
     }, HANDSHAKE_TIMEOUT_MS);
     try {
-      return await seal.accept(client.conn, () => this.#door.refuse(remoteHost(client), "changed"));
+      return await seal.accept(
+        client.conn,
+        () => this.#authenticator.refuse(remoteHost(client), "changed"),
+      );
     } catch {
       return null;
     } finally {
@@ -215,8 +218,8 @@ export class TcpServer {
 
   /** Closes the connection, and sends the reason first if it suggests a misconfiguration. */
   async #reject(client: Client, refusal: Refusal | null): Promise<void> {
-    if (refusal !== null) this.#door.refuse(remoteHost(client), refusal);
-    const reason = refusal === null ? null : reasonThere(refusal);
+    if (refusal !== null) this.#authenticator.refuse(remoteHost(client), refusal);
+    const reason = refusal === null ? null : remoteReason(refusal);
     if (reason === null) return closeClient(client);
     const connection = client.connection = new TcpConnection(client.conn);
     // A coordinator's errors name the rejected request, but none has been read yet.

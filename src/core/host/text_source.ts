@@ -12,7 +12,7 @@ type Encoding = "utf-8" | "utf-16le" | "utf-16be";
  * How to detect UTF-16: only by a byte order mark, or also by the zero bytes next to ASCII
  * characters. Messages need the former, since they may contain any bytes.
  */
-export type Utf16Clue = "mark" | "mark-or-zeros";
+export type Utf16Detection = "mark" | "mark-or-zeros";
 
 const GZIP_MAGIC = [0x1f, 0x8b];
 const UTF_8_MARK = [0xef, 0xbb, 0xbf];
@@ -43,14 +43,14 @@ export async function* asUtf8(source: AsyncIterable<Uint8Array>): AsyncGenerator
 
 /** Converts a stream of bytes to UTF-8. */
 export class Transcoder {
-  readonly #detection: Utf16Clue;
+  readonly #detection: Utf16Detection;
   readonly #encoder = new TextEncoder();
   /** Buffers the first bytes until the encoding is known; null afterwards. */
   #head: Uint8Array | null = new Uint8Array();
   /** Null for UTF-8. */
   #decoder: TextDecoder | null = null;
 
-  constructor(detection: Utf16Clue) {
+  constructor(detection: Utf16Detection) {
     this.#detection = detection;
   }
 
@@ -81,7 +81,7 @@ export class Transcoder {
 }
 
 /** Detects the encoding from the first bytes. Returns null if more are needed. */
-function detectEncoding(head: Uint8Array, detection: Utf16Clue): Encoding | null {
+function detectEncoding(head: Uint8Array, detection: Utf16Detection): Encoding | null {
   const [a, b, c, d] = head;
   if (a === 0xff && b === 0xfe) return "utf-16le";
   if (a === 0xfe && b === 0xff) return "utf-16be";

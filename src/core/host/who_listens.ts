@@ -9,7 +9,7 @@
 import { type Address, formatAddress } from "../protocol/address.ts";
 import { encodeFrame, FrameReader } from "../wire/framing.ts";
 import { decodeValue } from "../wire/msgpack.ts";
-import { type Door, reasonThere } from "./door.ts";
+import { type Authenticator, remoteReason } from "./door.ts";
 import { openTcp } from "./tcp_client.ts";
 
 /** The timeout for connecting, and again for the answer. */
@@ -34,13 +34,13 @@ const SERVER_SIGNATURES: Readonly<Record<string, string>> = {
  * Returns an error that names the server found instead of `what`, such as "manager". Returns the
  * original error if the server can't be identified, or is the expected one after all.
  */
-export async function foundInstead(
+export async function explainWrongServer(
   what: string,
   address: Address,
   error: Error,
-  door?: Door,
+  authenticator?: Authenticator,
 ): Promise<Error> {
-  const found = await whoListens(address, door);
+  const found = await identifyServer(address, authenticator);
   if (found === null || found.includes(what)) return error;
   return new Error(`No ${what} at ${formatAddress(address)}, but ${found}`, { cause: error });
 }
@@ -49,10 +49,16 @@ export async function foundInstead(
  * Describes the server at an address, such as "an HTTP server". Returns null if none is listening
  * or it can't be identified.
  */
-export async function whoListens(address: Address, door?: Door): Promise<string | null> {
+export async function identifyServer(
+  address: Address,
+  authenticator?: Authenticator,
+): Promise<string | null> {
   let timer: ReturnType<typeof setTimeout> | undefined;
   try {
-    using connection = await openTcp("server", address, { timeoutMs: PROBE_TIMEOUT_MS, door });
+    using connection = await openTcp("server", address, {
+      timeoutMs: PROBE_TIMEOUT_MS,
+      authenticator,
+    });
     timer = setTimeout(() => connection.close(), PROBE_TIMEOUT_MS);
     await connection.write(encodeFrame({ type: "who" }));
     const answer = new Uint8Array(1024);
@@ -82,7 +88,7 @@ function describeMpcommServer(bytes: Uint8Array): string | null {
     reader.push(bytes);
     const body = reader.read();
     const reason = body && (decodeValue(body) as { readonly reason?: unknown }).reason;
-    if (typeof reason !== "string" || reason === reasonThere("open")) return null;
+    if (typeof reason !== "string" || reason === remoteReason("open")) return null;
     const known = Object.entries(SERVER_SIGNATURES).find(([signature]) =>
       reason.includes(signature)
     );

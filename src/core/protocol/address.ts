@@ -51,7 +51,7 @@ export function advertisedAddress(listening: Address, advertise: Address | undef
 }
 
 /** Returns the wildcard address of `host`'s family. */
-export function anyHostLike(host: string): string {
+export function wildcardHostFor(host: string): string {
   return host.includes(":") ? "::" : "0.0.0.0";
 }
 

@@ -3,7 +3,7 @@
 import type { Millis, ProcessId } from "./process.ts";
 
 /** A delivery that a digest records individually. */
-export interface DigestSighting {
+export interface DigestDelivery {
   readonly sender: ProcessId;
   readonly seq: number;
   /** Index among the deliveries, duplicates included. */
@@ -40,7 +40,7 @@ export interface DigestSummary {
    * The first delivery that skipped numbers, the first duplicate, and the first delivery of an own
    * message before it was multicast; null if none.
    */
-  readonly firstSkip: DigestSighting | null;
-  readonly firstRepeat: DigestSighting | null;
-  readonly firstEarly: DigestSighting | null;
+  readonly firstSkip: DigestDelivery | null;
+  readonly firstRepeat: DigestDelivery | null;
+  readonly firstEarly: DigestDelivery | null;
 }

@@ -14,7 +14,7 @@ export interface PlannedMoment {
 }
 
 /** A fault that lasts for an interval. */
-export interface PlannedSpell {
+export interface PlannedInterval {
   readonly process: ProcessId;
   readonly fromMs: Millis;
   readonly untilMs: Millis;
@@ -31,7 +31,7 @@ export interface PlannedCut {
   readonly untilMs: Millis;
 }
 
-export type PlannedFault = PlannedMoment | PlannedSpell | PlannedCut;
+export type PlannedFault = PlannedMoment | PlannedInterval | PlannedCut;
 
 /** Each list is sorted by time. */
 export interface FaultPlan {
@@ -39,7 +39,7 @@ export interface FaultPlan {
   /** A crashed process restarts as a new process. */
   readonly restarts: readonly PlannedMoment[];
   /** Pauses, as by SIGSTOP. */
-  readonly stops: readonly PlannedSpell[];
+  readonly stops: readonly PlannedInterval[];
   readonly cuts: readonly PlannedCut[];
 }
 

@@ -2,10 +2,10 @@
  * Formats JSON values for comparisons and for error messages.
  *
  * ```ts
- * import { briefText, sortedText } from "./json_text.ts";
+ * import { briefJson, canonicalJson } from "./json_text.ts";
  *
- * console.assert(sortedText({ b: 1, a: [2] }) === sortedText({ a: [2], b: 1 }));
- * console.assert(briefText("x".repeat(20), 10) === '"xxxxxx...');
+ * console.assert(canonicalJson({ b: 1, a: [2] }) === canonicalJson({ a: [2], b: 1 }));
+ * console.assert(briefJson("x".repeat(20), 10) === '"xxxxxx...');
  * ```
  *
  * @module
@@ -14,7 +14,7 @@
 /**
  * Returns canonical JSON, which is the same for equal values whatever the order of their fields.
  */
-export function sortedText(value: unknown): string {
+export function canonicalJson(value: unknown): string {
   if (typeof value !== "object") return JSON.stringify(value) ?? "null";
   return JSON.stringify(value, (_, part) => {
     // A `JSON.rawJSON` number has no prototype.
@@ -24,12 +24,12 @@ export function sortedText(value: unknown): string {
 }
 
 /** Formats a value as JSON, truncated to `length` characters. */
-export function briefText(value: unknown, length = 80): string {
-  return shortened(JSON.stringify(value) ?? "nothing", length);
+export function briefJson(value: unknown, length = 80): string {
+  return truncate(JSON.stringify(value) ?? "nothing", length);
 }
 
 /** Truncates text to `length` characters, without splitting a surrogate pair. */
-export function shortened(text: string, length: number): string {
+export function truncate(text: string, length: number): string {
   if (text.length <= length) return text;
   return `${text.slice(0, length - 3).replace(/[\ud800-\udbff]$/, "")}...`;
 }

@@ -6,17 +6,17 @@
  * A coverage point is only a counter. No protocol reads it, so it can't affect behaviour.
  *
  * ```ts
- * import { Landmark } from "./landmark.ts";
+ * import { CoveragePoint } from "./landmark.ts";
  *
- * const TABLE_FULL = new Landmark("the table was full");
- * TABLE_FULL.pass();
+ * const TABLE_FULL = new CoveragePoint("the table was full");
+ * TABLE_FULL.hit();
  * console.assert(TABLE_FULL.times === 1);
  * ```
  *
  * @module
  */
 
-export class Landmark {
+export class CoveragePoint {
   /** Describes the event in the past tense, without a full stop. */
   readonly what: string;
   #hits = 0;
@@ -25,11 +25,11 @@ export class Landmark {
     this.what = what;
   }
 
-  get times(): number {
+  get hits(): number {
     return this.#hits;
   }
 
-  pass(): void {
+  hit(): void {
     this.#hits++;
   }
 }

@@ -25,7 +25,7 @@ export interface PathState {
 }
 
 /** Whether the path or the receiver limits the stream. */
-export function isHeldUp({ limitedBy }: PathState): boolean {
+export function isThrottled({ limitedBy }: PathState): boolean {
   return limitedBy === "path" || limitedBy === "receiver";
 }
 
@@ -58,8 +58,8 @@ export function roundPath<P extends PathState>(path: P): P {
  *
  * @returns Null unless exactly one member fits.
  */
-export function slowestOf(paths: readonly RunPath[]): ProcessId | null {
-  const slow = paths.filter(isHeldUp);
+export function findBottleneck(paths: readonly RunPath[]): ProcessId | null {
+  const slow = paths.filter(isThrottled);
   const senders = new Set(paths.filter(isUsed).map(({ from }) => from));
   const found = [...new Set(slow.map(({ to }) => to))].filter((process) =>
     slow.every(({ from, to }) => from === process || to === process) &&

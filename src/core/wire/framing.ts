@@ -47,7 +47,7 @@ const IDLE_CAPACITY_BYTES = 256 * 1024;
  * @throws {RangeError} if the message is larger than `maxFrameBytes`.
  */
 export function encodeFrame(value: unknown, maxFrameBytes = MAX_FRAME_BYTES): Uint8Array {
-  return frameOf(encodeBody(value, maxFrameBytes));
+  return frameBody(encodeBody(value, maxFrameBytes));
 }
 
 /**
@@ -80,7 +80,7 @@ function encodeBody(value: unknown, maxFrameBytes: number): Uint8Array {
 }
 
 /** Frames an already encoded message, in newly allocated memory. */
-export function frameOf(body: Uint8Array): Uint8Array {
+export function frameBody(body: Uint8Array): Uint8Array {
   const frame = new Uint8Array(HEADER_BYTES + body.length);
   writeFrameLength(frame, body.length);
   frame.set(body, HEADER_BYTES);
@@ -102,7 +102,7 @@ export function readFrameLength(bytes: Uint8Array, at = 0): number {
 }
 
 /** Splits complete frames into views of their messages. */
-export function bodiesOf(frames: Uint8Array): Uint8Array[] {
+export function splitFrames(frames: Uint8Array): Uint8Array[] {
   const bodies: Uint8Array[] = [];
   for (let at = 0; at < frames.length; at += HEADER_BYTES + bodies.at(-1)!.length) {
     const begin = at + HEADER_BYTES;

@@ -13,7 +13,7 @@
  * @module
  */
 
-import { type Check, integer, wrong } from "./validation.ts";
+import { type Check, integer, invalidField } from "./validation.ts";
 
 /** The first element of every datagram. */
 export const DATAGRAM_VERSION = 1;
@@ -90,7 +90,7 @@ export function table<T extends object>(row: Tuple<T>, max: number): Codec<reado
     },
     read(value, field) {
       if (!Array.isArray(value) || value.length % length !== 0 || value.length > max * length) {
-        throw wrong(field, `an array of at most ${max} rows of ${length}`);
+        throw invalidField(field, `an array of at most ${max} rows of ${length}`);
       }
       return Array.from({ length: value.length / length }, (_, i) => row.read(value, i * length));
     },
@@ -140,9 +140,11 @@ export class MessageTuples<M extends { readonly type: string }> {
    */
   read(kind: unknown, elements: readonly unknown[], from: number): M {
     const type = this.#typeOf.get(kind);
-    if (type === undefined) throw wrong("kind", "a known one");
+    if (type === undefined) throw invalidField("kind", "a known one");
     const tuple = this.#byType.get(type)!;
-    if (elements.length !== from + tuple.length) throw wrong("message", "of its kind's length");
+    if (elements.length !== from + tuple.length) {
+      throw invalidField("message", "of its kind's length");
+    }
     return { type, ...tuple.read(elements, from) } as M;
   }
 }

@@ -42,9 +42,11 @@ export type MessageShapes<M extends { readonly type: string }> = {
 export function text(min: number, max: number): Check<string> {
   return (value, field) => {
     if (typeof value !== "string" || value.length < min || value.length > max) {
-      throw wrong(field, `a string of ${min} to ${max} characters`);
+      throw invalidField(field, `a string of ${min} to ${max} characters`);
     }
-    if (/[\p{Cc}\p{Zl}\p{Zp}]/u.test(value)) throw wrong(field, "free of control characters");
+    if (/[\p{Cc}\p{Zl}\p{Zp}]/u.test(value)) {
+      throw invalidField(field, "free of control characters");
+    }
     return value;
   };
 }
@@ -56,7 +58,7 @@ export function text(min: number, max: number): Check<string> {
 export function inUtf8(check: Check<string>): Check<string> {
   return (value, field) => {
     const name = check(value, field);
-    if (name.includes("\uFFFD")) throw wrong(field, "valid UTF-8");
+    if (name.includes("\uFFFD")) throw invalidField(field, "valid UTF-8");
     return name;
   };
 }
@@ -65,7 +67,7 @@ export function inUtf8(check: Check<string>): Check<string> {
 export function integer(min: number, max: number): Check<number> {
   return (value, field) => {
     if (!Number.isInteger(value) || (value as number) < min || (value as number) > max) {
-      throw wrong(field, `an integer from ${min} to ${max}`);
+      throw invalidField(field, `an integer from ${min} to ${max}`);
     }
     return value as number;
   };
@@ -76,14 +78,14 @@ export function number(min: number, max: number): Check<number> {
   return (value, field) => {
     // Written so that NaN fails.
     if (!(typeof value === "number" && value >= min && value <= max)) {
-      throw wrong(field, `a number from ${min} to ${max}`);
+      throw invalidField(field, `a number from ${min} to ${max}`);
     }
     return value;
   };
 }
 
 export const boolean: Check<boolean> = (value, field) => {
-  if (typeof value !== "boolean") throw wrong(field, "true or false");
+  if (typeof value !== "boolean") throw invalidField(field, "true or false");
   return value;
 };
 
@@ -91,7 +93,7 @@ export const boolean: Check<boolean> = (value, field) => {
 export function bytes(max: number): Check<Uint8Array> {
   return (value, field) => {
     if (!(value instanceof Uint8Array) || value.length > max) {
-      throw wrong(field, `binary data of at most ${max} bytes`);
+      throw invalidField(field, `binary data of at most ${max} bytes`);
     }
     return value;
   };
@@ -100,7 +102,7 @@ export function bytes(max: number): Check<Uint8Array> {
 /** One of the given strings. */
 export function oneOf<const T extends string>(values: readonly T[]): Check<T> {
   return (value, field) => {
-    if (!values.includes(value as T)) throw wrong(field, `one of ${values.join(", ")}`);
+    if (!values.includes(value as T)) throw invalidField(field, `one of ${values.join(", ")}`);
     return value as T;
   };
 }
@@ -119,7 +121,7 @@ export function optional<T>(check: Check<T>): Check<T | undefined> {
 export function array<T>(check: Check<T>, max: number): Check<readonly T[]> {
   return (value, field) => {
     if (!Array.isArray(value) || value.length > max) {
-      throw wrong(field, `an array of at most ${max} elements`);
+      throw invalidField(field, `an array of at most ${max} elements`);
     }
     return value.map((element, i) => check(element, `${field}[${i}]`));
   };
@@ -128,7 +130,7 @@ export function array<T>(check: Check<T>, max: number): Check<readonly T[]> {
 /** A map with the fields of `shape`; others are dropped. */
 export function record<T extends object>(shape: Shape<T>): Check<T> {
   return (value, field) => {
-    if (!isMap(value)) throw wrong(field, "a map");
+    if (!isMap(value)) throw invalidField(field, "a map");
     return pick(value, shape, `${field}.`, {});
   };
 }
@@ -162,7 +164,7 @@ export function messages<M extends { readonly type: string }>(
 export const address: Check<Address> = record<Address>({
   host: (value, field) => {
     if (typeof value !== "string" || !/^[A-Za-z0-9._:%-]{1,253}$/.test(value)) {
-      throw wrong(field, "a host name or IP address of 1 to 253 characters");
+      throw invalidField(field, "a host name or IP address of 1 to 253 characters");
     }
     return value;
   },
@@ -170,7 +172,7 @@ export const address: Check<Address> = record<Address>({
 });
 
 /** Returns the error for a failed check. */
-export function wrong(field: string, expected: string): TypeError {
+export function invalidField(field: string, expected: string): TypeError {
   return new TypeError(`Field ${field} must be ${expected}`);
 }
 

@@ -28,6 +28,6 @@ const CHECKS = [
 ];
 
 /** Returns at most one violation per property, in the order of the properties. */
-export function judgeGossip(history: GossipHistory): GossipViolation[] {
+export function checkGossip(history: GossipHistory): GossipViolation[] {
   return CHECKS.flatMap((check) => check(history) ?? []);
 }

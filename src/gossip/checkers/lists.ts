@@ -6,12 +6,12 @@ import type { ProcessId } from "../../core/protocol/process.ts";
 import {
   type GossipHistory,
   type GossipLimits,
-  type GossipNodeKnowledge,
+  type GossipNodeState,
   type RumorHeard,
   rumorKey,
   type SaidRumor,
 } from "../history/gossip_history.ts";
-import { formatRumor, type GossipViolation, placeOf } from "./verdict.ts";
+import { formatRumor, type GossipViolation, rumorLocation } from "./verdict.ts";
 
 /** An upper bound on a stored rumor's overhead, besides two bytes per UTF-16 unit of text. */
 const MAX_OVERHEAD_BYTES = 1000;
@@ -36,7 +36,7 @@ function findOldGap({ events, limits: { maxPieces } }: GossipHistory): GossipVio
       const witness =
         `node ${node} heard ${formatRumor(rumor)}, though it should have skipped the gap that ` +
         `contained it: it may track only ${maxPieces} ranges`;
-      return { property: "kept", witness, place: placeOf(rumor, [node], at) };
+      return { property: "kept", witness, place: rumorLocation(rumor, [node], at) };
     }
     before.add(rumor);
   }
@@ -45,7 +45,7 @@ function findOldGap({ events, limits: { maxPieces } }: GossipHistory): GossipVio
 
 function findStoreError(history: GossipHistory): GossipViolation | null {
   const heard = heardByRun(history);
-  for (const [node, state] of history.knowledge.entries()) {
+  for (const [node, state] of history.finalStates.entries()) {
     if (state === null) continue;
     const error = checkStore(
       node,
@@ -69,7 +69,7 @@ interface StoreError {
 
 function checkStore(
   node: ProcessId,
-  { kept }: GossipNodeKnowledge,
+  { kept }: GossipNodeState,
   heard: readonly RumorHeard[],
   { keepRumors, keepBytes }: GossipLimits,
 ): StoreError | null {
@@ -103,7 +103,7 @@ function checkStore(
 export function checkEverywhere(history: GossipHistory): GossipViolation | null {
   if (history.settledAt === Infinity) return null;
   const heard = countedByRun(history);
-  const up = [...history.knowledge.entries()].filter(isUp);
+  const up = [...history.finalStates.entries()].filter(isUp);
   const missing: { readonly rumor: SaidRumor; readonly at: ProcessId[] }[] = [];
   const rumors = storedRumors(up.map(([, state]) => state));
   let misses = 0;
@@ -119,18 +119,18 @@ export function checkEverywhere(history: GossipHistory): GossipViolation | null 
   const witness = `at the end, ${formatRumor(first.rumor)} was in some node's list, but node ` +
     `${first.at.join(", ")} hadn't heard it; ${missing.length} of ${rumors.size} rumors ` +
     `weren't everywhere, which is a residue of ${(100 * residue).toFixed(2)} %`;
-  const place = placeOf(first.rumor, first.at, history.endAt);
+  const place = rumorLocation(first.rumor, first.at, history.endAt);
   return { property: "everywhere", witness, place };
 }
 
 function isUp(
-  entry: [ProcessId, GossipNodeKnowledge | null],
-): entry is [ProcessId, GossipNodeKnowledge] {
+  entry: [ProcessId, GossipNodeState | null],
+): entry is [ProcessId, GossipNodeState] {
   return entry[1] !== null;
 }
 
 /** Returns the rumors in all the stores. */
-function storedRumors(up: readonly GossipNodeKnowledge[]): Map<string, SaidRumor> {
+function storedRumors(up: readonly GossipNodeState[]): Map<string, SaidRumor> {
   return new Map(up.flatMap(({ kept }) => kept.map((rumor) => [rumorKey(rumor), rumor] as const)));
 }
 

@@ -7,17 +7,17 @@ import {
   type SaidRumor,
 } from "../history/gossip_history.ts";
 import type { ProcessId } from "../../core/protocol/process.ts";
-import { formatRumor, type GossipViolation, placeOf } from "./verdict.ts";
+import { formatRumor, type GossipViolation, rumorLocation } from "./verdict.ts";
 
 /**
  * Checks that no process counts more nodes than a rumor has reached. Without faults and lost
  * receipts, it must count all of them.
  */
 export function checkMeasured(history: GossipHistory): GossipViolation | null {
-  const { knowledge, events, endAt, limits } = history;
+  const { finalStates, events, endAt, limits } = history;
   const heardAt = receiversByRumor(history);
   const stable = stableNodes(history);
-  for (const [node, state] of knowledge.entries()) {
+  for (const [node, state] of finalStates.entries()) {
     if (state === null || state.reached.length === 0) continue;
     const said = events.filter((event): event is RumorSaid =>
       event.event === "said" && event.run === state.run
@@ -27,13 +27,13 @@ export function checkMeasured(history: GossipHistory): GossipViolation | null {
       const receivers = heardAt.get(rumorKey(rumor)) ?? new Set();
       const reached = state.reached[i]!;
       // A process that has just started doesn't have the membership list yet.
-      const isReliable = limits.areReceiptsSure && at >= history.settledAt && stable.has(node);
+      const isReliable = limits.areReceiptsReliable && at >= history.settledAt && stable.has(node);
       const minReached = isReliable ? receivers.intersection(stable).size : 0;
       if (reached >= minReached && reached <= receivers.size) continue;
       const witness =
         `at the end, node ${node} counted ${formatRumor(rumor)} as having reached ${reached} ` +
         `other nodes, but it was heard by ${receivers.size}`;
-      return { property: "measured", witness, place: placeOf(rumor, [node], endAt) };
+      return { property: "measured", witness, place: rumorLocation(rumor, [node], endAt) };
     }
   }
   return null;
@@ -50,8 +50,8 @@ function receiversByRumor({ events }: GossipHistory): Map<string, Set<ProcessId>
 }
 
 /** Returns the nodes that stayed up after the network settled. */
-function stableNodes({ events, knowledge, settledAt }: GossipHistory): Set<ProcessId> {
-  const stable = new Set([...knowledge.keys()].filter((node) => knowledge[node] !== null));
+function stableNodes({ events, finalStates, settledAt }: GossipHistory): Set<ProcessId> {
+  const stable = new Set([...finalStates.keys()].filter((node) => finalStates[node] !== null));
   for (const { event, node, at } of events) {
     if (event === "began" && at >= settledAt) stable.delete(node);
   }

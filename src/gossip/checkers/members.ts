@@ -49,9 +49,9 @@ function findFalseEvent({ events, settledAt }: GossipHistory): GossipViolation |
   return null;
 }
 
-function findDifference({ knowledge, endAt }: GossipHistory): GossipViolation | null {
-  const up = [...knowledge.keys()].filter((node) => knowledge[node] !== null);
-  for (const [node, state] of knowledge.entries()) {
+function findDifference({ finalStates, endAt }: GossipHistory): GossipViolation | null {
+  const up = [...finalStates.keys()].filter((node) => finalStates[node] !== null);
+  for (const [node, state] of finalStates.entries()) {
     if (state === null) continue;
     const missing = up.filter((other) => !state.up.includes(other));
     const tooMany = state.up.filter((other) => !up.includes(other));

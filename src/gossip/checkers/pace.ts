@@ -2,13 +2,13 @@
 
 import { formatTime } from "../../core/history/breach_place.ts";
 import type { GossipHistory } from "../history/gossip_history.ts";
-import { type Tidings, tidingsOf } from "../history/gossip_pace.ts";
-import { formatRumor, type GossipViolation, placeOf } from "./verdict.ts";
+import { measurePropagation, type Propagation } from "../history/gossip_pace.ts";
+import { formatRumor, type GossipViolation, rumorLocation } from "./verdict.ts";
 
 /** Checks the propagation of each event after the network settled against its time limit. */
 export function checkPace(history: GossipHistory): GossipViolation | null {
   const { limits, endAt } = history;
-  for (const propagation of tidingsOf(history)) {
+  for (const propagation of measurePropagation(history)) {
     const { what, node, rumor, at, knownAt, missing, isLost } = propagation;
     const limitMs = limits.paceMs[what];
     const isLate = Math.min(knownAt, endAt) - at > limitMs;
@@ -23,13 +23,13 @@ export function checkPace(history: GossipHistory): GossipViolation | null {
     const witness = `${describe(propagation)} at ${formatTime(at)}, and ${outcome}`;
     const place = rumor === null
       ? { message: null, processes: [node, ...late], at }
-      : placeOf(rumor, late, at);
+      : rumorLocation(rumor, late, at);
     return { property: "pace", witness, place };
   }
   return null;
 }
 
-function describe({ what, node, rumor }: Tidings): string {
+function describe({ what, node, rumor }: Propagation): string {
   if (rumor !== null) return `${formatRumor(rumor)} was said`;
   return what === "up" ? `node ${node} started` : `node ${node} exited`;
 }

@@ -9,11 +9,11 @@ import {
   type RumorHeard,
   rumorKey,
   type RumorSaid,
-  type Telling,
+  type RumorSendCount,
 } from "../history/gossip_history.ts";
-import { tidingsOf } from "../history/gossip_pace.ts";
+import { measurePropagation } from "../history/gossip_pace.ts";
 import type { Millis } from "../../core/protocol/process.ts";
-import { formatRumor, type GossipViolation, placeOf, processKey } from "./verdict.ts";
+import { formatRumor, type GossipViolation, processKey, rumorLocation } from "./verdict.ts";
 
 /** Checks that each process delivers each rumor at most once. */
 export function checkOnce({ events }: GossipHistory): GossipViolation | null {
@@ -25,7 +25,7 @@ export function checkOnce({ events }: GossipHistory): GossipViolation | null {
     if (before !== undefined) {
       const witness = `node ${event.node} heard ${formatRumor(event.rumor)} again at ` +
         `${formatTime(event.at)}, after hearing it at ${formatTime(before)}`;
-      const place = placeOf(event.rumor, [event.node], event.at);
+      const place = rumorLocation(event.rumor, [event.node], event.at);
       return { property: "once", witness, place };
     }
     heardAt.set(key, event.at);
@@ -49,7 +49,7 @@ export function checkIntact({ events }: GossipHistory): GossipViolation | null {
       const key = rumorKey(event.rumor);
       const witness = checkDelivery(event, said.get(key));
       if (witness !== null) {
-        const place = placeOf(event.rumor, [event.node], event.at);
+        const place = rumorLocation(event.rumor, [event.node], event.at);
         return { property: "intact", witness, place };
       }
       if (event.by === "self") unheard.delete(key);
@@ -58,7 +58,7 @@ export function checkIntact({ events }: GossipHistory): GossipViolation | null {
   for (const { node, run, at, seq } of unheard.values()) {
     const witness = `node ${node} didn't hear its own rumor ${seq}, said at ` +
       formatTime(at);
-    const place = placeOf({ origin: node, run, seq }, [node], at);
+    const place = rumorLocation({ origin: node, run, seq }, [node], at);
     return { property: "intact", witness, place };
   }
   return null;
@@ -77,10 +77,10 @@ function checkDelivery({ rumor, text, node, at, by }: RumorHeard, said?: RumorSa
  * became quiet. Skips a run that ended before the network settled.
  */
 export function checkSilent(
-  { knowledge, tellings, settledAt, stillAt, endAt }: GossipHistory,
+  { finalStates, sendCounts, settledAt, quietAt, endAt }: GossipHistory,
 ): GossipViolation | null {
   if (settledAt === Infinity) return null;
-  for (const [node, state] of knowledge.entries()) {
+  for (const [node, state] of finalStates.entries()) {
     if (state === null || state.hot === 0) continue;
     const rumors = state.hot === 1 ? "1 rumor" : `${state.hot} rumors`;
     const witness = `node ${node} was still spreading ${rumors} at the end, at ` +
@@ -88,12 +88,12 @@ export function checkSilent(
     const place = { message: null, processes: [node], at: endAt };
     return { property: "silent", witness, place };
   }
-  const late = tellings.find(({ lastAt }) => lastAt > stillAt);
+  const late = sendCounts.find(({ lastAt }) => lastAt > quietAt);
   if (late === undefined) return null;
   const witness =
     `node ${late.node} sent ${formatRumor(late.rumor)} at ${formatTime(late.lastAt)}, though all ` +
-    `nodes had every rumor from ${formatTime(stillAt)} on`;
-  const place = placeOf(late.rumor, [late.node], late.lastAt);
+    `nodes had every rumor from ${formatTime(quietAt)} on`;
+  const place = rumorLocation(late.rumor, [late.node], late.lastAt);
   return { property: "silent", witness, place };
 }
 
@@ -102,20 +102,20 @@ export function checkSilent(
  * network settled.
  */
 export function checkBounded(history: GossipHistory): GossipViolation | null {
-  const { tellings, limits } = history;
-  const excess = tellings.find(({ times }) => times > limits.told);
+  const { sendCounts, limits } = history;
+  const excess = sendCounts.find(({ times }) => times > limits.maxSends);
   if (excess !== undefined) {
     const witness =
       `node ${excess.node} sent ${formatRumor(excess.rumor)} ${excess.times} times, but at most ` +
-      `${limits.told} are allowed`;
-    const place = placeOf(excess.rumor, [excess.node], excess.lastAt);
+      `${limits.maxSends} are allowed`;
+    const place = rumorLocation(excess.rumor, [excess.node], excess.lastAt);
     return { property: "bounded", witness, place };
   }
   for (const { rumor, times } of totalSends(history)) {
-    if (times <= limits.toldByAll) continue;
+    if (times <= limits.maxTotalSends) continue;
     const witness = `all nodes together sent ${formatRumor(rumor)} ${times} times, but at most ` +
-      `${limits.toldByAll} are allowed`;
-    return { property: "bounded", witness, place: placeOf(rumor, [], null) };
+      `${limits.maxTotalSends} are allowed`;
+    return { property: "bounded", witness, place: rumorLocation(rumor, [], null) };
   }
   return null;
 }
@@ -124,21 +124,21 @@ export function checkBounded(history: GossipHistory): GossipViolation | null {
  * Returns the total sends of each rumor created after the network settled. Excludes rumors that may
  * have been sent to a node whose exit hadn't been detected yet.
  */
-function totalSends(history: GossipHistory): Iterable<Pick<Telling, "rumor" | "times">> {
-  const { tellings, events, settledAt } = history;
-  const byRumor = new Map<string, { readonly rumor: Telling["rumor"]; times: number }>();
+function totalSends(history: GossipHistory): Iterable<Pick<RumorSendCount, "rumor" | "times">> {
+  const { sendCounts, events, settledAt } = history;
+  const byRumor = new Map<string, { readonly rumor: RumorSendCount["rumor"]; times: number }>();
   const saidAt = new Map<string, Millis>();
   /** A leaving node repeats its unconfirmed rumors until another node answers. */
   const left = new Set<number>();
   for (const event of events) {
-    if (event.event === "ended" && event.isGoodbye) left.add(event.run);
+    if (event.event === "ended" && event.isGraceful) left.add(event.run);
     if (event.event !== "said" || event.at < settledAt) continue;
     const rumor = { origin: event.node, run: event.run, seq: event.seq };
     byRumor.set(rumorKey(rumor), { rumor, times: 0 });
     saidAt.set(rumorKey(rumor), event.at);
   }
-  const departures = tidingsOf(history).filter(({ what }) => what === "down");
-  for (const { rumor, run, times, lastAt } of tellings) {
+  const departures = measurePropagation(history).filter(({ what }) => what === "down");
+  for (const { rumor, run, times, lastAt } of sendCounts) {
     const key = rumorKey(rumor);
     const sum = byRumor.get(key);
     if (sum === undefined || left.has(run)) continue;

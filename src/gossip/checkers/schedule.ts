@@ -26,7 +26,7 @@ export function checkSchedule({ exchanges, limits }: GossipHistory): GossipViola
     const deadlines = new Deadlines(limits.exchange);
     const causes = new Causes(limits.exchange);
     for (const step of steps) {
-      const problem = deadlines.follow(step) ?? causes.follow(step);
+      const problem = deadlines.check(step) ?? causes.check(step);
       if (problem !== null) {
         const { at } = step;
         const witness = `at ${formatTime(at)}, node ${node} ${problem}`;
@@ -40,7 +40,7 @@ export function checkSchedule({ exchanges, limits }: GossipHistory): GossipViola
 
 /** An exchange that must start. */
 interface DueExchange {
-  readonly why: string;
+  readonly reason: string;
   readonly by: Millis;
   /** How many exchanges must start by then. */
   count: number;
@@ -66,7 +66,7 @@ class Deadlines {
   }
 
   /** Describes the exchange that is overdue at this step, if any. */
-  follow(step: ExchangeStep): string | null {
+  check(step: ExchangeStep): string | null {
     const { intervalMs, soonMs, lateMs } = this.#limits;
     if (intervalMs === null) return null;
     const now = step.localAt;
@@ -80,7 +80,7 @@ class Deadlines {
     const overdue = this.#due.find(isOverdue) ?? this.#retry;
     if (overdue !== null && isOverdue(overdue)) {
       return `hadn't started the exchange that was due ${formatTime(now - overdue.by)} earlier, ` +
-        overdue.why;
+        overdue.reason;
     }
     switch (step.step) {
       case "opened":
@@ -113,7 +113,7 @@ class Deadlines {
     // One exchange serves all peers that come up while it is pending.
     const pendingMs = soonMs + 2 * (lateMs + ROUNDING_MS);
     const upSince = now - pendingMs <= this.#resumedAt ? -Infinity : now - pendingMs;
-    this.#due.push({ why: "with a peer that came up", by: now + soonMs, count: 1, upSince });
+    this.#due.push({ reason: "with a peer that came up", by: now + soonMs, count: 1, upSince });
   }
 
   #opened(address: string, now: Millis): void {
@@ -127,7 +127,7 @@ class Deadlines {
     const { answerMs, retries } = this.#limits;
     const reason = "because its digest got no answer";
     const isRetried = ++this.#unanswered <= retries && this.#peers > 0;
-    this.#retry = isRetried ? { why: reason, by: now + answerMs, count: 1, upSince: null } : null;
+    this.#retry = isRetried ? { reason, by: now + answerMs, count: 1, upSince: null } : null;
   }
 
   #expectEarly(reason: string, now: Millis): void {
@@ -137,7 +137,7 @@ class Deadlines {
   }
 
   #expect(reason: string, by: Millis, count = 1): void {
-    if (this.#peers > 0) this.#due.push({ why: reason, by, count, upSince: null });
+    if (this.#peers > 0) this.#due.push({ reason, by, count, upSince: null });
   }
 
   /** A process that is paused or has no peers can't start an exchange. */
@@ -165,7 +165,7 @@ class Causes {
   }
 
   /** Describes the error if this step starts an exchange without a cause. */
-  follow(step: ExchangeStep): string | null {
+  check(step: ExchangeStep): string | null {
     const now = step.localAt;
     switch (step.step) {
       case "opened":

@@ -1,6 +1,6 @@
 /** The result type shared by the gossip checkers. */
 
-import type { BreachPlace } from "../../core/history/breach_place.ts";
+import type { ViolationLocation } from "../../core/history/breach_place.ts";
 import {
   type GossipProperty,
   type NodeRun,
@@ -14,7 +14,7 @@ export interface GossipViolation {
   /** One sentence without a full stop. */
   readonly witness: string;
   /** Where in the run to look. */
-  readonly place: BreachPlace;
+  readonly place: ViolationLocation;
 }
 
 export function formatRumor({ origin, run, seq }: SaidRumor): string {
@@ -29,10 +29,10 @@ export function processKey({ node, run }: NodeRun): string {
  * Returns the location of a violation that concerns a rumor. A null `at` means when the rumor was
  * created.
  */
-export function placeOf(
+export function rumorLocation(
   rumor: SaidRumor,
   processes: readonly ProcessId[],
   at: Millis | null,
-): BreachPlace {
+): ViolationLocation {
   return { message: rumorKey(rumor), processes, at };
 }

@@ -10,10 +10,10 @@ import { BUILD } from "../../core/cli/version.ts";
 import { writeReport } from "../../report/cli/write_report.ts";
 import type { Provenance } from "../../report/report_data.ts";
 import type { CampaignOptions } from "../../simulation/cli/campaign.ts";
-import { runInSlices, Turns } from "../../simulation/cli/turns.ts";
+import { runInSlices, Yielder } from "../../simulation/cli/turns.ts";
 import { reportData } from "../../simulation/cli/simulation_document.ts";
 import {
-  epidemicCourse,
+  epidemicCurves,
   type EpidemicReport,
   type EpidemicRow,
   type EpidemicTable,
@@ -96,7 +96,7 @@ export class Epidemics {
   ): Promise<EpidemicTrials | null> {
     const running = new EpidemicTrials(options, trials, this.seed);
     const { statistics } = running;
-    const turns = new Turns(this.#stop, () => {
+    const turns = new Yielder(this.#stop, () => {
       const done = `${statistics.trials} of ${trials} trials`;
       this.#terminal.progress(`${title}: ${done}, cycle ${running.cycle} of the next`);
     });
@@ -121,8 +121,8 @@ export class Epidemics {
     const command = commandLine(["mpcomm", "simulate", "gossip", ...args, ...commonArgs]);
     const data = reportData({
       title,
-      made: { version: BUILD, command, facts: [...facts, ["Seed", String(this.seed)]] },
-      story: epidemic.summary === null ? [] : [epidemic.summary],
+      provenance: { version: BUILD, command, facts: [...facts, ["Seed", String(this.seed)]] },
+      summary: epidemic.summary === null ? [] : [epidemic.summary],
       gossip: { epidemic, swarm: null },
     });
     await writeReport(this.#file, data, this.#terminal);
@@ -151,7 +151,7 @@ export function epidemicRow(
     traffic: toStat("traffic"),
     tLast: toStat("tLast"),
     tAverage: toStat("tAverage"),
-    curve: epidemicCourse(curve.points(), nodes, curve.trials),
+    curve: epidemicCurves(curve.points(), nodes, curve.trials),
   };
 }
 

@@ -5,14 +5,14 @@ import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
 import { datagramRows } from "../../simulation/cli/campaign_printer.ts";
 import {
   type FinishedRun,
-  hiddenViolations,
   type SimulationVerdict,
+  simulatorViolations,
 } from "../../simulation/cli/finished_run.ts";
 import { serveRuns } from "../../simulation/cli/run_server.ts";
-import { reportCampaign, type RunDocument } from "../../simulation/cli/simulation_document.ts";
-import { judgeGossip } from "../checkers/judge_gossip.ts";
+import { reportCampaign, type RunReporter } from "../../simulation/cli/simulation_document.ts";
+import { checkGossip } from "../checkers/judge_gossip.ts";
 import { gossipSwarmReport } from "../report/gossip_swarm_report.ts";
-import { GOSSIP_LANDMARKS } from "../protocol/landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "../protocol/landmarks.ts";
 import { GOSSIP_BUGS } from "../simulator/gossip_bugs.ts";
 import { GOSSIP_COSTS } from "../simulator/gossip_costs.ts";
 import { type GossipFaultCounts, noGossipFaultCounts } from "../simulator/gossip_faults.ts";
@@ -31,38 +31,38 @@ import {
 type GossipRun = FinishedRun<GossipSimulationOptions, GossipSimulationResult>;
 
 /** Returns the plan for these command-line options. */
-export function planNetworks(options: GossipSwarmOptions): CampaignPlan<GossipRun> {
+export function planGossipCampaign(options: GossipSwarmOptions): CampaignPlan<GossipRun> {
   const bug = GOSSIP_BUGS.get(options.bug ?? "") ?? null;
   const { plain, feedback, blind } = options;
   const chosenReaction = feedback ? "feedback" : blind ? "blind" : null;
   return {
     protocol: "gossip",
     mode: "--swarm",
-    worlds: "gossip networks",
+    subject: "gossip networks",
     bug,
     isSwarm: !plain,
     settings: [
       ...(plain ? ["--plain"] : []),
       ...(chosenReaction === null ? [] : [`--${chosenReaction}`]),
-      ...GOSSIP_KNOBS.formatTurned(options),
+      ...GOSSIP_KNOBS.toArgs(options),
     ],
-    spelling: {
+    commandLine: {
       knobs: GOSSIP_KNOBS,
       sizes: GOSSIP_SIZES,
       describe: ({ nodes }) => `${nodes} nodes`,
       check: checkProbes,
-      others: ({ reaction }) => ({ swarm: true, plain: true, [reaction]: true }),
+      otherOptions: ({ reaction }) => ({ swarm: true, plain: true, [reaction]: true }),
       plan(overrides) {
-        const unset = { ...GOSSIP_KNOBS.none(), feedback: false, blind: false };
-        return planNetworks({ ...options, plain: true, ...unset, ...overrides });
+        const unset = { ...GOSSIP_KNOBS.unsetAll(), feedback: false, blind: false };
+        return planGossipCampaign({ ...options, plain: true, ...unset, ...overrides });
       },
     },
-    isDefault: !plain && chosenReaction === null && !GOSSIP_KNOBS.isAnyTurned(options),
+    isDefault: !plain && chosenReaction === null && !GOSSIP_KNOBS.isAnySet(options),
     costs: GOSSIP_COSTS,
     source: { module: import.meta.url, data: options },
     run(seed) {
       const base = plain ? plainGossipRun(seed) : drawGossipRun(seed);
-      const overrides = GOSSIP_KNOBS.turn(base, options);
+      const overrides = GOSSIP_KNOBS.apply(base, options);
       const run = withBounds({ ...overrides, reaction: chosenReaction ?? overrides.reaction });
       return {
         ...run,
@@ -72,26 +72,26 @@ export function planNetworks(options: GossipSwarmOptions): CampaignPlan<GossipRu
       };
     },
     simulate: (run) => new GossipSimulation(run),
-    judge(run, result) {
-      const verdict = judgeGossipRun(run, result);
+    check(run, result) {
+      const verdict = checkGossipRun(run, result);
       // If the swarm itself turned anti-entropy off, a residue is expected and isn't reported.
       return options["--anti-entropy"] === undefined ? { ...verdict, notDemanded: [] } : verdict;
     },
-    keep: (kept, terminal) => reportCampaign(kept, GOSSIP_DOCUMENT, terminal),
-    landmarks: Object.values(GOSSIP_LANDMARKS),
-    noCounts: noGossipFaultCounts(),
+    writeArtifacts: (kept, terminal) => reportCampaign(kept, GOSSIP_REPORTER, terminal),
+    coveragePoints: Object.values(GOSSIP_COVERAGE_POINTS),
+    zeroCounts: noGossipFaultCounts(),
     rows,
     fields: ({ faults, notPromised }) => ({
       residue: computeResidue(faults),
       notPromised: Object.fromEntries(notPromised),
     }),
-    isUneventful: ({ lost, cut, crashed, paused, left, duplicated }) =>
+    hadNoFaults: ({ lost, cut, crashed, paused, left, duplicated }) =>
       lost + cut + crashed + paused + left + duplicated === 0,
-    eventfulOptions: "it without --plain",
+    suggestedFaultOptions: "it without --plain",
   };
 }
 
-serveRuns(planNetworks);
+serveRuns(planGossipCampaign);
 
 function rows(counts: GossipFaultCounts): [string, number][] {
   const residue = computeResidue(counts);
@@ -129,20 +129,20 @@ function computeResidue({ toReach, unreached }: GossipFaultCounts): number | nul
 }
 
 /** Checks a run. Without anti-entropy, delivery of every rumor to every node isn't promised. */
-export function judgeGossipRun(
+export function checkGossipRun(
   { antiEntropyMs }: GossipSimulationOptions,
   { history, defect }: GossipSimulationResult,
 ): SimulationVerdict {
-  const found: FoundViolation[] = judgeGossip(history);
+  const found: FoundViolation[] = checkGossip(history);
   const isPromised = ({ property }: FoundViolation) =>
     property !== "everywhere" || antiEntropyMs !== null;
   return {
-    violations: [...found.filter(isPromised), ...hiddenViolations({ defect })],
+    violations: [...found.filter(isPromised), ...simulatorViolations({ defect })],
     notDemanded: found.filter((violation) => !isPromised(violation)),
   };
 }
 
-export const GOSSIP_DOCUMENT: RunDocument<GossipRun> = {
+export const GOSSIP_REPORTER: RunReporter<GossipRun> = {
   title: ({ options: { nodes, seed } }) => `A gossip network of ${nodes} nodes, seed ${seed}`,
   part: ({ options, result, verdict }, campaign) => ({
     gossip: {

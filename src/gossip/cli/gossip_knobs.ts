@@ -18,7 +18,7 @@ import { assert } from "../../core/protocol/assert.ts";
 import { campaignOptions } from "../../simulation/cli/campaign_options.ts";
 import { knobOptions, KnobSet } from "../../simulation/cli/knobs.ts";
 import { settingDefaults } from "../../simulation/simulator/knob.ts";
-import { recoveryMsOf, spreadMsOf } from "../simulator/gossip_bounds.ts";
+import { recoveryBoundMs, spreadBoundMs } from "../simulator/gossip_bounds.ts";
 import { GOSSIP_BUGS } from "../simulator/gossip_bugs.ts";
 import { GOSSIP_FAULT_KNOBS, NO_GOSSIP_FAULTS } from "../simulator/gossip_faults.ts";
 import {
@@ -165,7 +165,7 @@ export function plainGossipRun(seed: number): GossipSimulationOptions {
 
 /** Returns the run with the deadlines that its settings imply. */
 export function withBounds(run: GossipSimulationOptions): GossipSimulationOptions {
-  return { ...run, recoveryMs: recoveryMsOf(run), livenessMs: spreadMsOf(run) };
+  return { ...run, recoveryMs: recoveryBoundMs(run), livenessMs: spreadBoundMs(run) };
 }
 
 /**

@@ -22,7 +22,7 @@ export interface GossipMachines {
 }
 
 /** A node, and the peers that it adds at start-up. */
-export interface GossipPlace {
+export interface GossipStart {
   readonly self: GroupMember;
   readonly peers: readonly string[];
 }
@@ -47,7 +47,7 @@ export async function loadGossipMachines(
  * @param added The nodes that have been added so far.
  * @throws {UsageError} with the reason, if it can't.
  */
-export function refuseToAdd(
+export function assertCanAdd(
   name: string,
   { machines, path, self }: GossipMachines,
   added: readonly string[],
@@ -75,12 +75,12 @@ export function refuseToAdd(
  *
  * @throws {UsageError} naming the invalid or missing option.
  */
-export async function placeInGossip(
+export async function chooseSelfAndPeers(
   machines: readonly GroupMember[],
   { machines: path, name, peers }: GossipOptions,
   terminal: Terminal,
   prompt: Prompt,
-): Promise<GossipPlace | null> {
+): Promise<GossipStart | null> {
   const names = machines.map((machine) => machine.name);
   const find = (name: string): GroupMember => {
     const self = machines.find((machine) => machine.name === name);
@@ -97,7 +97,7 @@ export async function placeInGossip(
   if (self === null) return null;
   const file = { machines, path, self: self.name };
   if (peers !== undefined) {
-    withOptionName("--peers", () => peers.forEach((peer) => refuseToAdd(peer, file, [])));
+    withOptionName("--peers", () => peers.forEach((peer) => assertCanAdd(peer, file, [])));
     return { self, peers };
   }
   if (!terminal.interactive || machines.length === 1) return { self, peers: [] };
@@ -115,7 +115,7 @@ async function askForPeers(prompt: Prompt, file: GossipMachines): Promise<string
   const peers: string[] = [];
   while (peers.length < count) {
     const peer = await prompt.ask(`Name of node ${peers.length + 1}?`, (name) => {
-      refuseToAdd(name, file, peers);
+      assertCanAdd(name, file, peers);
       return name;
     });
     if (peer === null) return null;

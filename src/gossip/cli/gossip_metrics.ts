@@ -5,12 +5,12 @@
  */
 
 import { TRAFFIC_METRICS } from "../../core/cli/common_metrics.ts";
-import { counter, each, gauge, type Metrics } from "../../core/host/metrics.ts";
+import { counter, gauge, labeled, type Metrics } from "../../core/host/metrics.ts";
 import type { GossipReport } from "../host/gossip_host.ts";
 
 export const GOSSIP_METRICS: Metrics<GossipReport> = {
   ...TRAFFIC_METRICS,
-  mpcomm_gossip_nodes: each(
+  mpcomm_gossip_nodes: labeled(
     "state",
     "gauge",
     "Other nodes: up, lost (declared dead), left, or sought (contacts that have never answered)",

@@ -6,11 +6,11 @@
 import { describeRefusals } from "../../core/cli/warnings.ts";
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
 import {
+  formatRumorId,
   type GossipEvent,
   type GossipReport,
   type MemberRecord,
   type Rumor,
-  rumorName,
 } from "../host/gossip_host.ts";
 import { describeSummary, summarize } from "./gossip_summary.ts";
 import { nameList, printable } from "../../core/cli/quote.ts";
@@ -23,7 +23,7 @@ const MAX_SHOWN_UNITS = 4000;
 export class GossipOutput extends SessionOutput {
   constructor(terminal: Terminal, self: string) {
     super(terminal, self);
-    this.colors.meet([self]);
+    this.colors.assign([self]);
   }
 
   /** Prints the node's address, and what to do next. */
@@ -44,7 +44,7 @@ export class GossipOutput extends SessionOutput {
     const { name, isUp } = event;
     const state = isUp ? "up" : "down";
     this.event({ event: "peer", name, state });
-    this.colors.meet([name]);
+    this.colors.assign([name]);
     this.notice(`${this.paint(printable(name), name)} is ${state}`);
   }
 
@@ -100,8 +100,8 @@ export class GossipOutput extends SessionOutput {
 
   #rumor(rumor: Rumor): void {
     const { origin, hops } = rumor;
-    this.colors.meet([origin]);
-    const line = this.spoken(origin, this.#truncate(rumor.text));
+    this.colors.assign([origin]);
+    const line = this.formatChatLine(origin, this.#truncate(rumor.text));
     this.terminal.result(`${line} ${this.terminal.dim(`(hops ${hops})`)}`);
   }
 
@@ -112,7 +112,7 @@ export class GossipOutput extends SessionOutput {
 
   /** Prints one line of a command's answer. */
   #answer(text: string): void {
-    this.terminal.result(this.wrapped(text));
+    this.terminal.result(this.wrap(text));
   }
 }
 
@@ -128,5 +128,5 @@ function formatContacts(contacts: GossipReport["sought"]): string {
 /** Returns a rumor's JSON form. */
 function rumorToJson(rumor: Rumor): Readonly<Record<string, unknown>> {
   const { text, origin, hops } = rumor;
-  return { id: rumorName(rumor), text, from: origin, hops };
+  return { id: formatRumorId(rumor), text, from: origin, hops };
 }

@@ -3,8 +3,8 @@
  * each once.
  */
 
-import { type GossipEvent, type GossipHost, rumorName } from "../host/gossip_host.ts";
-import { type GossipMachines, refuseToAdd } from "./gossip_machines.ts";
+import { formatRumorId, type GossipEvent, type GossipHost } from "../host/gossip_host.ts";
+import { assertCanAdd, type GossipMachines } from "./gossip_machines.ts";
 import { type GossipOutput, isUp } from "./gossip_output.ts";
 import { SessionCommands } from "../../core/cli/terminal/session_commands.ts";
 import type { GroupMember } from "../../core/cli/members_file.ts";
@@ -59,12 +59,12 @@ export class GossipSession {
   }
 
   /** Prints an event of the node. */
-  follow(event: GossipEvent): void {
+  handleEvent(event: GossipEvent): void {
     this.output.report(event);
   }
 
   /** Adds the initial peers, which have already been validated. */
-  begin(names: readonly string[]): void {
+  addInitialPeers(names: readonly string[]): void {
     for (const name of names) this.#join(name);
   }
 
@@ -98,7 +98,7 @@ export class GossipSession {
 
   /** Runs a line of input. Ignores all lines after `quit`. */
   async feed(line: string): Promise<void> {
-    if (!this.#hasQuit) await GOSSIP_COMMANDS.obey(line, this);
+    if (!this.#hasQuit) await GOSSIP_COMMANDS.execute(line, this);
   }
 
   /** Spreads a text as a rumor, unchanged. */
@@ -106,7 +106,7 @@ export class GossipSession {
     if (text.trim() === "") throw new UsageError("there is nothing to say: say TEXT");
     try {
       const rumor = this.#node.say(text);
-      this.output.ok("say", "", { id: rumorName(rumor) });
+      this.output.ok("say", "", { id: formatRumorId(rumor) });
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
       this.output.refuse("say", error.message);
@@ -121,7 +121,7 @@ export class GossipSession {
     const known = this.#node.report.peers.find((peer) => peer.name === name);
     // A node that has left can be added again.
     const added = known?.state === "left" ? [] : [...this.#added];
-    refuseToAdd(name, this.#file, added);
+    assertCanAdd(name, this.#file, added);
     this.#join(name);
     const isPeerUp = known !== undefined && isUp(known);
     this.output.ok("add", isPeerUp ? `${name} is already up` : `looking for ${name}`, { name });

@@ -1,6 +1,6 @@
 /** The word list for `--generate`. */
 
-import { linesOf, trim, unquoted } from "../../core/cli/typed_files/rows.ts";
+import { splitLines, trim, unquote } from "../../core/cli/typed_files/rows.ts";
 import { readTextFile } from "../../core/host/files.ts";
 
 const MAX_FILE_BYTES = 8 * 1024 * 1024;
@@ -55,7 +55,7 @@ export async function loadWords(path: string | undefined): Promise<readonly stri
  * @throws {Error} naming the file and line, if a word is too long or there are no words.
  */
 export function parseWords(text: string, path: string): readonly string[] {
-  const lines = linesOf(text).map(trim);
+  const lines = splitLines(text).map(trim);
   const long = lines.findIndex(({ length }) => length > MAX_WORD_LENGTH);
   if (long >= 0) {
     throw new Error(`${path}:${long + 1}: a word has at most ${MAX_WORD_LENGTH} characters`);
@@ -78,6 +78,6 @@ function withoutQuotes(lines: readonly string[]): readonly string[] {
   const isQuoted = (line: string) => /^"(?:[^"]|"")+"$/.test(line);
   const areAllQuoted = lines.every(isQuoted);
   return lines.map((line) =>
-    isQuoted(line) && (areAllQuoted || /[,;"]/.test(line.slice(1, -1))) ? unquoted(line) : line
+    isQuoted(line) && (areAllQuoted || /[,;"]/.test(line.slice(1, -1))) ? unquote(line) : line
   );
 }

@@ -25,7 +25,9 @@ export const mongeringOptions = {
 };
 
 /** Returns the reaction that `--feedback` or `--blind` selects. */
-export function reactionOf({ blind }: { readonly blind: boolean }): MongeringOptions["reaction"] {
+export function selectedReaction(
+  { blind }: { readonly blind: boolean },
+): MongeringOptions["reaction"] {
   return blind ? "blind" : "feedback";
 }
 

@@ -7,7 +7,7 @@ import { plural } from "../../core/protocol/plural.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { formatNumberRange, type NumberRange } from "../../core/cli/values/numbers.ts";
-import { refuseUnwritableFile } from "../../report/cli/write_report.ts";
+import { checkOutputFile } from "../../report/cli/write_report.ts";
 import { formatTable } from "../../report/table.ts";
 import { grouped } from "../../report/model/event_words.ts";
 import {
@@ -16,12 +16,12 @@ import {
   PAPER_NODES,
   PAPER_TABLES,
   type PaperMeasure,
-  trialsFor,
+  requiredTrials,
 } from "../simulator/demers_1987.ts";
 import { Epidemics } from "./epidemics.ts";
-import { reactionOf } from "./mongering_options.ts";
+import { selectedReaction } from "./mongering_options.ts";
 import type { EpidemicOptions } from "../simulator/epidemic.ts";
-import type { EpidemicRow, EpidemicTable, PaperFigure } from "../report/gossip_report.ts";
+import type { EpidemicRow, EpidemicTable, PaperComparison } from "../report/gossip_report.ts";
 
 interface CommonOptions {
   readonly seed: number | undefined;
@@ -47,20 +47,20 @@ export async function runEpidemics(
   options: EpidemicRunOptions,
   terminal: Terminal,
 ): Promise<number> {
-  if (options.report !== undefined) await refuseUnwritableFile(options.report);
+  if (options.report !== undefined) await checkOutputFile(options.report);
   using signals = catchSignals({ terminal });
   const { nodes, mode, stop, fanout, trials } = options;
-  const reaction = reactionOf(options);
+  const reaction = selectedReaction(options);
   const epidemics = new Epidemics(options, terminal, signals.stop);
   const count = plural(trials, "trial", "trials");
-  terminal.say(
+  terminal.print(
     `Simulating a rumor among ${grouped(nodes)} nodes (${mode}, ${reaction}, ${stop}), ${count} ` +
       `for each k, from seed ${epidemics.seed}`,
   );
   const epidemic = { nodes, mode, reaction, stop, fanout };
   const table = await epidemics.run(epidemic, options.k, () => trials);
   if (table.rows.length === 0) {
-    terminal.say("No trial was finished.");
+    terminal.print("No trial was finished.");
     return signals.exitCode(0);
   }
   terminal.result(formatRows(table.rows, terminal));
@@ -91,7 +91,7 @@ export async function runEpidemics(
       ["Trials per k", grouped(trials)],
     ],
   );
-  terminal.say(
+  terminal.print(
     "Residue: the share of nodes that never heard the rumor. Traffic: how often it was sent, " +
       "per node. Heard: in which cycle.",
   );
@@ -118,10 +118,10 @@ export async function compareEpidemics(
   terminal: Terminal,
 ): Promise<number> {
   const { report, against, trials } = options;
-  if (report !== undefined) await refuseUnwritableFile(report);
+  if (report !== undefined) await checkOutputFile(report);
   using signals = catchSignals({ terminal });
   const epidemics = new Epidemics(options, terminal, signals.stop);
-  terminal.say(
+  terminal.print(
     `Simulating the tables of Demers et al. 1987, section 1.4, ${PAPER_NODES} nodes, from seed ` +
       epidemics.seed,
   );
@@ -131,7 +131,7 @@ export async function compareEpidemics(
     const table = await epidemics.run(
       { nodes: PAPER_NODES, mode, reaction, stop, fanout: 1 },
       { first: 1, last: rows.length },
-      (k) => trials ?? trialsFor(rows[k - 1]!),
+      (k) => trials ?? requiredTrials(rows[k - 1]!),
       paper,
     );
     if (table.rows.length === 0) continue;
@@ -191,7 +191,7 @@ function formatComparison({ title, rows }: EpidemicTable, terminal: Terminal): s
 
 /** Formats a deviation: in cycles for `tLast`, and in percent for the other measures. */
 function formatDeviation(
-  { deviation, verdict }: PaperFigure,
+  { deviation, verdict }: PaperComparison,
   measure: PaperMeasure,
   terminal: Terminal,
 ): string {

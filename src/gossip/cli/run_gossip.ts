@@ -1,24 +1,29 @@
 /** Runs `mpcomm gossip`: an interactive gossip node. */
 
-import { openDoor } from "../../core/cli/secret_option.ts";
+import { createAuthenticator } from "../../core/cli/secret_option.ts";
 import { serve } from "../../core/cli/service.ts";
 import { ChatGenerator } from "../../core/cli/random_lines.ts";
 import { Prompt } from "../../core/cli/terminal/prompt.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { inputError } from "../../core/cli/exit_codes.ts";
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import { SYSTEM_CLOCK } from "../../core/host/links/link_clock.ts";
 import { Random } from "../../core/protocol/random.ts";
 import { GossipHost, type GossipHostOptions } from "../host/gossip_host.ts";
 import type { GossipOptions } from "./gossip_command_options.ts";
-import { type GossipPlace, loadGossipMachines, placeInGossip } from "./gossip_machines.ts";
+import { chooseSelfAndPeers, type GossipStart, loadGossipMachines } from "./gossip_machines.ts";
 import { GOSSIP_METRICS } from "./gossip_metrics.ts";
 import { GossipOutput } from "./gossip_output.ts";
 import { GossipSession } from "./gossip_session.ts";
 import { loadWords } from "./gossip_words.ts";
 import { watchMachines } from "./machines_watcher.ts";
-import { reactionOf } from "./mongering_options.ts";
-import { hintIfAlone, nonsense, warnIfExposed, warnIfHidden } from "../../core/cli/warnings.ts";
+import { selectedReaction } from "./mongering_options.ts";
+import {
+  describeMalformed,
+  hintIfAlone,
+  warnIfBoundToLoopback,
+  warnIfExposed,
+} from "../../core/cli/warnings.ts";
 
 /** Runs a node until it is stopped. Returns the exit code. */
 export async function runGossip(options: GossipOptions, terminal: Terminal): Promise<number> {
@@ -29,13 +34,18 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
   const words = await loadWords(options.words).catch((error) => {
     throw inputError(error, "--words");
   });
-  const door = await openDoor(options, terminal);
-  const start = await placeInGossip(machines, options, terminal, prompt);
+  const authenticator = await createAuthenticator(options, terminal);
+  const start = await chooseSelfAndPeers(machines, options, terminal, prompt);
   if (start === null) return signals.exitCode(0);
   const { name: self } = start.self;
   const output = new GossipOutput(terminal, self);
   let session: GossipSession | null = null;
-  const node = await openNode(options, start, door, (event) => session?.follow(event));
+  const node = await openNode(
+    options,
+    start,
+    authenticator,
+    (event) => session?.handleEvent(event),
+  );
   session = new GossipSession({ machines, path, self }, node, output);
   const generator = createGenerator(words, (word) => void node.say(word));
   const { peers } = start;
@@ -51,12 +61,12 @@ export async function runGossip(options: GossipOptions, terminal: Terminal): Pro
     (text) => terminal.warn(text),
   );
   try {
-    warnIfExposed(node.address.host, door, terminal);
+    warnIfExposed(node.address.host, authenticator, terminal);
     const isAsInFile = options.listen === undefined && options.advertise === undefined;
-    if (isAsInFile) warnIfHidden(node.address.host, start.self, machines, terminal);
+    if (isAsInFile) warnIfBoundToLoopback(node.address.host, start.self, machines, terminal);
     output.listening(node.address, start.peers);
-    serve(terminal, door, GOSSIP_METRICS, () => node.report);
-    session.begin(start.peers);
+    serve(terminal, authenticator, GOSSIP_METRICS, () => node.report);
+    session.addInitialPeers(start.peers);
     if (options.generate !== undefined) generator.start(1000 / options.generate);
     await prompt.open({ output, feed: (line) => session.feed(line) });
     await Promise.race([signals.untilStopped(), session.quit, node.failed]);
@@ -78,13 +88,13 @@ function printSummary(node: GossipHost, output: GossipOutput, terminal: Terminal
   if (unheard > 0) {
     terminal.warn(`No other node has confirmed ${unheard} of the rumors said here`);
   }
-  if (malformed > 0) terminal.warn(nonsense(malformed));
+  if (malformed > 0) terminal.warn(describeMalformed(malformed));
 }
 
 function openNode(
   { mode, blind, stop, k, fanout, interval, antiEntropy, link, listen, advertise }: GossipOptions,
-  { self }: GossipPlace,
-  door: Door,
+  { self }: GossipStart,
+  authenticator: Authenticator,
   onEvent: GossipHostOptions["onEvent"],
 ): Promise<GossipHost> {
   return GossipHost.open({
@@ -97,9 +107,9 @@ function openNode(
     fanout,
     intervalMs: interval,
     antiEntropyMs: antiEntropy,
-    reaction: reactionOf({ blind }),
+    reaction: selectedReaction({ blind }),
     ...(link === undefined ? {} : { link }),
-    door,
+    authenticator,
     onEvent,
   });
 }

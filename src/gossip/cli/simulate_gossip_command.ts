@@ -3,7 +3,7 @@
 import type { InferValue } from "@optique/core/parser";
 import type { Command } from "../../core/cli/command.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
-import { explainOrRun } from "../../simulation/cli/campaign_options.ts";
+import { runSimulateCommand } from "../../simulation/cli/campaign_options.ts";
 import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { GOSSIP_BUGS } from "../simulator/gossip_bugs.ts";
 import { checkProbes, parser, type SimulateGossipOptions, swarmParser } from "./gossip_knobs.ts";
@@ -63,10 +63,16 @@ export const command: Command<SimulateGossipOptions> = {
         ...command,
         parser: swarmParser,
       };
-      return await explainOrRun(swarmCommand, GOSSIP_BUGS, options, terminal, async (options) => {
-        const { planNetworks } = await import("./gossip_campaign.ts");
-        return planNetworks(options);
-      });
+      return await runSimulateCommand(
+        swarmCommand,
+        GOSSIP_BUGS,
+        options,
+        terminal,
+        async (options) => {
+          const { planGossipCampaign } = await import("./gossip_campaign.ts");
+          return planGossipCampaign(options);
+        },
+      );
     }
     const { compareEpidemics, runEpidemics } = await import("./run_epidemics.ts");
     return "against" in options

@@ -29,7 +29,7 @@ interface ProcessStarted extends ProcessEvent {
 interface ProcessEnded extends ProcessEvent {
   readonly event: "ended";
   /** Whether it left gracefully, with time to get its rumors confirmed. */
-  readonly isGoodbye: boolean;
+  readonly isGraceful: boolean;
 }
 
 /** A process created its `seq`th rumor. */
@@ -60,14 +60,14 @@ export type GossipEvent = ProcessStarted | ProcessEnded | RumorSaid | RumorHeard
  * How often a process sent a rumor by rumor mongering. A large rumor counts when it is offered, not
  * when it is sent on request.
  */
-export interface Telling extends NodeRun {
+export interface RumorSendCount extends NodeRun {
   readonly rumor: SaidRumor;
   readonly times: number;
   readonly lastAt: Millis;
 }
 
 /** A process's state at the end of the run. */
-export interface GossipNodeKnowledge {
+export interface GossipNodeState {
   readonly run: number;
   /** Its stored rumors, in order. */
   readonly kept: readonly SaidRumor[];
@@ -91,11 +91,11 @@ export interface GossipLimits {
    */
   readonly maxPieces: number;
   /** How often a process may send a rumor. */
-  readonly told: number;
+  readonly maxSends: number;
   /** How often all processes together may send a rumor that was created after the faults. */
-  readonly toldByAll: number;
+  readonly maxTotalSends: number;
   /** Whether no receipt was lost after the network had settled. */
-  readonly areReceiptsSure: boolean;
+  readonly areReceiptsReliable: boolean;
   /**
    * Without faults, the time limits for all nodes to learn of a rumor, of a node going down, and of
    * a node coming up.
@@ -123,7 +123,7 @@ export interface GossipHistory {
   /** In chronological order. */
   readonly events: readonly GossipEvent[];
   /** In any order. */
-  readonly tellings: readonly Telling[];
+  readonly sendCounts: readonly RumorSendCount[];
   /** One for each process. */
   readonly exchanges: readonly ExchangeLog[];
   readonly firewalls: readonly FirewallPeriod[];
@@ -133,11 +133,11 @@ export interface GossipHistory {
    */
   readonly settledAt: Millis;
   /** When all nodes had all rumors and no rumor was hot; Infinity if that never happened. */
-  readonly stillAt: Millis;
+  readonly quietAt: Millis;
   readonly endAt: Millis;
   readonly limits: GossipLimits;
   /** Each node's final state; null for a node that was down. */
-  readonly knowledge: readonly (GossipNodeKnowledge | null)[];
+  readonly finalStates: readonly (GossipNodeState | null)[];
 }
 
 export function rumorKey({ origin, run, seq }: SaidRumor): string {
@@ -145,7 +145,7 @@ export function rumorKey({ origin, run, seq }: SaidRumor): string {
 }
 
 /** Descriptions of a gossip network's properties, in the order in which they are checked. */
-export const GOSSIP_MEANINGS = {
+export const GOSSIP_PROPERTY_DESCRIPTIONS = {
   once: "Each process hears each rumor at most once",
   intact: "Rumors are heard exactly as they were said, and a process always hears its own",
   // The oldest rumor is evicted first.
@@ -164,4 +164,4 @@ export const GOSSIP_MEANINGS = {
   schedule: "A node starts anti-entropy when it is due, and no more often",
 } as const;
 
-export type GossipProperty = keyof typeof GOSSIP_MEANINGS;
+export type GossipProperty = keyof typeof GOSSIP_PROPERTY_DESCRIPTIONS;

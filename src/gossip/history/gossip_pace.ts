@@ -7,7 +7,7 @@ import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import { type GossipHistory, type NodeRun, rumorKey, type SaidRumor } from "./gossip_history.ts";
 
 /** The spread of one rumor or membership change. */
-export interface Tidings {
+export interface Propagation {
   readonly what: "rumor" | "down" | "up";
   /** The node that created the rumor, went down or came up. */
   readonly node: ProcessId;
@@ -19,7 +19,7 @@ export interface Tidings {
   /** The processes that haven't learned of it yet, and their nodes. */
   readonly missing: Map<number, ProcessId>;
   /** Whether any other process has received it. */
-  isOut: boolean;
+  hasSpread: boolean;
   /** Whether its origin left before any other node had received it. */
   isLost: boolean;
 }
@@ -35,25 +35,25 @@ interface Observer {
  * Returns the spread of each event after the faults have ended, in order. Excludes rumors whose
  * origin crashed before another node had received them.
  */
-export function tidingsOf({ events, settledAt }: GossipHistory): Tidings[] {
+export function measurePropagation({ events, settledAt }: GossipHistory): Propagation[] {
   const tracker = new PropagationTracker();
-  for (const event of events) tracker.follow(event, event.at >= settledAt);
-  return tracker.tidings;
+  for (const event of events) tracker.record(event, event.at >= settledAt);
+  return tracker.propagations;
 }
 
 class PropagationTracker {
-  readonly #all = new Set<Tidings>();
+  readonly #all = new Set<Propagation>();
   readonly #up = new Map<number, Observer>();
   /** By rumor. */
-  readonly #rumors = new Map<string, Tidings>();
+  readonly #rumors = new Map<string, Propagation>();
   /** The latest membership change of each node. */
-  readonly #changes = new Map<ProcessId, Tidings>();
+  readonly #changes = new Map<ProcessId, Propagation>();
 
-  get tidings(): Tidings[] {
+  get propagations(): Propagation[] {
     return [...this.#all];
   }
 
-  follow(event: GossipHistory["events"][number], isSettled: boolean): void {
+  record(event: GossipHistory["events"][number], isSettled: boolean): void {
     const { node, run, at } = event;
     switch (event.event) {
       case "began":
@@ -61,7 +61,7 @@ class PropagationTracker {
         return isSettled ? this.#cameUp(node, run, at) : undefined;
       case "ended":
         this.#up.delete(run);
-        for (const propagation of this.#all) this.#forget(propagation, event, event.isGoodbye);
+        for (const propagation of this.#all) this.#forget(propagation, event, event.isGraceful);
         return isSettled ? this.#wentDown(node, at) : undefined;
       case "said":
         return isSettled
@@ -70,7 +70,7 @@ class PropagationTracker {
       case "heard": {
         const propagation = this.#rumors.get(rumorKey(event.rumor));
         if (propagation === undefined) return;
-        propagation.isOut ||= event.by !== "self";
+        propagation.hasSpread ||= event.by !== "self";
         return this.#markInformed(propagation, run, at);
       }
       case "peer":
@@ -120,12 +120,12 @@ class PropagationTracker {
   }
 
   #add(
-    what: Tidings["what"],
+    what: Propagation["what"],
     node: ProcessId,
     rumor: SaidRumor | null,
     at: Millis,
     unaware: readonly Observer[],
-  ): Tidings {
+  ): Propagation {
     const missing = new Map(unaware.map((observer) => [observer.run, observer.node]));
     const knownAt = missing.size === 0 ? at : Infinity;
     const propagation = {
@@ -135,22 +135,26 @@ class PropagationTracker {
       at,
       knownAt,
       missing,
-      isOut: rumor === null,
+      hasSpread: rumor === null,
       isLost: false,
     };
     this.#all.add(propagation);
     return propagation;
   }
 
-  #markInformed(propagation: Tidings, run: number, at: Millis): void {
+  #markInformed(propagation: Propagation, run: number, at: Millis): void {
     if (propagation.missing.delete(run) && propagation.missing.size === 0) {
       propagation.knownAt = at;
     }
   }
 
   /** Stops waiting for a process that has exited. */
-  #forget(propagation: Tidings, { run, at }: NodeRun & { at: Millis }, isGoodbye: boolean): void {
-    const isLost = !propagation.isOut && propagation.rumor?.run === run;
+  #forget(
+    propagation: Propagation,
+    { run, at }: NodeRun & { at: Millis },
+    isGoodbye: boolean,
+  ): void {
+    const isLost = !propagation.hasSpread && propagation.rumor?.run === run;
     if (isLost && !isGoodbye) this.#all.delete(propagation);
     this.#markInformed(propagation, run, at);
     propagation.isLost ||= isLost && propagation.missing.size > 0;

@@ -9,10 +9,10 @@
 import type { Millis } from "../../core/protocol/process.ts";
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
 import { MAX_MEMBERS } from "../protocol/messages.ts";
-import { frameOf } from "../../core/wire/framing.ts";
+import { frameBody } from "../../core/wire/framing.ts";
 import { MAX_GOSSIP_BYTES } from "../wire/gossip_messages.ts";
 import { waitAtMost } from "../../core/host/pause.ts";
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import { connectTcp } from "../../core/host/tcp_client.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 
@@ -36,12 +36,12 @@ export class GossipConnections {
   readonly #pool = new Map<string, PooledConnection>();
   /** The highest incarnation seen from each address. */
   readonly #incarnations = new Map<string, number>();
-  readonly #door: Door | undefined;
+  readonly #authenticator: Authenticator | undefined;
   #isClosed = false;
 
   /** @param door Encrypts the connections, if the group is closed. */
-  constructor(door?: Door) {
-    this.#door = door;
+  constructor(authenticator?: Authenticator) {
+    this.#authenticator = authenticator;
   }
 
   get size(): number {
@@ -59,12 +59,12 @@ export class GossipConnections {
     if (this.#isClosed || message.length > MAX_GOSSIP_BYTES) return false;
     const key = formatAddress(to);
     const entry = this.#pool.get(key) ?? this.#open(key, to);
-    if (entry === null || !this.#hasRoom(entry, message.length) || entry.isWaiting(topic)) {
+    if (entry === null || !this.#hasRoom(entry, message.length) || entry.isQueued(topic)) {
       return false;
     }
     this.#pool.delete(key);
     this.#pool.set(key, entry);
-    entry.send(frameOf(message), topic);
+    entry.send(frameBody(message), topic);
     return true;
   }
 
@@ -73,7 +73,7 @@ export class GossipConnections {
    * at a new IP address, and writes to the old one would succeed for minutes without arriving. So
    * an idle connection is replaced; a busy one that is dead is closed by its deadline.
    */
-  heard(address: string, incarnation: number): void {
+  observeIncarnation(address: string, incarnation: number): void {
     if (incarnation <= (this.#incarnations.get(address) ?? -1)) return;
     const entry = this.#pool.get(address);
     if (entry !== undefined && entry.queuedBytes > 0) return;
@@ -103,7 +103,7 @@ export class GossipConnections {
       if (idle === undefined) return null;
       idle.close();
     }
-    const entry: PooledConnection = new PooledConnection(to, this.#door, () => {
+    const entry: PooledConnection = new PooledConnection(to, this.#authenticator, () => {
       if (this.#pool.get(key) === entry) this.#pool.delete(key);
     });
     this.#pool.set(key, entry);
@@ -129,12 +129,12 @@ class PooledConnection {
   queuedBytes = 0;
   readonly #topics = new Set<string>();
 
-  constructor(to: Address, door: Door | undefined, onEnd: () => void) {
+  constructor(to: Address, authenticator: Authenticator | undefined, onEnd: () => void) {
     this.#onEnd = onEnd;
-    this.#opened = this.#open(to, door);
+    this.#opened = this.#open(to, authenticator);
   }
 
-  isWaiting(topic: string | null): boolean {
+  isQueued(topic: string | null): boolean {
     return topic !== null && this.#topics.has(topic);
   }
 
@@ -167,12 +167,15 @@ class PooledConnection {
     this.#idleTimer = setTimeout(() => this.close(), IDLE_MS);
   }
 
-  async #open(to: Address, door: Door | undefined): Promise<TcpConnection | null> {
+  async #open(
+    to: Address,
+    authenticator: Authenticator | undefined,
+  ): Promise<TcpConnection | null> {
     const { signal } = this.#abort;
     try {
       const connection = await connectTcp("node", to, {
         signal,
-        door,
+        authenticator,
         deadlineMs: GOSSIP_DEADLINE_MS,
         maxFrameBytes: MAX_GOSSIP_BYTES,
         maxQueuedBytes: 2 * MAX_QUEUED_BYTES,

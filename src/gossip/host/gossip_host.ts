@@ -28,9 +28,9 @@ import {
   isUnspecified,
 } from "../../core/protocol/address.ts";
 import { type GossipTraffic, GossipTransport } from "./gossip_transport.ts";
-import type { Door, Refusals } from "../../core/host/door.ts";
+import type { Authenticator, Refusals } from "../../core/host/door.ts";
 import type { LinkSpec } from "../../core/host/links/link_spec.ts";
-import { NewsQueue } from "../../core/host/news_queue.ts";
+import { CallbackQueue } from "../../core/host/news_queue.ts";
 import { pause } from "../../core/host/pause.ts";
 import { WakeUpTimer } from "../../core/host/wake_up_timer.ts";
 
@@ -69,7 +69,7 @@ export interface GossipHostOptions
    */
   readonly link?: Partial<LinkSpec>;
   /** Authenticates peers; by default all are admitted. */
-  readonly door?: Door | undefined;
+  readonly authenticator?: Authenticator | undefined;
   /** Called with each event, once the node has handled it. */
   readonly onEvent: (event: GossipEvent) => void;
 }
@@ -94,7 +94,7 @@ export class GossipHost implements GossipOutbox {
   readonly #options: GossipHostOptions;
   readonly #transport: GossipTransport;
   readonly #node: GossipNode;
-  readonly #events = new NewsQueue();
+  readonly #events = new CallbackQueue();
   readonly #left = Promise.withResolvers<void>();
   readonly #failed = Promise.withResolvers<never>();
   readonly #timer = new WakeUpTimer(() => this.endTurn());
@@ -117,7 +117,7 @@ export class GossipHost implements GossipOutbox {
         needsTurn: () => host?.needsTurn() ?? false,
       },
       options.link,
-      options.door,
+      options.authenticator,
     );
     host = new GossipHost(options, transport);
     transport.scheduleTurn();
@@ -163,8 +163,8 @@ export class GossipHost implements GossipOutbox {
       ...this.#node.status,
       ...this.#transport.traffic,
       peers,
-      sought: this.#node.sought,
-      refused: this.#options.door?.refused ?? {},
+      sought: this.#node.unansweredContacts,
+      refused: this.#options.authenticator?.refused ?? {},
     };
   }
 
@@ -220,7 +220,7 @@ export class GossipHost implements GossipOutbox {
   receive(message: GossipMessage): void {
     if (this.#isClosed) return;
     this.#node.receive(message, performance.now());
-    this.#events.tellAll();
+    this.#events.runAll();
   }
 
   /** A port check's connection was accepted. */
@@ -244,7 +244,7 @@ export class GossipHost implements GossipOutbox {
     const now = performance.now();
     if (this.#node.deadline <= now) {
       this.#node.tick(now);
-      this.#events.tellAll();
+      this.#events.runAll();
     }
     this.#schedule(now);
   }
@@ -284,7 +284,7 @@ export class GossipHost implements GossipOutbox {
   #feed<T>(input: (now: Millis) => T): T {
     const result = input(performance.now());
     if (!this.#isClosed) this.#transport.scheduleTurn();
-    this.#events.tellAll();
+    this.#events.runAll();
     return result;
   }
 
@@ -302,7 +302,7 @@ export class GossipHost implements GossipOutbox {
 }
 
 /** Formats a rumor's ID for text and JSON output. */
-export function rumorName({ origin, run, seq }: RumorId): string {
+export function formatRumorId({ origin, run, seq }: RumorId): string {
   return `${origin}/${run.toString(16)}/${seq}`;
 }
 

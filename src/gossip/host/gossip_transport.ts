@@ -12,7 +12,7 @@ import {
   MAX_GOSSIP_BYTES,
   readGossip,
 } from "../wire/gossip_messages.ts";
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import { PATH_DATAGRAM_BYTES } from "../../core/host/datagram_sizes.ts";
 import { DatagramSocket } from "../../core/host/datagram_socket.ts";
 import { EmulatedSender } from "../../core/host/links/emulated_sender.ts";
@@ -81,11 +81,11 @@ export class GossipTransport {
     address: Address,
     handler: GossipHandler,
     link: Partial<LinkSpec> = {},
-    door?: Door,
+    authenticator?: Authenticator,
   ): Promise<GossipTransport> {
     for (let attempt = 1;; attempt++) {
       try {
-        return await GossipTransport.#bind(address, handler, link, door);
+        return await GossipTransport.#bind(address, handler, link, authenticator);
       } catch (error) {
         // The port that was free for UDP may be taken for TCP.
         if (address.port !== 0 || attempt === BIND_ATTEMPTS) throw error;
@@ -97,14 +97,14 @@ export class GossipTransport {
     address: Address,
     handler: GossipHandler,
     link: Partial<LinkSpec>,
-    door: Door | undefined,
+    authenticator: Authenticator | undefined,
   ): Promise<GossipTransport> {
     let transport: GossipTransport | null = null;
     const socket = await DatagramSocket.open(address, {
       receive: (bytes) => transport?.receiveDatagram(bytes),
       endTurn: () => handler.endTurn(),
       needsTurn: () => handler.needsTurn(),
-    }, door);
+    }, authenticator);
     try {
       const server = await TcpServer.listen(
         { host: address.host, port: socket.address.port },
@@ -114,10 +114,10 @@ export class GossipTransport {
           maxFrameBytes: MAX_GOSSIP_BYTES,
           deadlineMs: GOSSIP_DEADLINE_MS,
           firstDeadlineMs: FIRST_MESSAGE_MS,
-          door,
+          authenticator,
         },
       );
-      return transport = new GossipTransport(socket, server, handler, link, door);
+      return transport = new GossipTransport(socket, server, handler, link, authenticator);
     } catch (error) {
       await socket.close();
       throw error;
@@ -129,12 +129,12 @@ export class GossipTransport {
     server: TcpServer,
     handler: GossipHandler,
     link: Partial<LinkSpec>,
-    door: Door | undefined,
+    authenticator: Authenticator | undefined,
   ) {
-    this.#connections = new GossipConnections(door);
+    this.#connections = new GossipConnections(authenticator);
     this.#handler = handler;
     this.#socket = socket;
-    this.#maxUdpBytes = Math.min(MAX_UDP_BYTES, socket.roomIn(PATH_DATAGRAM_BYTES));
+    this.#maxUdpBytes = Math.min(MAX_UDP_BYTES, socket.payloadCapacity(PATH_DATAGRAM_BYTES));
     this.#server = server;
     const seed = crypto.getRandomValues(new Uint32Array(1))[0]!;
     this.#sender = new EmulatedSender(socket, link, seed);
@@ -218,7 +218,7 @@ export class GossipTransport {
   }
 
   #receive(message: GossipMessage): void {
-    this.#connections.heard(message.from.address, message.from.incarnation);
+    this.#connections.observeIncarnation(message.from.address, message.from.incarnation);
     this.#handler.receive(message);
   }
 

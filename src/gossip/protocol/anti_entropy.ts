@@ -12,7 +12,7 @@ import type { Random } from "../../core/protocol/random.ts";
 import type { Digest, Rumor, RumorMessage, Supply } from "./messages.ts";
 import type { RumorStore } from "./rumor_store.ts";
 import { DigestIndex, type SeenRumors } from "./seen_rumors.ts";
-import { GOSSIP_LANDMARKS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
 
 /**
  * The limits of one supply, in UTF-16 units of text and in rumors. A single rumor may be larger.
@@ -37,7 +37,7 @@ const ANSWER_TIMEOUT_MS: Millis = 1000;
 const MAX_ATTEMPTS = 4;
 
 /** Sends to the partner. */
-export type Say = (message: RumorMessage) => void;
+export type SendToPartner = (message: RumorMessage) => void;
 
 export class AntiEntropy {
   readonly #seen: SeenRumors;
@@ -84,7 +84,7 @@ export class AntiEntropy {
    * Schedules an early exchange with a node that has come up, since it may have rumors that are
    * missing here.
    */
-  met(address: string, now: Millis): void {
+  peerUp(address: string, now: Millis): void {
     if (this.#intervalMs === null || this.#address !== null) return;
     this.#address = address;
     this.#at = Math.min(this.#at, now + this.#random.float() * EARLY_EXCHANGE_MS);
@@ -94,7 +94,7 @@ export class AntiEntropy {
    * Schedules early exchanges to find the nodes that rumors have missed. Called when all rumors
    * have cooled, or an exchange brought new ones.
    */
-  settled(now: Millis): void {
+  scheduleEarly(now: Millis): void {
     if (this.#intervalMs === null) return;
     this.#earlyExchanges = EARLY_EXCHANGES;
     this.#at = Math.min(this.#at, now + this.#random.float() * EARLY_EXCHANGE_MS);
@@ -104,9 +104,9 @@ export class AntiEntropy {
    * Returns the partner for an exchange that is due, and counts it as started: an address,
    * "random" for a random member, or null if no exchange is due.
    */
-  due(now: Millis): string | "random" | null {
+  takeDuePartner(now: Millis): string | "random" | null {
     if (now >= this.#answerBy && this.#tries < MAX_ATTEMPTS) {
-      GOSSIP_LANDMARKS.askedAnother.pass();
+      GOSSIP_COVERAGE_POINTS.askedAnother.hit();
       this.#expectAnswer(now);
       return "random";
     }
@@ -124,27 +124,27 @@ export class AntiEntropy {
   }
 
   /** Returns the digest that opens an exchange. */
-  question(): Digest {
+  openingDigest(): Digest {
     return { type: "digest", entries: this.#seen.digest(), isQuestion: true };
   }
 
   /** Answers a digest, even if there is nothing to supply. */
-  answer({ entries, isQuestion }: Digest, now: Millis, send: Say): void {
+  answer({ entries, isQuestion }: Digest, now: Millis, send: SendToPartner): void {
     send(this.#supplyFor(new DigestIndex(entries)));
-    if (!isQuestion || !this.#seen.lacksAnyOf(entries)) return;
-    GOSSIP_LANDMARKS.askedBack.pass();
+    if (!isQuestion || !this.#seen.isMissingAnyOf(entries)) return;
+    GOSSIP_COVERAGE_POINTS.askedBack.hit();
     this.#sendOwnDigest(now, send);
   }
 
   /** Handles a supply whose rumors have been stored. `isAnyNew` is whether any of them was new. */
-  supplied({ isMore }: Supply, isAnyNew: boolean, now: Millis, send: Say): void {
+  supplied({ isMore }: Supply, isAnyNew: boolean, now: Millis, send: SendToPartner): void {
     this.#answerBy = Infinity;
     // If some rumors were missing, more may be, as after a partition.
-    if (isAnyNew) this.settled(now);
+    if (isAnyNew) this.scheduleEarly(now);
     if (isMore && isAnyNew) this.#sendOwnDigest(now, send);
   }
 
-  #sendOwnDigest(now: Millis, send: Say): void {
+  #sendOwnDigest(now: Millis, send: SendToPartner): void {
     this.#tries = 0;
     this.#expectAnswer(now);
     send(this.#replyDigest());
@@ -156,7 +156,7 @@ export class AntiEntropy {
   }
 
   #replyDigest(): Digest {
-    return { ...this.question(), isQuestion: false };
+    return { ...this.openingDigest(), isQuestion: false };
   }
 
   /** Returns the rumors that are missing from a digest, oldest first. */
@@ -168,7 +168,7 @@ export class AntiEntropy {
       const isFull = units + rumor.text.length > SUPPLY_UNITS ||
         rumors.length >= this.#supplyRumors;
       if (isFull && rumors.length > 0) {
-        GOSSIP_LANDMARKS.supplyCut.pass();
+        GOSSIP_COVERAGE_POINTS.supplyCut.hit();
         return { type: "supply", rumors, isMore: true };
       }
       rumors.push(rumor);

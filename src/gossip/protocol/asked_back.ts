@@ -6,7 +6,7 @@
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
-import { GOSSIP_LANDMARKS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
 
 /** Longer than a round trip. */
 const MIN_INTERVAL_MS: Millis = 1000;
@@ -14,18 +14,18 @@ const MIN_INTERVAL_MS: Millis = 1000;
 /** The maximum number of nodes remembered. Beyond that, no pulls are sent for a while. */
 const MAX_NODES = 1000;
 
-export class AskedBack {
+export class PullLimiter {
   /** When each address was last pulled, oldest first. */
   readonly #at = new Map<string, Millis>();
 
   /** Returns whether this node may be pulled now, and if so records the pull. */
-  mayAsk(address: string, now: Millis): boolean {
+  tryPull(address: string, now: Millis): boolean {
     for (const [pulled, at] of this.#at) {
       if (now - at < MIN_INTERVAL_MS) break;
       this.#at.delete(pulled);
     }
     if (this.#at.has(address) || this.#at.size >= MAX_NODES) return false;
-    GOSSIP_LANDMARKS.pulled.pass();
+    GOSSIP_COVERAGE_POINTS.pulled.hit();
     this.#at.set(address, now);
     return true;
   }

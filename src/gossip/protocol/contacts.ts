@@ -6,7 +6,7 @@
 
 import type { Millis } from "../../core/protocol/process.ts";
 import { MAX_MEMBERS, type NodeName } from "./messages.ts";
-import { GOSSIP_LANDMARKS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
 
 /** The range of the backoff between join requests. */
 const MIN_BACKOFF_MS: Millis = 200;
@@ -24,8 +24,8 @@ interface JoinRequest {
   /** Where a node of that name was last up. */
   seenAt: string;
   at: Millis;
-  pauseMs: Millis;
-  left: number;
+  backoffMs: Millis;
+  attemptsLeft: number;
 }
 
 /** The unanswered join requests, and the user's contacts. */
@@ -43,14 +43,14 @@ export class Contacts {
   }
 
   /** Whether any contact has a limited number of attempts. */
-  get isAskingBriefly(): boolean {
-    return [...this.#requests.values()].some(({ left: attemptsLeft }) => attemptsLeft < Infinity);
+  get hasLimitedRequest(): boolean {
+    return [...this.#requests.values()].some(({ attemptsLeft }) => attemptsLeft < Infinity);
   }
 
   /** The contacts named by the user that haven't answered yet, or have gone down. */
-  get sought(): Contact[] {
+  get unanswered(): Contact[] {
     return this.#requests.values()
-      .filter(({ left: attemptsLeft, at }) => attemptsLeft === Infinity && at < Infinity)
+      .filter(({ attemptsLeft, at }) => attemptsLeft === Infinity && at < Infinity)
       .map(({ name, address }) => ({ name, address })).toArray();
   }
 
@@ -63,15 +63,15 @@ export class Contacts {
   add({ name, address }: Contact, attempts: number, now: Millis): void {
     const key = `${name}\n${address}`;
     if (attempts === Infinity) this.#forgetOthers(name, address);
-    const attemptsLeft = Math.max(attempts, this.#requests.get(key)?.left ?? 0);
+    const attemptsLeft = Math.max(attempts, this.#requests.get(key)?.attemptsLeft ?? 0);
     if (this.#requests.size >= MAX_MEMBERS && !this.#requests.has(key)) return;
     this.#requests.set(key, {
       name,
       address,
       seenAt: address,
       at: now,
-      pauseMs: MIN_BACKOFF_MS,
-      left: attemptsLeft,
+      backoffMs: MIN_BACKOFF_MS,
+      attemptsLeft,
     });
   }
 
@@ -85,18 +85,18 @@ export class Contacts {
   answered(name: NodeName): void {
     for (const [key, request] of this.#requests) {
       if (request.name !== name) continue;
-      if (request.left === Infinity) request.at = Infinity;
+      if (request.attemptsLeft === Infinity) request.at = Infinity;
       else this.#requests.delete(key);
     }
   }
 
   /** Resumes the requests to a contact that has died or left. */
-  gone(name: NodeName, now: Millis): void {
+  wentDown(name: NodeName, now: Millis): void {
     for (const request of this.#requests.values()) {
       if (request.name !== name || request.at !== Infinity) continue;
-      GOSSIP_LANDMARKS.soughtAgain.pass();
+      GOSSIP_COVERAGE_POINTS.contactRetried.hit();
       request.at = now + MAX_BACKOFF_MS;
-      request.pauseMs = MAX_BACKOFF_MS;
+      request.backoffMs = MAX_BACKOFF_MS;
     }
   }
 
@@ -108,9 +108,9 @@ export class Contacts {
       const { name, address, seenAt } = request;
       due.push({ name, address });
       if (seenAt !== address) due.push({ name, address: seenAt });
-      request.at = now + request.pauseMs;
-      request.pauseMs = Math.min(2 * request.pauseMs, MAX_BACKOFF_MS);
-      if (--request.left <= 0) this.#requests.delete(key);
+      request.at = now + request.backoffMs;
+      request.backoffMs = Math.min(2 * request.backoffMs, MAX_BACKOFF_MS);
+      if (--request.attemptsLeft <= 0) this.#requests.delete(key);
     }
     return due;
   }

@@ -29,7 +29,7 @@ import {
 } from "./messages.ts";
 import { Refusals } from "./refusals.ts";
 import { Suspicions } from "./suspicions.ts";
-import { GOSSIP_LANDMARKS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
 
 /** An unanswered ping is repeated after this fraction of the probe timeout. */
 const REPEAT_FRACTION = 1 / 2;
@@ -52,8 +52,8 @@ interface Probe {
   /** When to repeat the ping. */
   pingAt: Millis;
   /** When to start the indirect probes. */
-  readonly askAt: Millis;
-  hasAsked: boolean;
+  readonly indirectAt: Millis;
+  isIndirectSent: boolean;
   isAnswered: boolean;
 }
 
@@ -92,14 +92,14 @@ export class FailureDetector {
     const at = Math.min(this.#periodEndsAt, this.#suspicions.deadline, this.#refusals.deadline);
     const probe = this.#probe;
     if (probe === null || probe.isAnswered) return at;
-    return Math.min(at, probe.pingAt, probe.hasAsked ? Infinity : probe.askAt);
+    return Math.min(at, probe.pingAt, probe.isIndirectSent ? Infinity : probe.indirectAt);
   }
 
   /** Handles a change of a member's record. */
   changed(record: MemberRecord, change: MemberChange, now: Millis): void {
     const { name, state } = record;
     if (change === "up") this.#order.add(name);
-    if (state === "suspect") this.#suspicions.begin(name, now);
+    if (state === "suspect") this.#suspicions.start(name, now);
     else this.#suspicions.end(name);
     this.#refusals.changed(record);
   }
@@ -109,7 +109,7 @@ export class FailureDetector {
    * node too, it is probed directly.
    */
   reportedDead(name: NodeName, now: Millis): void {
-    if (!this.#refusals.reported(name, now)) this.#suspicions.startTelling(name, now);
+    if (!this.#refusals.reported(name, now)) this.#suspicions.startNotifying(name, now);
   }
 
   /** Any message from a member answers its probe. */
@@ -139,7 +139,7 @@ export class FailureDetector {
     if (number === REFUSAL_PROBE) this.#refusals.reached(target);
     const relay = this.#relays.take(number, target);
     if (relay === undefined) return;
-    GOSSIP_LANDMARKS.relayed.pass();
+    GOSSIP_COVERAGE_POINTS.relayed.hit();
     // If the target has just refuted a suspicion, this informs the requester.
     const record = this.#table.get(target);
     if (record !== undefined) this.#outbox.attach(record);
@@ -159,7 +159,7 @@ export class FailureDetector {
   /** A connection to this address was refused. */
   refused(address: string, now: Millis): void {
     const probe = this.#probe;
-    const isSilent = probe !== null && probe.hasAsked && !probe.isAnswered;
+    const isSilent = probe !== null && probe.isIndirectSent && !probe.isAnswered;
     const names = new Set(this.#suspicions.names);
     if (isSilent) names.add(probe.target);
     const silent = [...names].filter((name) => this.#table.isUp(name))
@@ -170,15 +170,15 @@ export class FailureDetector {
 
   tick(now: Millis): void {
     for (const name of this.#suspicions.expired(now)) {
-      GOSSIP_LANDMARKS.expired.pass();
+      GOSSIP_COVERAGE_POINTS.expired.hit();
       this.#accuse(name, "dead", now);
     }
     for (const name of this.#refusals.tick(now)) {
-      GOSSIP_LANDMARKS.refused.pass();
+      GOSSIP_COVERAGE_POINTS.refused.hit();
       this.#accuse(name, "dead", now);
     }
-    for (const name of this.#suspicions.takeUntold(now)) this.#notifySuspect(name);
-    for (const name of this.#suspicions.takeUnasked(now)) this.#notifyIndirectly(name);
+    for (const name of this.#suspicions.takeDueNotifications(now)) this.#notifySuspect(name);
+    for (const name of this.#suspicions.takeDueIndirectProbes(now)) this.#notifyIndirectly(name);
     if (now >= this.#periodEndsAt) {
       this.#endPeriod(now);
       this.#startPeriod(now);
@@ -204,8 +204,8 @@ export class FailureDetector {
       target: record.name,
       number: ++this.#lastNumber,
       pingAt: now,
-      askAt: now + probeTimeoutMs,
-      hasAsked: false,
+      indirectAt: now + probeTimeoutMs,
+      isIndirectSent: false,
       isAnswered: false,
     };
     if (this.#probe !== null) this.#advanceProbe(this.#probe, now);
@@ -224,15 +224,15 @@ export class FailureDetector {
       if (record.state === "suspect") this.#outbox.attach(record);
       this.#outbox.send(record.address, { type: "ping", target: record.name, probe: probe.number });
     }
-    if (now >= probe.askAt && !probe.hasAsked) {
-      probe.hasAsked = true;
+    if (now >= probe.indirectAt && !probe.isIndirectSent) {
+      probe.isIndirectSent = true;
       this.#probeIndirectly(record, probe.number);
     }
   }
 
   #probeIndirectly({ name: target, address }: MemberRecord, number: number): void {
     this.#outbox.check(address);
-    for (const other of this.#table.draw(this.#options.indirectProbes, target)) {
+    for (const other of this.#table.sample(this.#options.indirectProbes, target)) {
       this.#outbox.send(other.address, { type: "ping-request", target, address, probe: number });
     }
   }
@@ -250,7 +250,7 @@ export class FailureDetector {
   #notifyIndirectly(target: NodeName): void {
     const record = this.#table.get(target)!;
     const { address } = record;
-    for (const other of this.#table.draw(SUSPECT_PROBE_FANOUT, target)) {
+    for (const other of this.#table.sample(SUSPECT_PROBE_FANOUT, target)) {
       this.#outbox.attach(record);
       this.#outbox.send(other.address, { type: "ping-request", target, address, probe: 0 });
     }

@@ -7,9 +7,9 @@
 import type { Millis } from "../../core/protocol/process.ts";
 import type { MemberTable } from "./member_table.ts";
 import type { MemberRecord, NodeName } from "./messages.ts";
-import { REQUESTED_AGAIN_MS } from "./rumor_packer.ts";
+import { REQUEST_TIMEOUT_MS } from "./rumor_packer.ts";
 import type { RumorKey } from "./rumor_store.ts";
-import { GOSSIP_LANDMARKS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
 
 /** How many members must acknowledge the departure. They spread it to the others. */
 const ACKS_NEEDED = 5;
@@ -18,7 +18,7 @@ const ACKS_NEEDED = 5;
 const ROUNDS = 4;
 
 /** Announces one node's departure. */
-export class Farewell {
+export class GracefulLeave {
   readonly #table: MemberTable;
   readonly #intervalMs: Millis;
   readonly #needed: number;
@@ -39,14 +39,14 @@ export class Farewell {
   }
 
   /** Returns whether enough members have acknowledged, or the last round has timed out. */
-  isOver(now: Millis): boolean {
+  isDone(now: Millis): boolean {
     const hasTimedOut = this.#roundsLeft === 0 && now >= this.#at;
-    if (hasTimedOut) GOSSIP_LANDMARKS.leftInVain.pass();
+    if (hasTimedOut) GOSSIP_COVERAGE_POINTS.leftUnacknowledged.hit();
     return hasTimedOut || this.#acked.size >= this.#needed;
   }
 
   /** Records a member's acknowledgement. */
-  heard(name: NodeName): void {
+  acknowledged(name: NodeName): void {
     this.#acked.add(name);
   }
 
@@ -55,7 +55,7 @@ export class Farewell {
     if (now < this.#at || this.#roundsLeft === 0) return [];
     this.#roundsLeft--;
     this.#at = now + this.#intervalMs;
-    const sampled = this.#table.draw(2 * ACKS_NEEDED);
+    const sampled = this.#table.sample(2 * ACKS_NEEDED);
     return sampled.filter(({ name }) => !this.#acked.has(name)).slice(0, ACKS_NEEDED);
   }
 }
@@ -70,7 +70,7 @@ const MAX_BATCH = 500;
 
 /** How often a leaving node repeats a rumor if no node answers. */
 export const REPEATS_ON_LEAVING: number = 1 +
-  (REQUESTED_AGAIN_MS + FLUSH_TIMEOUT_MS) / REPEAT_INTERVAL_MS;
+  (REQUEST_TIMEOUT_MS + FLUSH_TIMEOUT_MS) / REPEAT_INTERVAL_MS;
 
 /** The maximum number of rumors tracked. The latest are kept. */
 const MAX_UNCONFIRMED = 100_000;
@@ -79,7 +79,7 @@ const MAX_UNCONFIRMED = 100_000;
  * A node's own rumors that no other node has confirmed. A leaving node repeats them until they are
  * confirmed.
  */
-export class LastWords {
+export class UnconfirmedRumors {
   /** In order of creation. */
   readonly #unconfirmed = new Set<RumorKey>();
   /** The large ones, which are only sent on request. */
@@ -108,7 +108,7 @@ export class LastWords {
    *
    * @param isLarge Whether it is offered first.
    */
-  said(key: RumorKey, isLarge: boolean): void {
+  add(key: RumorKey, isLarge: boolean): void {
     this.#unconfirmed.add(key);
     if (isLarge) this.#large.add(key);
     if (this.#unconfirmed.size > MAX_UNCONFIRMED) {
@@ -117,7 +117,7 @@ export class LastWords {
   }
 
   /** Records that another node has the rumor. */
-  heard(key: RumorKey, now: Millis): void {
+  confirm(key: RumorKey, now: Millis): void {
     if (this.#forget(key)) this.answered(now);
   }
 
@@ -127,7 +127,7 @@ export class LastWords {
   }
 
   /** Starts the flush, because the node is leaving. */
-  begin(now: Millis): void {
+  startFlush(now: Millis): void {
     this.#timeoutAt = now + this.#timeoutMs;
     this.#repeatAt = now;
   }
@@ -141,7 +141,7 @@ export class LastWords {
     if (this.#timeoutAt === Infinity) return "nothing";
     if (this.#unconfirmed.size === 0 || isAlone) return this.#end();
     if (now >= this.#timeoutAt) {
-      GOSSIP_LANDMARKS.leftUnheard.pass();
+      GOSSIP_COVERAGE_POINTS.leftUnconfirmed.hit();
       return this.#end();
     }
     if (now < this.#repeatAt) return "nothing";
@@ -151,7 +151,7 @@ export class LastWords {
 
   /** A node that has requested a large rumor stays silent until its request times out. */
   get #timeoutMs(): Millis {
-    return this.#large.size === 0 ? FLUSH_TIMEOUT_MS : REQUESTED_AGAIN_MS + FLUSH_TIMEOUT_MS;
+    return this.#large.size === 0 ? FLUSH_TIMEOUT_MS : REQUEST_TIMEOUT_MS + FLUSH_TIMEOUT_MS;
   }
 
   #forget(key: RumorKey): boolean {

@@ -17,7 +17,7 @@
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import { AntiEntropy } from "./anti_entropy.ts";
-import { AskedBack } from "./asked_back.ts";
+import { PullLimiter } from "./asked_back.ts";
 import type { Contact } from "./contacts.ts";
 import { HotRumors } from "./hot_rumors.ts";
 import { Membership } from "./membership.ts";
@@ -42,9 +42,9 @@ import {
   type GossipOutbox,
   type GossipRules,
 } from "./gossip_options.ts";
-import { keyOf, type RumorKey, RumorStore } from "./rumor_store.ts";
+import { type RumorKey, RumorStore, toRumorKey } from "./rumor_store.ts";
 import { MAX_RUNS, SeenRumors } from "./seen_rumors.ts";
-import { LastWords } from "./farewell.ts";
+import { UnconfirmedRumors } from "./farewell.ts";
 import { RumorPacker, WantedRumors } from "./rumor_packer.ts";
 import { Arrivals, type GossipCounts, type RumorMeasure, RumorTracker } from "./receipts.ts";
 
@@ -83,8 +83,8 @@ export class GossipNode {
   #heard = 0;
   #hopsSum = 0;
   #maxHops = 0;
-  readonly #unconfirmed = new LastWords();
-  readonly #pullLimiter = new AskedBack();
+  readonly #unconfirmed = new UnconfirmedRumors();
+  readonly #pullLimiter = new PullLimiter();
   /** Whether pushes get feedback. False as long as all nodes appear to be blind. */
   #givesFeedback: boolean;
   /** Whether `join` has been called. */
@@ -109,7 +109,7 @@ export class GossipNode {
     this.#store = new RumorStore(keepRumors, keepBytes);
     const firstRoundAt = now + options.intervalMs * random.float();
     this.#hot = new HotRumors(options, rules, random.fork(1), firstRoundAt, () => {
-      this.#antiEntropy.settled(this.#now);
+      this.#antiEntropy.scheduleEarly(this.#now);
     });
     const intervalMs = rules.hasAntiEntropy ? antiEntropyMs : null;
     this.#antiEntropy = new AntiEntropy(
@@ -171,8 +171,8 @@ export class GossipNode {
   }
 
   /** The contacts named by the user that don't answer. */
-  get sought(): readonly Contact[] {
-    return this.#membership.sought;
+  get unansweredContacts(): readonly Contact[] {
+    return this.#membership.unansweredContacts;
   }
 
   /** The stored rumors, in order of arrival. */
@@ -194,15 +194,15 @@ export class GossipNode {
     const { name: origin, run, wantsReceipts: wantsReceipt } = this.#options;
     const rumor: Rumor = { origin, run, seq: ++this.#seq, text, wantsReceipt, hops: 0 };
     this.#now = now;
-    if (wantsReceipt) this.#tracker.said(rumor.seq, this.#othersUp(), now);
+    if (wantsReceipt) this.#tracker.track(rumor.seq, this.#othersUp(), now);
     this.#seen.add(rumor);
     this.#keep(rumor);
     const isLarge = this.#packer.isLarge(rumor);
     // Only track a rumor that will be answered. Offers always are.
     if (wantsReceipt || this.#options.reaction === "feedback" || isLarge) {
-      this.#unconfirmed.said(keyOf(rumor), isLarge);
+      this.#unconfirmed.add(toRumorKey(rumor), isLarge);
     }
-    this.#makeHot(keyOf(rumor));
+    this.#makeHot(toRumorKey(rumor));
     return rumor;
   }
 
@@ -222,7 +222,7 @@ export class GossipNode {
     this.#now = now;
     this.#pushFresh();
     this.#isLeaving = true;
-    this.#unconfirmed.begin(now);
+    this.#unconfirmed.startFlush(now);
     this.#flushUnconfirmed();
   }
 
@@ -233,7 +233,7 @@ export class GossipNode {
     if (due !== "repeat") return;
     const rumors = this.#unconfirmed.next((key) => this.#store.get(key) !== undefined)
       .map((key) => ({ ...this.#store.get(key)!, hops: 1 }));
-    for (const { address } of this.#membership.draw(this.#options.fanout)) {
+    for (const { address } of this.#membership.sample(this.#options.fanout)) {
       this.#sendAll(rumors, address);
     }
   }
@@ -243,7 +243,7 @@ export class GossipNode {
   /** Handles a well-formed message. */
   receive(message: GossipMessage, now: Millis): void {
     this.#now = now;
-    this.#membership.heard(message, now);
+    this.#membership.receiveEnvelope(message, now);
     const { address } = message.from;
     switch (message.type) {
       case "push":
@@ -287,7 +287,7 @@ export class GossipNode {
     this.#now = now;
     this.#membership.tick(now);
     if (this.#isLeaving) return this.#flushUnconfirmed();
-    const partner = this.#antiEntropy.due(now);
+    const partner = this.#antiEntropy.takeDuePartner(now);
     if (partner !== null) this.#startExchange(partner);
     if (this.#hot.isFreshDue(now)) this.#pushFresh();
     if (this.#hot.isRoundDue(now)) this.#runRound();
@@ -305,16 +305,16 @@ export class GossipNode {
   #pushFresh(): void {
     const fresh = this.#hot.takeFresh(this.#now);
     if (fresh.length === 0) return;
-    for (const { address } of this.#membership.draw(this.#options.fanout)) {
+    for (const { address } of this.#membership.sample(this.#options.fanout)) {
       this.#sendRumors(fresh, address);
     }
   }
 
   /** Pushes hot rumors to random partners, or pulls theirs, depending on the mode. */
   #runRound(): void {
-    this.#hot.beginRound(this.#now);
-    for (const { address } of this.#membership.draw(this.#options.fanout)) {
-      if (this.#hot.pushes) this.#sendRumors(this.#hot.told, address);
+    this.#hot.startRound(this.#now);
+    for (const { address } of this.#membership.sample(this.#options.fanout)) {
+      if (this.#hot.pushes) this.#sendRumors(this.#hot.batch, address);
       if (this.#hot.pulls) this.#send(address, { type: "pull" });
     }
     this.#hot.endRound(this.#now);
@@ -327,7 +327,7 @@ export class GossipNode {
       const rumor = this.#store.get(key);
       if (rumor === undefined) continue;
       rumors.push({ ...rumor, hops: rumor.hops + 1 });
-      this.#hot.tell(key);
+      this.#hot.sent(key);
     }
     this.#sendAll(rumors, address);
   }
@@ -347,7 +347,7 @@ export class GossipNode {
     for (const rumor of rumors) {
       const isNew = this.#accept(rumor, true);
       if (!isNew) this.#counts.duplicates++;
-      if (isNew) this.#makeHot(keyOf(rumor));
+      if (isNew) this.#makeHot(toRumorKey(rumor));
       // A large rumor got its feedback when it was offered.
       if (!this.#packer.isLarge(rumor)) (isNew ? fresh : known).push(toRumorId(rumor));
     }
@@ -362,8 +362,8 @@ export class GossipNode {
    * so a node in `push` mode pulls back.
    */
   #receivePull(address: string): void {
-    this.#sendRumors(this.#hot.told, address);
-    if (!this.#hot.pulls && this.#pullLimiter.mayAsk(address, this.#now)) {
+    this.#sendRumors(this.#hot.batch, address);
+    if (!this.#hot.pulls && this.#pullLimiter.tryPull(address, this.#now)) {
       this.#send(address, { type: "pull" });
     }
   }
@@ -374,7 +374,7 @@ export class GossipNode {
     for (const rumor of rumors) {
       if (this.#seen.has(rumor)) known.push(toRumorId(rumor));
       // A rumor that was requested from another node is neither known nor requested again.
-      else if (this.#wanted.want(keyOf(rumor), this.#now)) fresh.push(toRumorId(rumor));
+      else if (this.#wanted.want(toRumorKey(rumor), this.#now)) fresh.push(toRumorId(rumor));
     }
     if (known.length + fresh.length > 0) this.#send(address, { type: "feedback", known, fresh });
   }
@@ -383,18 +383,18 @@ export class GossipNode {
     // A node that answers a push wants feedback too. All nodes answer offers, so those show
     // nothing.
     this.#givesFeedback ||= [...known, ...fresh].some((id) => {
-      const rumor = this.#store.get(keyOf(id));
+      const rumor = this.#store.get(toRumorKey(id));
       return rumor !== undefined && !this.#packer.isLarge(rumor);
     });
     for (const id of known) {
-      this.#hot.answered(keyOf(id), true);
-      this.#unconfirmed.heard(keyOf(id), this.#now);
+      this.#hot.answered(toRumorKey(id), true);
+      this.#unconfirmed.confirm(toRumorKey(id), this.#now);
     }
     for (const id of fresh) {
-      this.#hot.answered(keyOf(id), false);
-      const rumor = this.#store.get(keyOf(id));
+      this.#hot.answered(toRumorKey(id), false);
+      const rumor = this.#store.get(toRumorKey(id));
       if (rumor === undefined || !this.#packer.isLarge(rumor)) {
-        this.#unconfirmed.heard(keyOf(id), this.#now);
+        this.#unconfirmed.confirm(toRumorKey(id), this.#now);
         continue;
       }
       this.#counts.rumorsSent++;
@@ -406,7 +406,7 @@ export class GossipNode {
   #receiveReceipt({ origin, run, arrivals }: Receipt, from: NodeName): void {
     if (origin !== this.#options.name || run !== this.#options.run) return;
     for (const arrival of arrivals) {
-      this.#unconfirmed.heard(keyOf({ origin, run, seq: arrival.seq }), this.#now);
+      this.#unconfirmed.confirm(toRumorKey({ origin, run, seq: arrival.seq }), this.#now);
       this.#tracker.received(from, arrival, this.#now);
     }
   }
@@ -427,14 +427,14 @@ export class GossipNode {
   #accept(rumor: Rumor, isByRumor: boolean): boolean {
     const isNew = this.#seen.add(rumor);
     if (!isNew && this.#rules.remembersSeen) {
-      if (isByRumor) this.#arrivals.toldToo(rumor, this.#now);
+      if (isByRumor) this.#arrivals.recordDuplicate(rumor, this.#now);
       return false;
     }
-    this.#wanted.got(keyOf(rumor));
+    this.#wanted.received(toRumorKey(rumor));
     this.#keep(rumor);
     this.#hopsSum += rumor.hops;
     this.#maxHops = Math.max(this.#maxHops, rumor.hops);
-    this.#arrivals.came(rumor, isByRumor, this.#now);
+    this.#arrivals.recordFirst(rumor, isByRumor, this.#now);
     return isNew;
   }
 
@@ -452,7 +452,7 @@ export class GossipNode {
   /** Requests missing receipts. */
   #inquire(): void {
     const { run } = this.#options;
-    for (const [name, seqs] of this.#tracker.questions(this.#now)) {
+    for (const [name, seqs] of this.#tracker.takeInquiries(this.#now)) {
       this.#sendIfUp(name, { type: "inquiry", run, seqs });
     }
   }
@@ -465,8 +465,8 @@ export class GossipNode {
   // --- anti-entropy
 
   #startExchange(partner: string): void {
-    const address = partner === "random" ? this.#membership.draw(1)[0]?.address : partner;
-    if (address !== undefined) this.#send(address, this.#antiEntropy.question());
+    const address = partner === "random" ? this.#membership.sample(1)[0]?.address : partner;
+    if (address !== undefined) this.#send(address, this.#antiEntropy.openingDigest());
   }
 
   #supplyTo(address: string, body: GossipBody): void {
@@ -478,7 +478,7 @@ export class GossipNode {
   // --- helpers
 
   #peer(name: NodeName, isUp: boolean, address: string): void {
-    if (isUp) this.#antiEntropy.met(address, this.#now);
+    if (isUp) this.#antiEntropy.peerUp(address, this.#now);
     this.#outbox.peer(name, isUp, address);
   }
 
@@ -491,7 +491,7 @@ export class GossipNode {
 
   #send(address: string, body: GossipBody): void {
     this.#counts.messagesSent++;
-    const envelope = { from: this.#membership.self, news: this.#membership.takeNews() };
+    const envelope = { from: this.#membership.self, updates: this.#membership.takeUpdates() };
     this.#outbox.send(address, { ...body, ...envelope });
   }
 }

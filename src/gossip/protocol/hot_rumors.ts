@@ -8,7 +8,7 @@ import type { Random } from "../../core/protocol/random.ts";
 import { RumorMongering } from "./rumor_mongering.ts";
 import type { RumorKey } from "./rumor_store.ts";
 import type { GossipRules, MongeringOptions, NodeLimits } from "./gossip_options.ts";
-import { GOSSIP_LANDMARKS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
 
 /** The minimum time between pushes of new rumors. Rumors that arrive within it are batched. */
 const BATCH_MS: Millis = 10;
@@ -81,7 +81,7 @@ export class HotRumors {
   }
 
   /** The rumors to send to a partner now, in order of arrival. */
-  get told(): readonly RumorKey[] {
+  get batch(): readonly RumorKey[] {
     return [...this.#mongering.hot].slice(-this.#maxBatch);
   }
 
@@ -113,10 +113,10 @@ export class HotRumors {
   }
 
   /** Starts a round by cooling the rumors that have been hot for too long. */
-  beginRound(now: Millis): void {
+  startRound(now: Millis): void {
     for (const [key, until] of this.#until) {
       if (now < until) continue;
-      GOSSIP_LANDMARKS.hotTooLong.pass();
+      GOSSIP_COVERAGE_POINTS.hotTooLong.hit();
       this.forget(key);
     }
   }
@@ -128,8 +128,8 @@ export class HotRumors {
   }
 
   /** Records that the rumor was sent to one partner. */
-  tell(key: RumorKey): void {
-    this.#mongering.told(key);
+  sent(key: RumorKey): void {
+    this.#mongering.sent(key);
     this.#coolIfDone(key);
   }
 

@@ -6,7 +6,7 @@
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
-import { GOSSIP_LANDMARKS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
 
 /** Far above the floating-point rounding error of any uptime in milliseconds. */
 const MICROSECOND: Millis = 0.001;
@@ -39,7 +39,7 @@ export class LagFreeClock {
     const lagMs = now - Math.max(this.#expectedAt, this.#calledAt);
     this.#calledAt = now;
     if (lagMs > this.#toleranceMs) {
-      GOSSIP_LANDMARKS.late.pass();
+      GOSSIP_COVERAGE_POINTS.late.hit();
       this.#lagMs += lagMs;
       // Don't extend the reading period after another lag, or the process might only ever read.
       if (this.#expectedAt !== this.#readUntil) this.#readUntil = now + this.#readMs;
@@ -53,7 +53,7 @@ export class LagFreeClock {
   }
 
   /** Returns the host time at which to call for something that is due at this lag-free time. */
-  when(lagFreeAt: Millis): Millis {
+  toHostTime(lagFreeAt: Millis): Millis {
     const at = lagFreeAt + this.#lagMs;
     // Rounding must not make this too early, or the host would be asked to call again immediately.
     const isRoundedDown = at - this.#lagMs < lagFreeAt;

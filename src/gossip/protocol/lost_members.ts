@@ -7,7 +7,7 @@ import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import type { MemberTable } from "./member_table.ts";
 import type { MemberRecord, NodeName } from "./messages.ts";
-import { GOSSIP_LANDMARKS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
 
 /** How many dead members to retry at a time, and about how often. */
 const RETRY_BATCH = 3;
@@ -46,7 +46,7 @@ export class LostMembers {
 
   /** Schedules an early retry of a dead member that another node considers alive. */
   dispute(name: NodeName, now: Millis): void {
-    GOSSIP_LANDMARKS.disputed.pass();
+    GOSSIP_COVERAGE_POINTS.disputed.hit();
     this.#disputed.add(name);
     this.#disputedAt = Math.min(this.#disputedAt, now + this.#random.float() * DISPUTED_MS);
   }

@@ -10,10 +10,10 @@
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { MemberRecord, NodeName } from "./messages.ts";
-import { GOSSIP_LANDMARKS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
 
 /** The maximum number of updates per message. */
-export const MAX_NEWS = 8;
+export const MAX_UPDATES_PER_MESSAGE = 8;
 
 /**
  * The maximum number of queued updates. When very many arrive together, a full state sync is
@@ -32,7 +32,7 @@ const RETRANSMIT_FACTOR = 3;
  * Returns how often each member must transmit an update to reach this many members: ceil(log2(n +
  * 1)).
  */
-export function epidemicTellings(members: number): number {
+export function epidemicRounds(members: number): number {
   return 32 - Math.clz32(members); // The bit length; `Math.log2` may differ between engines.
 }
 
@@ -43,7 +43,7 @@ interface Update {
 }
 
 /** The updates to disseminate, at most one per node. */
-export class MemberNews {
+export class UpdateQueue {
   readonly #keepMs: Millis;
   readonly #maxQueued: number;
   /** How often each update has been transmitted. */
@@ -76,12 +76,12 @@ export class MemberNews {
 
   /** Adds a record to the next message only, because it concerns that message's receiver. */
   addNext(record: MemberRecord): void {
-    if (this.#next.length < MAX_NEWS) this.#next.push(record);
+    if (this.#next.length < MAX_UPDATES_PER_MESSAGE) this.#next.push(record);
   }
 
   /** Returns whether any update has been transmitted too few times for a network of this size. */
   isUrgent(members: number): boolean {
-    const urgentTransmits = URGENT_FACTOR * epidemicTellings(members);
+    const urgentTransmits = URGENT_FACTOR * epidemicRounds(members);
     return this.#byTransmits.some((updates, transmits) =>
       transmits < urgentTransmits && updates.size > 0
     );
@@ -94,8 +94,8 @@ export class MemberNews {
   take(members: number, now: Millis): MemberRecord[] {
     const taken = this.#next;
     this.#next = [];
-    const limit = RETRANSMIT_FACTOR * epidemicTellings(members);
-    for (const update of this.#leastTransmitted(MAX_NEWS - taken.length)) {
+    const limit = RETRANSMIT_FACTOR * epidemicRounds(members);
+    for (const update of this.#leastTransmitted(MAX_UPDATES_PER_MESSAGE - taken.length)) {
       taken.push(update.record);
       const transmits = this.#remove(update.record.name) + 1;
       if (transmits < limit || now < update.until) this.#put(update, Math.min(transmits, limit));
@@ -116,7 +116,7 @@ export class MemberNews {
 
   #dropMostTransmitted(): void {
     for (const name of this.#byTransmits.findLast((group) => group.size > 0)?.keys() ?? []) {
-      GOSSIP_LANDMARKS.newsDropped.pass();
+      GOSSIP_COVERAGE_POINTS.updateDropped.hit();
       this.#remove(name);
       return;
     }

@@ -6,7 +6,7 @@
  */
 
 import type { Random } from "../../core/protocol/random.ts";
-import { GOSSIP_LANDMARKS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
 import { MAX_MEMBERS, type MemberRecord, type MemberState, type NodeName } from "./messages.ts";
 
 /**
@@ -20,7 +20,7 @@ const RANK: Readonly<Record<MemberState, number>> = { alive: 0, suspect: 1, dead
 /** A member, and its index among the members that are up; -1 if it is down. */
 interface Entry {
   record: MemberRecord;
-  place: number;
+  index: number;
 }
 
 /** Returns whether this state counts as up. Suspects do. */
@@ -77,7 +77,7 @@ export class MemberTable {
 
   /** Returns whether a node is alive or suspect. */
   isUp(name: NodeName): boolean {
-    return (this.#entries.get(name)?.place ?? -1) >= 0;
+    return (this.#entries.get(name)?.index ?? -1) >= 0;
   }
 
   /** Stores a record if it is newer than the known one. */
@@ -85,7 +85,7 @@ export class MemberTable {
     const entry = this.#entries.get(record.name);
     if (entry === undefined) return this.#add(record);
     if (!isNewer(record, entry.record)) return "nothing";
-    const wasUp = entry.place >= 0;
+    const wasUp = entry.index >= 0;
     const isUp = isUpState(record.state);
     entry.record = record;
     if (isUp === wasUp) return "changed";
@@ -99,7 +99,7 @@ export class MemberTable {
    *
    * @param except A member to exclude.
    */
-  draw(count: number, except?: NodeName): MemberRecord[] {
+  sample(count: number, except?: NodeName): MemberRecord[] {
     const sampled: MemberRecord[] = [];
     // A partial Fisher-Yates shuffle, which is uniform whatever order the last one left.
     for (let i = 0; i < this.#up.length && sampled.length < count; i++) {
@@ -113,7 +113,7 @@ export class MemberTable {
   #add(record: MemberRecord): MemberChange {
     const isUp = isUpState(record.state);
     if (this.#entries.size >= this.#capacity && !(isUp && this.#evictOne())) return "nothing";
-    const entry = { record, place: -1 };
+    const entry = { record, index: -1 };
     this.#entries.set(record.name, entry);
     if (isUp) this.#markUp(entry);
     else this.#down.set(record.name, entry);
@@ -123,7 +123,7 @@ export class MemberTable {
   /** Evicts the member that has been down longest. Returns whether there was one. */
   #evictOne(): boolean {
     for (const name of this.#down.keys()) {
-      GOSSIP_LANDMARKS.memberForgotten.pass();
+      GOSSIP_COVERAGE_POINTS.memberForgotten.hit();
       this.#down.delete(name);
       return this.#entries.delete(name);
     }
@@ -132,14 +132,14 @@ export class MemberTable {
 
   #markUp(entry: Entry): void {
     this.#down.delete(entry.record.name);
-    entry.place = this.#up.length;
+    entry.index = this.#up.length;
     this.#up.push(entry);
   }
 
   #markDown(entry: Entry): void {
-    this.#swap(entry.place, this.#up.length - 1);
+    this.#swap(entry.index, this.#up.length - 1);
     this.#up.pop();
-    entry.place = -1;
+    entry.index = -1;
     this.#down.set(entry.record.name, entry);
   }
 
@@ -148,7 +148,7 @@ export class MemberTable {
     const b = this.#up[j]!;
     this.#up[i] = b;
     this.#up[j] = a;
-    a.place = j;
-    b.place = i;
+    a.index = j;
+    b.index = i;
   }
 }

@@ -21,7 +21,7 @@ import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import { type Contact, Contacts } from "./contacts.ts";
 import { FailureDetector } from "./failure_detector.ts";
-import { Farewell } from "./farewell.ts";
+import { GracefulLeave } from "./farewell.ts";
 import type {
   GossipOptions,
   GossipOutbox,
@@ -29,7 +29,7 @@ import type {
   NodeLimits,
 } from "./gossip_options.ts";
 import { LostMembers } from "./lost_members.ts";
-import { MemberNews } from "./member_news.ts";
+import { UpdateQueue } from "./member_news.ts";
 import { isNewer, isUpState, MemberTable } from "./member_table.ts";
 import type {
   Envelope,
@@ -41,7 +41,7 @@ import type {
 } from "./messages.ts";
 import { NameClaimant, OwnRecord } from "./own_record.ts";
 import { LagFreeClock } from "./lag_free_clock.ts";
-import { GOSSIP_LANDMARKS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
 
 /** How many members fresh updates are pushed to, and how often per probe interval. */
 const PUSH_FANOUT = 2;
@@ -80,7 +80,7 @@ export class Membership {
   readonly #clock: LagFreeClock;
   readonly #own: OwnRecord;
   readonly #table: MemberTable;
-  readonly #updates: MemberNews;
+  readonly #updates: UpdateQueue;
   readonly #detector: FailureDetector;
   readonly #contacts = new Contacts();
   readonly #lost: LostMembers;
@@ -96,7 +96,7 @@ export class Membership {
   #pushAt: Millis = Infinity;
   #syncAt: Millis;
   readonly #syncBackoff: Backoff;
-  #gracefulLeave: Farewell | null = null;
+  #gracefulLeave: GracefulLeave | null = null;
   /** Lag-free time of the latest call. */
   #time: Millis;
   /** Whether the node has left or lost a name conflict, and so sends nothing more. */
@@ -118,7 +118,7 @@ export class Membership {
     this.#time = now;
     this.#own = new OwnRecord(options);
     this.#table = new MemberTable(random, options.maxOthers);
-    this.#updates = new MemberNews(UPDATE_INTERVALS * probeIntervalMs, options.maxNews);
+    this.#updates = new UpdateQueue(UPDATE_INTERVALS * probeIntervalMs, options.maxNews);
     this.#detector = new FailureDetector(
       options,
       this.#table,
@@ -149,19 +149,19 @@ export class Membership {
   /** When `tick` must be called next; Infinity if never. */
   get deadline(): Millis {
     if (this.#isStopped) return Infinity;
-    if (this.#gracefulLeave !== null) return this.#clock.when(this.#gracefulLeave.deadline);
+    if (this.#gracefulLeave !== null) return this.#clock.toHostTime(this.#gracefulLeave.deadline);
     // Read after every message, so avoid allocating an array.
     const claimantAt = this.#claimant?.deadline ?? Infinity;
     const ownAt = Math.min(this.#pushAt, this.#syncAt, claimantAt);
     const { deadline: detectorAt } = this.#detector;
-    return this.#clock.when(
+    return this.#clock.toHostTime(
       Math.min(ownAt, detectorAt, this.#contacts.deadline, this.#lost.deadline),
     );
   }
 
   /** The contacts named by the user that don't answer. */
-  get sought(): readonly Contact[] {
-    return this.#contacts.sought;
+  get unansweredContacts(): readonly Contact[] {
+    return this.#contacts.unanswered;
   }
 
   /** All known members, including this node and the members that are down. */
@@ -179,12 +179,12 @@ export class Membership {
   }
 
   /** Returns up to `count` random other members that are alive or suspect. */
-  draw(count: number, except?: NodeName): MemberRecord[] {
-    return this.#table.draw(count, except);
+  sample(count: number, except?: NodeName): MemberRecord[] {
+    return this.#table.sample(count, except);
   }
 
   /** Returns the updates to piggyback on one message, and counts the transmission. */
-  takeNews(): MemberRecord[] {
+  takeUpdates(): MemberRecord[] {
     return this.#updates.take(this.#size, this.#time);
   }
 
@@ -202,7 +202,7 @@ export class Membership {
     this.#step(now, (time) => {
       if (this.#gracefulLeave !== null) return;
       this.#own.leave();
-      this.#gracefulLeave = new Farewell(this.#table, this.#remindMs, time);
+      this.#gracefulLeave = new GracefulLeave(this.#table, this.#remindMs, time);
       this.#advanceLeave(time);
     });
   }
@@ -210,10 +210,10 @@ export class Membership {
   // --- network
 
   /** Processes the envelope of any message: its sender and the piggybacked updates. */
-  heard(envelope: Envelope, now: Millis): void {
+  receiveEnvelope(envelope: Envelope, now: Millis): void {
     this.#step(now, (time) => {
       this.#processSender(envelope.from, time);
-      for (const record of envelope.news) this.#receiveUpdate(record, envelope.from, time);
+      for (const record of envelope.updates) this.#receiveUpdate(record, envelope.from, time);
     });
   }
 
@@ -232,7 +232,7 @@ export class Membership {
     this.#step(now, (time) => {
       this.#detector.refused(address, time);
       if (this.#claimant?.record.address === address) {
-        this.#claimant.hurry(time + this.#probeTimeoutMs);
+        this.#claimant.shortenTimeout(time + this.#probeTimeoutMs);
       }
     });
   }
@@ -283,7 +283,7 @@ export class Membership {
       case "nack":
         return this.#detector.receiveNack(message, name, now);
       case "ack":
-        if (name === message.target) this.#gracefulLeave?.heard(name);
+        if (name === message.target) this.#gracefulLeave?.acknowledged(name);
         this.#detector.receiveAck(message);
         if (this.#gracefulLeave !== null) this.#advanceLeave(now);
     }
@@ -307,7 +307,7 @@ export class Membership {
     // If the sender has left since, keep asking: it may restart with an empty list.
     if (this.#table.isUp(from.name)) this.#contacts.answered(from.name);
     // A joiner's first list isn't new to the others, so it isn't disseminated.
-    const isJoiner = this.#table.draw(1, from.name).length === 0;
+    const isJoiner = this.#table.sample(1, from.name).length === 0;
     const { upCount } = this.#table;
     for (const record of members) {
       const { name, state } = record;
@@ -368,7 +368,7 @@ export class Membership {
     if (shouldSpread) this.#spread(record, now);
     this.#detector.changed(record, change, now);
     if (isUpState(state)) this.#contacts.seenAt(name, address);
-    if (change === "down") this.#contacts.gone(name, now);
+    if (change === "down") this.#contacts.wentDown(name, now);
     if (change === "up" || change === "down") {
       this.#outbox.peer(name, isUpState(state), address);
     }
@@ -376,14 +376,14 @@ export class Membership {
 
   /** Handles a message from another process that has our name, or had it when sending. */
   #handleNameConflict(from: MemberRecord, now: Millis): void {
-    if (this.#own.judge(from) !== "displaced") return this.#learnOfSelf(from, now);
+    if (this.#own.reconcile(from) !== "displaced") return this.#learnOfSelf(from, now);
     this.#isStopped = true;
     if (this.#gracefulLeave === null) this.#outbox.displaced(from.address);
     else this.#outbox.left();
   }
 
   #learnOfSelf(reported: MemberRecord, now: Millis, source?: MemberRecord): void {
-    const verdict = this.#own.judge(reported);
+    const verdict = this.#own.reconcile(reported);
     if (verdict === "displaced") {
       this.#challengeClaimant(reported, now);
     } else if (verdict === "contested") {
@@ -404,7 +404,7 @@ export class Membership {
 
   #probeClaimant(claimant: NameClaimant, now: Millis): void {
     if (claimant.isSilent(now)) return this.#reclaimName(claimant, now);
-    if (!claimant.takeQuestion(now)) return;
+    if (!claimant.takeProbe(now)) return;
     const { name, address } = claimant.record;
     this.#outbox.check(address);
     this.#outbox.send(address, { type: "ping", target: name, probe: 0 });
@@ -413,8 +413,8 @@ export class Membership {
   /** Takes our name back from a claimant that doesn't answer. */
   #reclaimName({ record }: NameClaimant, now: Millis): void {
     this.#claimant = null;
-    if (this.#own.judge(record) === "displaced" && this.#own.outdo(record)) {
-      GOSSIP_LANDMARKS.outlived.pass();
+    if (this.#own.reconcile(record) === "displaced" && this.#own.supersede(record)) {
+      GOSSIP_COVERAGE_POINTS.nameReclaimed.hit();
       this.#spread(this.self, now);
     }
   }
@@ -426,7 +426,7 @@ export class Membership {
 
   /** Pushes fresh updates to a few members, whose acks carry their own updates. */
   #pushUpdates(now: Millis): void {
-    for (const { name, address } of this.#table.draw(PUSH_FANOUT)) {
+    for (const { name, address } of this.#table.sample(PUSH_FANOUT)) {
       this.#outbox.send(address, { type: "ping", target: name, probe: 0 });
     }
     const isMore = this.#table.upCount > 0 && this.#updates.isUrgent(this.#size);
@@ -435,7 +435,7 @@ export class Membership {
 
   /** Requests a random member's full list. This may be the only way to recover a lost update. */
   #sync(now: Millis): void {
-    for (const record of this.#table.draw(1)) {
+    for (const record of this.#table.sample(1)) {
       this.#sendJoin(record);
       this.#syncBackoff.next();
     }
@@ -455,14 +455,14 @@ export class Membership {
 
   /** One such request at a time is enough, since the answer is the full list. */
   #requestSync(contact: Contact, now: Millis): void {
-    if (this.#contacts.isAskingBriefly || this.#gracefulLeave !== null) return;
+    if (this.#contacts.hasLimitedRequest || this.#gracefulLeave !== null) return;
     this.#contacts.add(contact, SYNC_ATTEMPTS, now);
   }
 
   #advanceLeave(now: Millis): void {
     const gracefulLeave = this.#gracefulLeave;
     if (gracefulLeave === null) return;
-    if (gracefulLeave.isOver(now)) {
+    if (gracefulLeave.isDone(now)) {
       this.#isStopped = true;
       this.#outbox.left();
       return;

@@ -62,7 +62,7 @@ export interface Envelope {
   /** The sender's own record. */
   readonly from: MemberRecord;
   /** Piggybacked membership updates, as many as fit. */
-  readonly news: readonly MemberRecord[];
+  readonly updates: readonly MemberRecord[];
 }
 
 // --- rumor mongering

@@ -6,7 +6,7 @@
 import { isNewer, isUpState } from "./member_table.ts";
 import type { MemberRecord } from "./messages.ts";
 import type { Millis } from "../../core/protocol/process.ts";
-import { GOSSIP_LANDMARKS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
 
 /**
  * The outcome of comparing a reported record of our name with our own.
@@ -16,7 +16,7 @@ import { GOSSIP_LANDMARKS } from "./landmarks.ts";
  * - `displaced`: another process reportedly has our name, and a better claim to it.
  * - `contested`: another process reportedly has our name, but our claim is better.
  */
-export type Verdict = "agreed" | "renewed" | "displaced" | "contested";
+export type Reconciliation = "agreed" | "renewed" | "displaced" | "contested";
 
 export class OwnRecord {
   #record: MemberRecord;
@@ -30,7 +30,7 @@ export class OwnRecord {
   }
 
   /** Checks a reported record of our name, and refutes it if necessary (SWIM, section 4.2). */
-  judge(reported: MemberRecord): Verdict {
+  reconcile(reported: MemberRecord): Reconciliation {
     const isOurs = reported.address === this.#record.address;
     if (!isOurs && isUpState(reported.state)) {
       return isNewer({ ...reported, state: this.#record.state }, this.#record)
@@ -38,13 +38,13 @@ export class OwnRecord {
         : "contested";
     }
     // The record may also be from an earlier process of this node whose clock was ahead.
-    if (!isNewer(reported, this.#record) || !this.outdo(reported)) return "agreed";
-    GOSSIP_LANDMARKS.contradicted.pass();
+    if (!isNewer(reported, this.#record) || !this.supersede(reported)) return "agreed";
+    GOSSIP_COVERAGE_POINTS.refuted.hit();
     return "renewed";
   }
 
   /** Raises our incarnation above this record's. Returns false if the number would overflow. */
-  outdo({ incarnation }: MemberRecord): boolean {
+  supersede({ incarnation }: MemberRecord): boolean {
     if (!Number.isSafeInteger(incarnation + 1)) return false;
     this.#record = { ...this.#record, incarnation: incarnation + 1 };
     return true;
@@ -88,12 +88,12 @@ export class NameClaimant {
   }
 
   /** Brings the timeout forward to `timeoutAt`. */
-  hurry(timeoutAt: Millis): void {
+  shortenTimeout(timeoutAt: Millis): void {
     this.#timeoutAt = Math.min(this.#timeoutAt, timeoutAt);
   }
 
   /** Returns whether a probe is due, and if so schedules the next one. */
-  takeQuestion(now: Millis): boolean {
+  takeProbe(now: Millis): boolean {
     if (now < this.#probeAt) return false;
     this.#probeAt = now + this.#intervalMs;
     return true;

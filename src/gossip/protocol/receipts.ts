@@ -7,8 +7,8 @@
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Arrival, Inquiry, NodeName, Receipt, Rumor, RumorId } from "./messages.ts";
-import { keyOf, type RumorKey } from "./rumor_store.ts";
-import { GOSSIP_LANDMARKS } from "./landmarks.ts";
+import { type RumorKey, toRumorKey } from "./rumor_store.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
 
 /** The spread of one of this node's own rumors. */
 export interface RumorMeasure {
@@ -41,7 +41,7 @@ export interface GossipCounts {
 }
 
 interface Tracked {
-  readonly saidAt: Millis;
+  readonly createdAt: Millis;
   readonly others: ReadonlySet<NodeName>;
   readonly byRumor: Set<NodeName>;
   readonly bySupply: Set<NodeName>;
@@ -74,9 +74,9 @@ export class RumorTracker {
   }
 
   /** Starts tracking a rumor. `others` are the nodes that are up. */
-  said(seq: number, others: Iterable<NodeName>, now: Millis): void {
+  track(seq: number, others: Iterable<NodeName>, now: Millis): void {
     this.#tracked.set(seq, {
-      saidAt: now,
+      createdAt: now,
       others: new Set(others),
       byRumor: new Set(),
       bySupply: new Set(),
@@ -90,7 +90,7 @@ export class RumorTracker {
   }
 
   /** Returns the inquiries that are due: the sequence numbers to ask each node about. */
-  questions(now: Millis): ReadonlyMap<NodeName, readonly number[]> {
+  takeInquiries(now: Millis): ReadonlyMap<NodeName, readonly number[]> {
     const inquiries = new Map<NodeName, number[]>();
     this.#deadline = Infinity;
     for (const [seq, tracked] of this.#tracked) {
@@ -103,7 +103,7 @@ export class RumorTracker {
         tracked.askAt = isDone ? Infinity : now + backoffMs;
         for (const name of others) {
           if (byRumor.has(name) || bySupply.has(name)) continue;
-          GOSSIP_LANDMARKS.inquired.pass();
+          GOSSIP_COVERAGE_POINTS.inquired.hit();
           inquiries.getOrInsertComputed(name, () => []).push(seq);
         }
       }
@@ -125,7 +125,7 @@ export class RumorTracker {
       return;
     }
     (isByRumor ? tracked.byRumor : tracked.bySupply).add(from);
-    const tookMs = Math.max(0, now - ageMs - tracked.saidAt);
+    const tookMs = Math.max(0, now - ageMs - tracked.createdAt);
     tracked.lastMs = Math.max(tracked.lastMs ?? 0, tookMs);
     tracked.lastHops = Math.max(tracked.lastHops, hops);
   }
@@ -158,10 +158,10 @@ export class Arrivals {
   readonly #pending = new Map<string, Receipt & { readonly arrivals: Arrival[] }>();
 
   /** Records a rumor's first arrival. */
-  came(rumor: Rumor, isByRumor: boolean, now: Millis): void {
+  recordFirst(rumor: Rumor, isByRumor: boolean, now: Millis): void {
     if (!rumor.wantsReceipt) return;
     const { origin, run, seq, hops } = rumor;
-    this.#remembered.set(keyOf(rumor), { seq, hops, isByRumor, at: now });
+    this.#remembered.set(toRumorKey(rumor), { seq, hops, isByRumor, at: now });
     if (this.#remembered.size > MAX_REMEMBERED) {
       this.#remembered.delete(this.#remembered.keys().next().value!);
     }
@@ -172,10 +172,10 @@ export class Arrivals {
    * Records a duplicate push. If the rumor first arrived by anti-entropy, rumor mongering was
    * slower but didn't miss this node.
    */
-  toldToo(rumor: RumorId, now: Millis): void {
-    const known = this.#remembered.get(keyOf(rumor));
+  recordDuplicate(rumor: RumorId, now: Millis): void {
+    const known = this.#remembered.get(toRumorKey(rumor));
     if (known === undefined || known.isByRumor) return;
-    this.#remembered.set(keyOf(rumor), { ...known, isByRumor: true });
+    this.#remembered.set(toRumorKey(rumor), { ...known, isByRumor: true });
     const { at, seq, hops } = known;
     const ageMs = Math.max(0, Math.round(now - at));
     this.#addToReceipt(rumor.origin, rumor.run, { seq, hops, isByRumor: true, ageMs });
@@ -199,7 +199,7 @@ export class Arrivals {
   /** Returns the answer to an inquiry, or null if none of the rumors is remembered. */
   answer(origin: NodeName, { run, seqs }: Inquiry, now: Millis): Receipt | null {
     const arrivals = seqs.flatMap((seq): Arrival[] => {
-      const remembered = this.#remembered.get(keyOf({ origin, run, seq }));
+      const remembered = this.#remembered.get(toRumorKey({ origin, run, seq }));
       if (remembered === undefined) return [];
       const { at, ...arrival } = remembered;
       return [{ ...arrival, ageMs: Math.max(0, Math.round(now - at)) }];

@@ -21,7 +21,7 @@
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { GossipOutbox } from "./gossip_options.ts";
-import { GOSSIP_LANDMARKS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
 import type { MemberTable } from "./member_table.ts";
 import {
   MAX_MEMBERS,
@@ -168,7 +168,7 @@ export class Refusals {
   reached(name: NodeName): void {
     this.#requests.delete(name);
     this.#reported.delete(name);
-    if (this.#endVerification(name)) GOSSIP_LANDMARKS.refusalDisproved.pass();
+    if (this.#endVerification(name)) GOSSIP_COVERAGE_POINTS.refusalDisproved.hit();
   }
 
   /** Handles a change of a member's record. */

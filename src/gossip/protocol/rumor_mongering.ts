@@ -81,7 +81,7 @@ export class RumorMongering<Rumor> {
   }
 
   /** Records that the rumor was sent to one partner. This only counts in blind mode. */
-  told(rumor: Rumor): void {
+  sent(rumor: Rumor): void {
     if (this.#options.reaction === "blind") this.#count(rumor);
   }
 

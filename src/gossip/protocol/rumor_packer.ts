@@ -6,7 +6,7 @@
 import type { Offer, Push, Rumor, RumorId } from "./messages.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { RumorKey } from "./rumor_store.ts";
-import { GOSSIP_LANDMARKS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
 
 /**
  * The size of a batch in UTF-16 units, including overhead. With plain text, this is about what fits
@@ -67,7 +67,7 @@ function splitIntoBatches(rumors: readonly Rumor[], measure: (rumor: Rumor) => n
 }
 
 /** A requested rumor that hasn't arrived within this time is requested again at the next offer. */
-export const REQUESTED_AGAIN_MS: Millis = 3000;
+export const REQUEST_TIMEOUT_MS: Millis = 3000;
 
 /**
  * The maximum number of tracked requests. Beyond this the oldest is forgotten, and its rumor may
@@ -84,13 +84,13 @@ export class WantedRumors {
   want(key: RumorKey, now: Millis): boolean {
     if ((this.#until.get(key) ?? -Infinity) > now) return false;
     const wasRequested = this.#until.delete(key);
-    if (wasRequested) GOSSIP_LANDMARKS.requestedAgain.pass();
-    this.#until.set(key, now + REQUESTED_AGAIN_MS);
-    if (this.#until.size > MAX_WANTED) this.got(this.#until.keys().next().value!);
+    if (wasRequested) GOSSIP_COVERAGE_POINTS.requestedAgain.hit();
+    this.#until.set(key, now + REQUEST_TIMEOUT_MS);
+    if (this.#until.size > MAX_WANTED) this.received(this.#until.keys().next().value!);
     return true;
   }
 
-  got(key: RumorKey): void {
+  received(key: RumorKey): void {
     this.#until.delete(key);
   }
 }

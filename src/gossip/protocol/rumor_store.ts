@@ -2,7 +2,7 @@
 
 import type { Rumor, RumorId } from "./messages.ts";
 import { MAX_RUNS } from "./seen_rumors.ts";
-import { GOSSIP_LANDMARKS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
 
 /** A rumor's approximate memory use besides its text, in bytes. */
 const OVERHEAD_BYTES = 200;
@@ -17,7 +17,7 @@ export const MAX_KEPT_RUNS = MAX_RUNS / 2;
 /** A rumor's ID as a string. It is unambiguous because names contain no control characters. */
 export type RumorKey = string;
 
-export function keyOf({ origin, run, seq }: RumorId): RumorKey {
+export function toRumorKey({ origin, run, seq }: RumorId): RumorKey {
   return `${origin}\n${run}\n${seq}`;
 }
 
@@ -52,7 +52,7 @@ export class RumorStore {
 
   /** Stores a new rumor. Returns the keys of the rumors that were evicted for it. */
   add(rumor: Rumor): RumorKey[] {
-    const added = keyOf(rumor);
+    const added = toRumorKey(rumor);
     this.#rumors.set(added, rumor);
     this.#bytes += estimateBytes(rumor);
     const run = runKey(rumor);
@@ -66,7 +66,7 @@ export class RumorStore {
     }
     for (const key of this.#rumors.keys()) {
       if (this.#rumors.size <= this.#maxRumors && this.#bytes <= this.#maxBytes) break;
-      GOSSIP_LANDMARKS.listFull.pass();
+      GOSSIP_COVERAGE_POINTS.listFull.hit();
       dropped.push(this.#drop(key));
     }
     return dropped;

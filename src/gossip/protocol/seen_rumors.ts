@@ -4,7 +4,7 @@
  */
 
 import type { DigestEntry, NodeName, RumorId } from "./messages.ts";
-import { GOSSIP_LANDMARKS } from "./landmarks.ts";
+import { GOSSIP_COVERAGE_POINTS } from "./landmarks.ts";
 
 /**
  * The maximum number of origin processes. Beyond this, the least recently heard one is forgotten,
@@ -16,7 +16,7 @@ export const MAX_RUNS = 10_000;
  * The maximum number of ranges per process. Beyond this, the oldest gap counts as seen: rumors in
  * it may be missed, but memory stays bounded.
  */
-export const MAX_PIECES = 1000;
+export const MAX_RANGES = 1000;
 
 /** An inclusive range of sequence numbers. */
 type SeqRange = readonly [first: number, last: number];
@@ -35,7 +35,7 @@ export class SeenRumors {
   /** Least recently heard first. */
   readonly #runs = new Map<string, Run>();
 
-  constructor(maxRuns = MAX_RUNS, maxPieces = MAX_PIECES) {
+  constructor(maxRuns = MAX_RUNS, maxPieces = MAX_RANGES) {
     this.#maxRuns = maxRuns;
     this.#maxPieces = maxPieces;
   }
@@ -64,7 +64,7 @@ export class SeenRumors {
   }
 
   /** Returns whether this digest has any rumor that this node hasn't seen. */
-  lacksAnyOf(entries: readonly DigestEntry[]): boolean {
+  isMissingAnyOf(entries: readonly DigestEntry[]): boolean {
     return entries.some(({ origin, run, pieces }) => {
       const known = this.#runs.get(runKey(origin, run))?.pieces ?? [];
       return pieces.some((range) => !covers(known, range));
@@ -130,7 +130,7 @@ function insert(pieces: SeqRange[], seq: number, maxPieces: number): boolean {
   const joined: SeqRange = [joinsBefore ? before![0] : seq, joinsAfter ? after![1] : seq];
   pieces.splice(from, Number(joinsBefore) + Number(joinsAfter), joined);
   if (pieces.length > maxPieces) {
-    GOSSIP_LANDMARKS.gapGivenUp.pass();
+    GOSSIP_COVERAGE_POINTS.gapSkipped.hit();
     pieces.splice(0, 2, [pieces[0]![0], pieces[1]![1]]);
   }
   return true;

@@ -12,10 +12,10 @@ import type { Millis } from "../../core/protocol/process.ts";
 import type { NodeName } from "./messages.ts";
 
 interface Suspicion {
-  readonly beganAt: Millis;
+  readonly startedAt: Millis;
   readonly expiresAt: Millis;
   /** When to notify the suspect next; Infinity if that is left to other nodes. */
-  tellAt: Millis;
+  notifyAt: Millis;
   /**
    * When to ask other members; null until this node's own probe has failed, and Infinity after
    * asking.
@@ -40,7 +40,7 @@ export class Suspicions {
   /** When the next timer is due. */
   get deadline(): Millis {
     let at = Infinity;
-    for (const { expiresAt, tellAt: notifyAt, askAt } of this.#suspects.values()) {
+    for (const { expiresAt, notifyAt, askAt } of this.#suspects.values()) {
       at = Math.min(at, expiresAt, notifyAt, askAt ?? Infinity);
     }
     return at;
@@ -51,11 +51,11 @@ export class Suspicions {
   }
 
   /** Starts a suspicion, replacing any suspicion of an earlier incarnation. */
-  begin(name: NodeName, now: Millis): void {
+  start(name: NodeName, now: Millis): void {
     this.#suspects.set(name, {
-      beganAt: now,
+      startedAt: now,
       expiresAt: now + this.#timeoutMs,
-      tellAt: Infinity,
+      notifyAt: Infinity,
       askAt: null,
     });
   }
@@ -69,13 +69,13 @@ export class Suspicions {
   confirm(name: NodeName, now: Millis): void {
     const suspicion = this.#suspects.get(name);
     if (suspicion === undefined) return;
-    suspicion.askAt ??= Math.max(now, suspicion.beganAt + this.#timeoutMs / 2);
-    this.startTelling(name, now);
+    suspicion.askAt ??= Math.max(now, suspicion.startedAt + this.#timeoutMs / 2);
+    this.startNotifying(name, now);
   }
 
-  startTelling(name: NodeName, now: Millis): void {
+  startNotifying(name: NodeName, now: Millis): void {
     const suspicion = this.#suspects.get(name);
-    if (suspicion?.tellAt === Infinity) suspicion.tellAt = now;
+    if (suspicion?.notifyAt === Infinity) suspicion.notifyAt = now;
   }
 
   /** Returns the suspects whose timeout has expired. */
@@ -84,14 +84,14 @@ export class Suspicions {
   }
 
   /** Returns the suspects to notify now, and schedules their next notification. */
-  takeUntold(now: Millis): NodeName[] {
-    const names = this.#select(({ tellAt: notifyAt }) => notifyAt <= now);
-    for (const name of names) this.#suspects.get(name)!.tellAt = now + this.#notifyMs;
+  takeDueNotifications(now: Millis): NodeName[] {
+    const names = this.#select(({ notifyAt }) => notifyAt <= now);
+    for (const name of names) this.#suspects.get(name)!.notifyAt = now + this.#notifyMs;
     return names;
   }
 
   /** Returns the suspects to probe through other members now. Each is returned once. */
-  takeUnasked(now: Millis): NodeName[] {
+  takeDueIndirectProbes(now: Millis): NodeName[] {
     const names = this.#select(({ askAt }) => askAt !== null && askAt <= now);
     for (const name of names) this.#suspects.get(name)!.askAt = Infinity;
     return names;

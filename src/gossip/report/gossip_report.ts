@@ -28,24 +28,24 @@ export interface EpidemicTable {
 export interface EpidemicRow {
   readonly k: number;
   readonly trials: number;
-  readonly residue: MeasuredFigure;
-  readonly traffic: MeasuredFigure;
-  readonly tLast: MeasuredFigure;
-  readonly tAverage: MeasuredFigure;
-  readonly curve: EpidemicCourse;
+  readonly residue: Measurement;
+  readonly traffic: Measurement;
+  readonly tLast: Measurement;
+  readonly tAverage: Measurement;
+  readonly curve: EpidemicCurves;
 }
 
 /** A mean over all trials. */
-export interface MeasuredFigure {
+export interface Measurement {
   readonly mean: number;
   /** Null if unknown. */
   readonly standardError: number | null;
   /** The published value; null if not compared. */
-  readonly paper: PaperFigure | null;
+  readonly paper: PaperComparison | null;
 }
 
 /** A value from the paper, compared with the measured one. */
-export interface PaperFigure {
+export interface PaperComparison {
   readonly value: number;
   /** Relative to the paper's value for residue and traffic; in cycles for delays. */
   readonly deviation: number;
@@ -53,7 +53,7 @@ export interface PaperFigure {
 }
 
 /** How the rumor spread. Arrays are indexed by cycle and hold fractions of all nodes. */
-export interface EpidemicCourse {
+export interface EpidemicCurves {
   /** The number of trials that the curves cover. */
   readonly trials: number;
   /** Nodes that had heard the rumor: the mean, and the 5th and 95th percentiles over the trials. */
@@ -74,11 +74,11 @@ export interface CyclePoint {
 const DIGITS = 1e6;
 
 /** Converts node counts to fractions of all nodes. */
-export function epidemicCourse(
+export function epidemicCurves(
   points: readonly CyclePoint[],
   nodes: number,
   trials: number,
-): EpidemicCourse {
+): EpidemicCurves {
   const shares = (select: (point: CyclePoint) => number) =>
     points.map((point) => Math.round(DIGITS * select(point) / nodes) / DIGITS);
   return {

@@ -2,57 +2,57 @@
 
 import { sumBy } from "../../core/protocol/sum.ts";
 import {
-  GOSSIP_MEANINGS,
+  GOSSIP_PROPERTY_DESCRIPTIONS,
   type GossipEvent,
   type GossipHistory,
   rumorKey,
 } from "../history/gossip_history.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import {
-  beginningOf,
   excerpt,
-  inMicros,
-  type SimulatedRunParts,
-  type SimulatedWorld,
-  simulatedWorld,
+  roundToMicros,
+  type SimulatedRunInput,
+  type SimulatedRunReport,
+  simulatedRunReport,
   timeOrNull,
+  truncateText,
 } from "../../report/simulated_run.ts";
 
 /** A run of a gossip network. Times are in milliseconds since its start. */
-export interface GossipSwarmReport extends SimulatedWorld {
+export interface GossipSwarmReport extends SimulatedRunReport {
   readonly nodes: readonly string[];
   /** When the nodes had discovered each other; null if they never did. */
   readonly settledAt: Millis | null;
   /** When all nodes had every rumor and the network went quiet; null if that never happened. */
   readonly stillAt: Millis | null;
-  readonly lives: readonly NodeLife[];
+  readonly incarnations: readonly NodeIncarnation[];
   /** In order of creation. If there are too many, this is an even sample of the whole run. */
-  readonly rumors: readonly RumorReach[];
+  readonly rumors: readonly RumorSpread[];
   /** The number of rumors that the sample omits. */
-  readonly rumorsLeft: number;
+  readonly rumorsOmitted: number;
   /** Membership updates in order. If there are too many, only those around a violation are kept. */
-  readonly beliefs: readonly Belief[];
+  readonly peerUpdates: readonly PeerUpdate[];
 }
 
 /** At time `at`, `node` marked `other` as up or down. */
-export type Belief = readonly [at: Millis, node: ProcessId, other: ProcessId, isUp: boolean];
+export type PeerUpdate = readonly [at: Millis, node: ProcessId, other: ProcessId, isUp: boolean];
 
 /** One incarnation of a node, from start to exit. */
-export interface NodeLife {
+export interface NodeIncarnation {
   readonly node: ProcessId;
   readonly from: Millis;
   readonly to: Millis;
 }
 
 /** How one rumor spread. */
-export interface RumorReach {
+export interface RumorSpread {
   /** The origin node. With `run` and `seq`, it identifies the rumor. */
   readonly node: ProcessId;
   readonly run: number;
   readonly seq: number;
   /** Truncated if long. */
   readonly text: string;
-  readonly saidAt: Millis;
+  readonly startedAt: Millis;
   /**
    * One entry per change: the time, the running processes that had heard the rumor, and all running
    * processes.
@@ -71,63 +71,66 @@ export interface RumorReach {
 }
 
 /** The maximum total of `steps` and `hearings` entries over all rumors. */
-export const REACH_STEPS_MAX = 20_000;
+export const SPREAD_STEPS_MAX = 20_000;
 
-export const BELIEFS_MAX = 2000;
+export const PEER_UPDATES_MAX = 2000;
 
-export interface GossipReportParts extends SimulatedRunParts {
+export interface GossipReportInput extends SimulatedRunInput {
   readonly history: GossipHistory;
 }
 
-export function gossipSwarmReport(input: GossipReportParts): GossipSwarmReport {
+export function gossipSwarmReport(input: GossipReportInput): GossipSwarmReport {
   const { history } = input;
   const { nodes, events, endAt } = history;
   const spreads = collectSpreads(events);
   const rumors = sampleToFit(spreads);
   return {
-    ...simulatedWorld(input, endAt, GOSSIP_MEANINGS),
+    ...simulatedRunReport(input, endAt, GOSSIP_PROPERTY_DESCRIPTIONS),
     nodes: Array.from({ length: nodes }, (_, node) => `n${node}`),
     settledAt: timeOrNull(history.settledAt),
-    stillAt: timeOrNull(history.stillAt),
-    lives: collectIncarnations(history),
+    stillAt: timeOrNull(history.quietAt),
+    incarnations: collectIncarnations(history),
     rumors,
-    rumorsLeft: spreads.length - rumors.length,
-    beliefs: collectPeerUpdates(input),
+    rumorsOmitted: spreads.length - rumors.length,
+    peerUpdates: collectPeerUpdates(input),
   };
 }
 
 function collectPeerUpdates(
-  { history: { events }, violations }: GossipReportParts,
-): readonly Belief[] {
-  const all = events.flatMap((event): Belief[] =>
-    event.event === "peer" ? [[inMicros(event.at), event.node, event.other, event.isUp]] : []
+  { history: { events }, violations }: GossipReportInput,
+): readonly PeerUpdate[] {
+  const all = events.flatMap((event): PeerUpdate[] =>
+    event.event === "peer" ? [[roundToMicros(event.at), event.node, event.other, event.isUp]] : []
   );
   const violatedAt = violations.find(({ place }) => typeof place?.at === "number")?.place?.at;
-  return excerpt(all, BELIEFS_MAX, ([at]) => at >= (violatedAt ?? Infinity)).items;
+  return excerpt(all, PEER_UPDATES_MAX, ([at]) => at >= (violatedAt ?? Infinity)).items;
 }
 
-function collectIncarnations({ events, endAt }: GossipHistory): NodeLife[] {
+function collectIncarnations({ events, endAt }: GossipHistory): NodeIncarnation[] {
   const incarnations = new Map<number, { node: ProcessId; from: Millis; to: Millis }>();
   for (const { event, node, run, at } of events) {
-    if (event === "began") incarnations.set(run, { node, from: inMicros(at), to: inMicros(endAt) });
-    if (event === "ended") incarnations.get(run)!.to = inMicros(at);
+    if (event === "began") {
+      incarnations.set(run, { node, from: roundToMicros(at), to: roundToMicros(endAt) });
+    }
+    if (event === "ended") incarnations.get(run)!.to = roundToMicros(at);
   }
   return [...incarnations.values()];
 }
 
 /** A `RumorSpread` under construction. */
 type MutableSpread =
-  & { -readonly [Key in keyof RumorReach]: RumorReach[Key] }
+  & { -readonly [Key in keyof RumorSpread]: RumorSpread[Key] }
   & {
     readonly steps: [Millis, number, number][];
     readonly hearings: [ProcessId, Millis, true?][];
     readonly heardBy: Set<number>;
   };
 
-function collectSpreads(events: readonly GossipEvent[]): RumorReach[] {
+function collectSpreads(events: readonly GossipEvent[]): RumorSpread[] {
   const up = new Set<number>();
   const rumors = new Map<string, MutableSpread>();
-  const record = (rumor: MutableSpread, at: Millis) => recordStep(rumor, inMicros(at), up.size);
+  const record = (rumor: MutableSpread, at: Millis) =>
+    recordStep(rumor, roundToMicros(at), up.size);
   for (const event of events) {
     const { node, run, at } = event;
     switch (event.event) {
@@ -147,8 +150,8 @@ function collectSpreads(events: readonly GossipEvent[]): RumorReach[] {
           node,
           run,
           seq: event.seq,
-          text: beginningOf(event.text),
-          saidAt: inMicros(at),
+          text: truncateText(event.text),
+          startedAt: roundToMicros(at),
           steps: [],
           hearings: [],
           halfAt: null,
@@ -160,7 +163,7 @@ function collectSpreads(events: readonly GossipEvent[]): RumorReach[] {
         const rumor = rumors.get(rumorKey(event.rumor));
         if (rumor === undefined) break; // An unknown rumor, which the checker reports.
         rumor.hearings.push(
-          event.by === "supply" ? [node, inMicros(at), true] : [node, inMicros(at)],
+          event.by === "supply" ? [node, roundToMicros(at), true] : [node, roundToMicros(at)],
         );
         if (up.has(run)) rumor.heardBy.add(run);
         record(rumor, at);
@@ -185,12 +188,12 @@ function recordStep(rumor: MutableSpread, at: Millis, up: number): void {
 }
 
 /** Keeps every Nth rumor, with N as small as `SPREAD_STEPS_MAX` allows. */
-function sampleToFit(rumors: readonly RumorReach[]): RumorReach[] {
-  const cost = (sample: readonly RumorReach[]) =>
+function sampleToFit(rumors: readonly RumorSpread[]): RumorSpread[] {
+  const cost = (sample: readonly RumorSpread[]) =>
     sumBy(sample, ({ steps, hearings }) => steps.length + hearings.length);
-  for (let stride = Math.max(1, Math.ceil(cost(rumors) / REACH_STEPS_MAX));; stride++) {
+  for (let stride = Math.max(1, Math.ceil(cost(rumors) / SPREAD_STEPS_MAX));; stride++) {
     const sample = rumors.filter((_, i) => i % stride === 0);
-    if (cost(sample) <= REACH_STEPS_MAX) return sample;
+    if (cost(sample) <= SPREAD_STEPS_MAX) return sample;
     if (stride >= rumors.length) return [];
   }
 }

@@ -75,7 +75,7 @@ const TRIALS_MIN = 1000;
 const MISSED_MIN = 30;
 
 /** Returns the number of trials needed to check a row. */
-export function trialsFor({ residue }: PaperRow): number {
+export function requiredTrials({ residue }: PaperRow): number {
   return Math.max(TRIALS_MIN, Math.ceil(MISSED_MIN / (residue * PAPER_NODES)));
 }
 
@@ -83,7 +83,11 @@ export function trialsFor({ residue }: PaperRow): number {
  * Returns how far a measure may deviate: as a share of the paper's residue or traffic, or in
  * cycles.
  */
-export function markOf({ reaction, stop }: PaperTable, k: number, measure: PaperMeasure): number {
+export function tolerance(
+  { reaction, stop }: PaperTable,
+  k: number,
+  measure: PaperMeasure,
+): number {
   if (measure === "residue") return k <= 3 ? 0.1 : 0.2;
   if (measure === "traffic") return 0.03;
   return reaction === "blind" && stop === "coin" ? 1 : 0.5;
@@ -115,7 +119,7 @@ export function compareWithPaper(
   const compare = (measure: PaperMeasure & keyof EpidemicResult): Deviation => {
     const unit = measure === "tLast" ? 1 : row[measure];
     const deviation = (means[measure] - row[measure]) / unit;
-    const excess = Math.abs(deviation) - markOf(table, k, measure);
+    const excess = Math.abs(deviation) - tolerance(table, k, measure);
     if (excess <= 0) return { deviation, verdict: "within" };
     // A single trial has no standard error, and a residue of zero is known only to within one node.
     const minError = measure === "residue" ? 1 / (PAPER_NODES * trials) : 0;

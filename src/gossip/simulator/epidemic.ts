@@ -60,7 +60,7 @@ const NEW_TO_SOME = 2;
 /** An epidemic that starts at node 0. */
 export class Epidemic {
   readonly #nodes: readonly RumorMongering<number>[];
-  readonly #partners: Partners;
+  readonly #partners: PartnerSampler;
   readonly #pushes: boolean;
   readonly #pulls: boolean;
   readonly #receivedAt: Int32Array;
@@ -86,7 +86,7 @@ export class Epidemic {
       { length: nodes },
       () => new RumorMongering<number>(options, random, rules),
     );
-    this.#partners = new Partners(nodes, fanout, random);
+    this.#partners = new PartnerSampler(nodes, fanout, random);
     this.#pushes = mode !== "pull";
     this.#pulls = mode !== "push";
     this.#receivedAt = new Int32Array(nodes).fill(NEVER);
@@ -168,7 +168,7 @@ export class Epidemic {
   /** Returns whether the partner knew the rumor when the cycle started. */
   #send(from: number, to: number): boolean {
     this.#sent++;
-    this.#nodes[from]!.told(RUMOR);
+    this.#nodes[from]!.sent(RUMOR);
     const receivedAt = this.#receivedAt[to]!;
     if (receivedAt === NEVER) {
       this.#receivedAt[to] = this.#cycle;
@@ -208,7 +208,7 @@ const TWO_32 = 2 ** 32;
 const NODES_MAX = 2 ** 20;
 
 /** Draws a node's partners uniformly, without repetition, and never the node itself. */
-export class Partners {
+export class PartnerSampler {
   readonly #nodes: number;
   readonly #random: Random;
   /** The latest draw in which each node was drawn. */

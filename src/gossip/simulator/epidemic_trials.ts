@@ -110,7 +110,7 @@ export class EpidemicCurve {
     return this.#trials.length;
   }
 
-  begin(): void {
+  startTrial(): void {
     this.#current = this.#trials.length < CURVE_TRIALS_MAX ? { heard: [], spreading: [] } : null;
     if (this.#current !== null) this.#trials.push(this.#current);
   }
@@ -193,7 +193,7 @@ export class EpidemicTrials {
 
   #startTrial(): Epidemic {
     const epidemic = new Epidemic(this.#options, this.#createRandom(this.statistics.trials));
-    this.curve.begin();
+    this.curve.startTrial();
     this.curve.add(epidemic.reached, epidemic.spreading);
     return epidemic;
   }

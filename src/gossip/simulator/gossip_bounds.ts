@@ -8,7 +8,7 @@
 import type { Millis } from "../../core/protocol/process.ts";
 import type { ExchangeLimits } from "../history/exchange_steps.ts";
 import { REPEATS_ON_LEAVING } from "../protocol/farewell.ts";
-import { REQUESTED_AGAIN_MS } from "../protocol/rumor_packer.ts";
+import { REQUEST_TIMEOUT_MS } from "../protocol/rumor_packer.ts";
 import { BROKEN_MAX_MS } from "./gossip_network.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 
@@ -55,7 +55,7 @@ function maxDelayMs({ faults }: Run): Millis {
  * through their contacts, whatever the retry interval. Probes and exchanges make up for lost
  * membership updates.
  */
-export function recoveryMsOf(run: Run): Millis {
+export function recoveryBoundMs(run: Run): Millis {
   const { nodes, probeIntervalMs, suspicionMs, retryMs = RETRY_MS, maxOthers } = run;
   const probes = Math.min(2 * nodes, FAILURE_EXPONENT) + 5;
   const retries = Math.max(RETRIES * 1.25 * Math.max(retryMs, RETRY_MS), joinBoundMs(run));
@@ -75,12 +75,12 @@ export function recoveryMsOf(run: Run): Millis {
  * If rumor lists drop old entries, a rumor may survive at a single node, which must then contact
  * every other node itself.
  */
-export function spreadMsOf(run: Run): Millis {
+export function spreadBoundMs(run: Run): Millis {
   const { nodes, antiEntropyMs } = run;
   const spreading = 10 + 2 * Math.ceil(Math.log2(nodes)) + FAILURE_EXPONENT / 2;
-  const intervals = mayDrop(run) ? FAILURE_EXPONENT * nodes : spreading;
+  const intervals = mayDropRumors(run) ? FAILURE_EXPONENT * nodes : spreading;
   const exchangesMs = CLOCK_MARGIN * 1.5 * intervals * (antiEntropyMs ?? 10_000);
-  const brokenMs = maxConsecutiveFailures(run.faults.brokenRate) * BROKEN_MAX_MS;
+  const brokenMs = maxConsecutiveFailures(run.faults.brokenConnectionRate) * BROKEN_MAX_MS;
   return exchangesMs + brokenMs + 12 * maxDelayMs(run) + 1000;
 }
 
@@ -92,16 +92,16 @@ export function spreadMsOf(run: Run): Millis {
  * ends early. A new node sends a join request to its contact, repeats it if it is lost, and has
  * been probed by all nodes after one round.
  */
-export function paceMsOf(run: Run): Readonly<Record<"rumor" | "down" | "up", Millis>> {
+export function propagationBoundsMs(run: Run): Readonly<Record<"rumor" | "down" | "up", Millis>> {
   const { nodes, probeIntervalMs, suspicionMs, faults, hasFounder } = run;
   const roundMs = (Math.min(2 * nodes, FAILURE_EXPONENT) + 3) * probeIntervalMs;
   const suspectedMs = faults.silentRate === 0 ? 0 : suspicionMs;
   return {
     // A list may drop a rumor before all nodes have it. A founder may start a rumor while it knows
     // no other node.
-    rumor: mayDrop(run) || run.antiEntropyMs === null
+    rumor: mayDropRumors(run) || run.antiEntropyMs === null
       ? Infinity
-      : spreadMsOf(run) + (hasFounder ? joinBoundMs(run) : 0),
+      : spreadBoundMs(run) + (hasFounder ? joinBoundMs(run) : 0),
     down: CLOCK_MARGIN * (roundMs + suspectedMs) + 6 * maxDelayMs(run),
     up: CLOCK_MARGIN * (roundMs + joinBoundMs(run)) + 6 * maxDelayMs(run),
   };
@@ -111,7 +111,7 @@ export function paceMsOf(run: Run): Readonly<Record<"rumor" | "down" | "up", Mil
  * Returns the limits that anti-entropy must respect. The numbers aren't imported from the protocol,
  * so that the checkers notice if they change.
  */
-export function exchangeLimitsOf({ antiEntropyMs, maxSupplied, faults }: Run): ExchangeLimits {
+export function exchangeLimits({ antiEntropyMs, maxSupplied, faults }: Run): ExchangeLimits {
   return {
     intervalMs: antiEntropyMs,
     supplyRumors: maxSupplied ?? 500,
@@ -128,7 +128,7 @@ export function exchangeLimitsOf({ antiEntropyMs, maxSupplied, faults }: Run): E
  * founder knows no other node, and waits for the others' periodic join requests.
  */
 function joinBoundMs({ hasFounder, faults }: Run): Millis {
-  const unanswered = maxConsecutiveFailures(1 - (1 - faults.calmLossRate) ** 2);
+  const unanswered = maxConsecutiveFailures(1 - (1 - faults.residualLossRate) ** 2);
   if (hasFounder) return (1 + unanswered) * JOIN_RETRY_MAX_MS;
   let retryingMs = 0;
   for (let i = 0; i < unanswered; i++) retryingMs += Math.min(200 * 2 ** i, JOIN_RETRY_MAX_MS);
@@ -141,7 +141,7 @@ function maxConsecutiveFailures(rate: number): number {
 }
 
 /** Returns whether rumor lists are so short that they may have to drop rumors. */
-export function mayDrop({ keepRumors, keepBytes, maxPieces = Infinity }: Run): boolean {
+export function mayDropRumors({ keepRumors, keepBytes, maxPieces = Infinity }: Run): boolean {
   return keepRumors < 10_000 || keepBytes < 32 * 1024 * 1024 || maxPieces < Infinity;
 }
 
@@ -151,7 +151,7 @@ export function mayDrop({ keepRumors, keepBytes, maxPieces = Infinity }: Run): b
  * From then on, every contact is unnecessary. With a counter, a node stops after `k` such contacts;
  * with a coin, each contact is the last with a probability of 1 in `k`.
  */
-export function silenceMsOf(run: Run): Millis {
+export function quiescenceBoundMs(run: Run): Millis {
   const { k, fanout, intervalMs, mixedRate, maxTold, hotMaxMs = LONGEST_HOT_MS } = run;
   // Blind nodes send no feedback until they learn that others do. Above the limit per message,
   // rumors wait for their turn.
@@ -166,7 +166,7 @@ export function silenceMsOf(run: Run): Millis {
  * Returns how often one process may send one rumor: to all partners in each round while the rumor
  * is hot, in answer to each pull, and while the process leaves.
  */
-export function toldMaxOf(run: Run): number {
+export function maxSendsPerNode(run: Run): number {
   const { nodes, mode, mixedRate, fanout, intervalMs, faults, hotMaxMs = LONGEST_HOT_MS } = run;
   const { pauseMaxMs, clogMaxMs, lateMaxMs } = faults;
   const longestMs = hotMaxMs + pauseMaxMs + clogMaxMs + lateMaxMs;
@@ -184,17 +184,17 @@ export function toldMaxOf(run: Run): number {
  * feedback, which adds at most half, plus a constant. Messages in flight when a node stops are
  * added.
  */
-export function toldByAllMaxOf(run: Run): number {
+export function maxSendsPerRumor(run: Run): number {
   const { nodes: n, mode, mixedRate, reaction, stop, k, fanout, intervalMs, faults } = run;
-  if (mixedRate > 0) return n * toldMaxOf(run);
+  if (mixedRate > 0) return n * maxSendsPerNode(run);
   const unnecessary = stop === "counter" ? n * k : (2 * n + 30) * k;
   const useful = reaction === "blind" ? 0 : stop === "counter" ? n * k : n;
   const perRound = mode === "push" ? fanout : fanout * n;
   const inFlight = n * perRound * (1 + Math.ceil((2 * maxDelayMs(run)) / intervalMs));
   // While a large rumor is in flight, offers of it aren't answered.
-  const offeredMs = maxConsecutiveFailures(faults.brokenRate) * REQUESTED_AGAIN_MS;
+  const offeredMs = maxConsecutiveFailures(faults.brokenConnectionRate) * REQUEST_TIMEOUT_MS;
   const offered = Math.ceil(n * perRound * (offeredMs / intervalMs));
   const counted = unnecessary + useful + offered;
   return inFlight +
-    (faults.calmLossRate === 0 ? counted : Math.ceil(1.5 * counted) + FAILURE_EXPONENT);
+    (faults.residualLossRate === 0 ? counted : Math.ceil(1.5 * counted) + FAILURE_EXPONENT);
 }

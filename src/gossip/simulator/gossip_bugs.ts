@@ -11,7 +11,7 @@ import {
   type GossipOutbox,
   type GossipRules,
 } from "../protocol/gossip_options.ts";
-import type { GossipMaker } from "./gossip_simulation_options.ts";
+import type { GossipFactory } from "./gossip_simulation_options.ts";
 
 export interface GossipBug {
   /** The value of `--bug`. */
@@ -21,7 +21,7 @@ export interface GossipBug {
   /** The property that the bug violates. */
   readonly caughtBy: string;
   /** Creates a node with the bug. */
-  readonly makeNode: GossipMaker;
+  readonly makeNode: GossipFactory;
 }
 
 /** The comment on each bug states what the real protocol does instead. */
@@ -246,12 +246,12 @@ export const GOSSIP_BUGS: ReadonlyMap<string, GossipBug> = new Map(
 );
 
 /** Returns a factory for the real protocol with some rules replaced. */
-function withRules(rules: Partial<GossipRules>): GossipMaker {
+function withRules(rules: Partial<GossipRules>): GossipFactory {
   return (...args) => new GossipNode(...args, { ...GOSSIP_RULES, ...rules });
 }
 
 /** Returns a factory for the real protocol with modified outgoing messages. */
-function withModifiedSends(change: (message: GossipMessage) => GossipMessage): GossipMaker {
+function withModifiedSends(change: (message: GossipMessage) => GossipMessage): GossipFactory {
   return (options, outbox, ...rest) => {
     const send: GossipOutbox["send"] = (address, message) => outbox.send(address, change(message));
     return new GossipNode(options, { ...outbox, send }, ...rest);
@@ -259,7 +259,7 @@ function withModifiedSends(change: (message: GossipMessage) => GossipMessage): G
 }
 
 /** Returns a factory for the real protocol that drops some outgoing messages. */
-function withDroppedSends(isDropped: (message: GossipMessage) => boolean): GossipMaker {
+function withDroppedSends(isDropped: (message: GossipMessage) => boolean): GossipFactory {
   return (options, outbox, ...rest) => {
     const send: GossipOutbox["send"] = (address, message) => {
       if (!isDropped(message)) outbox.send(address, message);
@@ -305,7 +305,7 @@ function withShortRumors(message: GossipMessage): GossipMessage {
 class ReportsEveryWelcome extends GossipNode {
   readonly #outbox: GossipOutbox;
 
-  constructor(...args: Parameters<GossipMaker>) {
+  constructor(...args: Parameters<GossipFactory>) {
     super(...args);
     this.#outbox = args[1];
   }
@@ -320,7 +320,7 @@ class ReportsEveryWelcome extends GossipNode {
 class NeverRefutes extends GossipNode {
   readonly #name: string;
 
-  constructor(...args: Parameters<GossipMaker>) {
+  constructor(...args: Parameters<GossipFactory>) {
     super(...args);
     this.#name = args[0].name;
   }
@@ -328,10 +328,10 @@ class NeverRefutes extends GossipNode {
   override receive(message: GossipMessage, now: Millis): void {
     const others = (records: readonly MemberRecord[]) =>
       records.filter(({ name }) => name !== this.#name);
-    const news = others(message.news);
+    const updates = others(message.updates);
     const filtered = message.type === "welcome"
-      ? { ...message, news, members: others(message.members) }
-      : { ...message, news };
+      ? { ...message, updates, members: others(message.members) }
+      : { ...message, updates };
     super.receive(filtered, now);
   }
 }
@@ -348,7 +348,7 @@ class IgnoresRefusals extends GossipNode {
  */
 function createDeathNotice(member: MemberRecord): GossipMessage {
   const from = { ...member, state: "dead" } as const;
-  return { type: "ack", target: member.name, probe: 0, from, news: [] };
+  return { type: "ack", target: member.name, probe: 0, from, updates: [] };
 }
 
 class TrustsRefusals extends GossipNode {
@@ -360,7 +360,7 @@ class TrustsRefusals extends GossipNode {
 
 class TrustsReports extends GossipNode {
   override receive(message: GossipMessage, now: Millis): void {
-    for (const record of message.news) {
+    for (const record of message.updates) {
       const isOwn = record.name === this.members[0]!.name;
       if (record.state === "dead" && !isOwn) super.receive(createDeathNotice(record), now);
     }

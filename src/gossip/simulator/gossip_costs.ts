@@ -2,8 +2,8 @@
 
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import type { GossipHistory } from "../history/gossip_history.ts";
-import { type Tidings, tidingsOf } from "../history/gossip_pace.ts";
-import { mayDrop } from "./gossip_bounds.ts";
+import { measurePropagation, type Propagation } from "../history/gossip_pace.ts";
+import { mayDropRumors } from "./gossip_bounds.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 
 /** The description of each cost. */
@@ -32,23 +32,23 @@ export interface GossipTraffic {
 }
 
 /** Returns the costs of a run. */
-export function gossipCostsOf(
+export function gossipCosts(
   run: GossipSimulationOptions,
   history: GossipHistory,
   { messages, bytes, falseAlarms, recoveredAt }: GossipTraffic,
 ): Costs {
-  const { events, settledAt, endAt, knowledge } = history;
+  const { events, settledAt, endAt, finalStates } = history;
   const { intervalMs, probeIntervalMs, faultPeriodMs, suspicionMs, nodes } = run;
   if (settledAt === Infinity) return { falseAlarms: falseAlarms / nodes };
-  const propagations = tidingsOf(history);
-  const up = knowledge.filter((known) => known !== null).length;
+  const propagations = measurePropagation(history);
+  const up = finalStates.filter((known) => known !== null).length;
   const probes = (up * (endAt - settledAt)) / probeIntervalMs;
   const { silentRate } = run.faults;
-  const isGoodbye = events.findLast((event) => event.event === "ended")?.isGoodbye === true;
+  const isGoodbye = events.findLast((event) => event.event === "ended")?.isGraceful === true;
   const downMs = lastPropagationMs(propagations, "down");
   const recoveryMs = recoveredAt - faultPeriodMs - suspicionMs;
   return omitUnmeasured({
-    spread: mayDrop(run) ? null : divide(medianSpreadMs(propagations), intervalMs),
+    spread: mayDropRumors(run) ? null : divide(medianSpreadMs(propagations), intervalMs),
     repair: meanRepairTime(run, history),
     told: sendsPerNode(history, up),
     messages: messages / probes,
@@ -65,14 +65,17 @@ export function gossipCostsOf(
   });
 }
 
-function medianSpreadMs(propagations: readonly Tidings[]): number | null {
+function medianSpreadMs(propagations: readonly Propagation[]): number | null {
   const durations = propagations.filter(({ what }) => what === "rumor").map(({ at, knownAt }) =>
     knownAt - at
   );
   return durations.sort((a, b) => a - b)[Math.floor(durations.length / 2)] ?? null;
 }
 
-function lastPropagationMs(propagations: readonly Tidings[], what: Tidings["what"]): number | null {
+function lastPropagationMs(
+  propagations: readonly Propagation[],
+  what: Propagation["what"],
+): number | null {
   const last = propagations.findLast((each) => each.what === what);
   return last === undefined ? null : last.knownAt - last.at;
 }
@@ -100,13 +103,13 @@ function meanRepairTime(
   return count === 0 || antiEntropyMs === null ? null : sum / count / antiEntropyMs;
 }
 
-function sendsPerNode({ events, settledAt, tellings }: GossipHistory, up: number): number | null {
+function sendsPerNode({ events, settledAt, sendCounts }: GossipHistory, up: number): number | null {
   const said = new Set<string>();
   for (const event of events) {
     if (event.event === "said" && event.at >= settledAt) said.add(`${event.run}.${event.seq}`);
   }
   let times = 0;
-  for (const sends of tellings) {
+  for (const sends of sendCounts) {
     if (said.has(`${sends.rumor.run}.${sends.rumor.seq}`)) times += sends.times;
   }
   return said.size === 0 ? null : times / said.size / up;

@@ -21,14 +21,14 @@ import { type GossipHistory, rumorKey } from "../history/gossip_history.ts";
 
 export const GOSSIP_FAULT_KNOBS = {
   ...DELIVERY_KNOBS,
-  calmLossRate: fault(
+  residualLossRate: fault(
     ["--residual-loss", "--calm-loss"],
     SHARE,
     0,
     "Share of datagrams that are still lost after everything has healed; up to 10%, all " +
       "guarantees must still hold",
   ),
-  brokenRate: fault(
+  brokenConnectionRate: fault(
     "--broken-connections",
     SHARE,
     0,
@@ -63,14 +63,14 @@ export const GOSSIP_FAULT_KNOBS = {
     "Share of crashes that take the whole machine down, so that connections time out instead of being " +
       "refused",
   ),
-  namesakes: fault(
+  nameConflicts: fault(
     ["--name-conflicts", "--namesakes"],
     count(0, 200),
     0,
     "Number of nodes that are started a second time elsewhere; only one of the two can stay",
   ),
   /** With a small peer table, they evict other nodes from it. */
-  visitors: fault(
+  transientNodes: fault(
     ["--transient-nodes", "--visitors"],
     count(0, 200),
     0,
@@ -118,7 +118,7 @@ export const GOSSIP_FAULT_KNOBS = {
     "After everything has healed: how often the network is split in two until each part has declared " +
       "the other dead; with --founder, the first node leaves permanently before that",
   ),
-  drills: fault(
+  detectionTests: fault(
     ["--detection-tests", "--drills"],
     count(0, 100),
     0,
@@ -193,9 +193,9 @@ export type GossipFaultCounts = ReturnType<typeof noGossipFaultCounts>;
  * 1.4).
  */
 export function countReach(
-  { events, settledAt, knowledge }: GossipHistory,
+  { events, settledAt, finalStates }: GossipHistory,
 ): Pick<GossipFaultCounts, "toReach" | "unreached"> {
-  const others = knowledge.filter((known) => known !== null).length - 1;
+  const others = finalStates.filter((known) => known !== null).length - 1;
   const said = new Set<string>();
   let reached = 0;
   for (const event of events) {

@@ -17,7 +17,7 @@ import type { GossipFaultCounts } from "./gossip_faults.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import { ArrivalOrder, SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
-import { streamOf } from "../../simulation/simulator/streams.ts";
+import { randomStream } from "../../simulation/simulator/streams.ts";
 
 /** The labels of random streams, distinct from the simulation's own. */
 const STREAM = {
@@ -79,7 +79,7 @@ export class GossipNetwork {
     onDefect: (description: string) => void,
   ) {
     const faults = { ...NO_FAULTS, ...options.faults };
-    const size = options.nodes + faults.namesakes + faults.visitors;
+    const size = options.nodes + faults.nameConflicts + faults.transientNodes;
     this.#options = options;
     this.#time = time;
     this.#counts = counts;
@@ -90,31 +90,31 @@ export class GossipNetwork {
       links: null,
       faults,
       counts,
-      random: streamOf(options, STREAM.datagrams),
-      stranger: { random: streamOf(options, STREAM.attacker), onDefect },
+      random: randomStream(options, STREAM.datagrams),
+      attacker: { random: randomStream(options, STREAM.attacker), onDefect },
     });
     this.#size = size;
     this.#rejections = new Uint8Array(size * size);
-    this.#rejectRandom = streamOf(options, STREAM.rejecting);
-    this.#residualLossRandom = streamOf(options, STREAM.residualLoss);
-    this.#breakRandom = streamOf(options, STREAM.breaking);
+    this.#rejectRandom = randomStream(options, STREAM.rejecting);
+    this.#residualLossRandom = randomStream(options, STREAM.residualLoss);
+    this.#breakRandom = randomStream(options, STREAM.breaking);
     this.#connections = new SimulatedNetwork({
       size,
       links: null,
-      random: streamOf(options, STREAM.connections),
+      random: randomStream(options, STREAM.connections),
       faults: { ...faults, lossRate: 0, duplicateRate: 0, reorderRate: 0, strangerRate: 0 },
       counts: noFaultCounts(),
     });
   }
 
   /** The number of messages in flight. */
-  get underWay(): number {
+  get inFlight(): number {
     return this.#inFlight;
   }
 
   /** Called when a process has started on a machine. */
   begun(node: ProcessId): void {
-    this.#datagrams.begun(node);
+    this.#datagrams.processStarted(node);
   }
 
   /** Returns whether a message of this size is sent by UDP. */
@@ -185,7 +185,7 @@ export class GossipNetwork {
   #startFault(fault: Fault): void {
     if (fault.kind === "partition") this.#cutUntil(fault.links, fault.end / 1000);
     else if (fault.kind === "clog") {
-      this.#spans.ofLinks("clog", fault.links, fault.end / 1000);
+      this.#spans.addLinkFault("clog", fault.links, fault.end / 1000);
       for (const { from, to } of fault.links) {
         this.#datagrams.clog(from, to, fault.end);
         this.#connections.clog(from, to, fault.end);
@@ -197,7 +197,7 @@ export class GossipNetwork {
     if (this.#isHealed) return;
     const restoredMs = Math.min(this.#options.faultPeriodMs, endMs);
     this.#counts.partitions++;
-    this.#spans.ofLinks("cut", links, restoredMs);
+    this.#spans.addLinkFault("cut", links, restoredMs);
     this.#time.at(restoredMs, this.block(links));
   }
 
@@ -233,7 +233,7 @@ export class GossipNetwork {
   #isBroken(from: ProcessId): boolean {
     const { nowMs } = this.#time;
     if (nowMs < (this.#brokenUntil.get(from) ?? 0)) return true;
-    if (!this.#breakRandom.chance(this.#options.faults.brokenRate)) return false;
+    if (!this.#breakRandom.chance(this.#options.faults.brokenConnectionRate)) return false;
     this.#brokenUntil.set(from, nowMs + this.#breakRandom.between(0, BROKEN_MAX_MS));
     return true;
   }
@@ -241,7 +241,7 @@ export class GossipNetwork {
   #transmitDatagram(from: ProcessId, to: ProcessId, arrive: () => boolean): void {
     if (
       this.#isHealed && !this.isLossless &&
-      this.#residualLossRandom.chance(this.#options.faults.calmLossRate)
+      this.#residualLossRandom.chance(this.#options.faults.residualLossRate)
     ) {
       this.#counts.lost++;
       return;

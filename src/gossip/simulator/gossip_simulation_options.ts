@@ -35,7 +35,7 @@ import {
 import type { GOSSIP_FAULT_KNOBS, GossipFaults } from "./gossip_faults.ts";
 
 /** Creates a node, or a variant of it. */
-export type GossipMaker = (
+export type GossipFactory = (
   options: GossipOptions,
   outbox: GossipOutbox,
   random: Random,
@@ -238,5 +238,5 @@ export interface GossipSimulationOptions
     SettingValues<typeof GOSSIP_PHASE_KNOBS> {
   readonly seed: number;
   readonly faults: GossipFaults;
-  readonly makeNode?: GossipMaker;
+  readonly makeNode?: GossipFactory;
 }

@@ -13,7 +13,7 @@ interface Node {
   say(text: string): void;
 }
 
-export class GossipSpeaker {
+export class SimulatedGossipUser {
   readonly #options: GossipSimulationOptions;
   readonly #time: VirtualTime;
   readonly #random: Random;
@@ -28,23 +28,23 @@ export class GossipSpeaker {
   }
 
   /** Starts rumors at random intervals until `endMs`. */
-  speakUntil(endMs: Millis): void {
+  sendUntil(endMs: Millis): void {
     const pauseMs = this.#random.exponential(this.#options.sayMeanMs);
     if (this.#time.nowMs + pauseMs >= endMs) return;
     this.#time.after(pauseMs, () => {
-      this.speak();
-      this.speakUntil(endMs);
+      this.send();
+      this.sendUntil(endMs);
     });
   }
 
   /** Starts the user's last rumors, including a large one if the run has large rumors. */
-  speakLast(): void {
-    this.speak();
+  sendLast(): void {
+    this.send();
     if (this.#options.largeRate > 0) this.#node.say(this.#createText(1));
   }
 
   /** Starts one rumor, or a burst of them. */
-  speak(): void {
+  send(): void {
     const { burstRate, burstMax } = this.#options;
     const times = this.#random.chance(burstRate) ? 1 + this.#random.below(burstMax) : 1;
     for (let i = 0; i < times; i++) this.#node.say(this.#createText());

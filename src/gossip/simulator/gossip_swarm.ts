@@ -7,8 +7,8 @@ import { GOSSIP_MODES, type NodeLimits } from "../protocol/gossip_options.ts";
 import { Random } from "../../core/protocol/random.ts";
 import { PARTITION_MODES } from "../../simulation/simulator/faults.ts";
 import { MIB_BYTES } from "../../simulation/simulator/knob.ts";
-import { drawStrangerRate } from "../../simulation/simulator/stranger.ts";
-import { recoveryMsOf, spreadMsOf } from "./gossip_bounds.ts";
+import { drawAttackerRate } from "../../simulation/simulator/stranger.ts";
+import { recoveryBoundMs, spreadBoundMs } from "./gossip_bounds.ts";
 import { type GossipFaults, NO_GOSSIP_FAULTS } from "./gossip_faults.ts";
 import type { GossipSimulationOptions } from "./gossip_simulation_options.ts";
 
@@ -63,7 +63,11 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
   const mixedRate = isOn(0.2) ? between(0, 1) : 0;
   const faults = { ...run.faults, ...drawNetworkChanges() };
   const combined = { ...run, mixedRate, faults, ...drawAntiEntropy() };
-  return { ...combined, recoveryMs: recoveryMsOf(combined), livenessMs: spreadMsOf(combined) };
+  return {
+    ...combined,
+    recoveryMs: recoveryBoundMs(combined),
+    livenessMs: spreadBoundMs(combined),
+  };
 
   /** Draws firewalls and address changes. */
   function drawNetworkChanges(): Partial<GossipFaults> {
@@ -110,11 +114,11 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
       delayMinMs,
       delayMeanMs: isOn() ? between(delayMinMs, delayMinMs + probeIntervalMs / 100) : delayMinMs,
       lossRate: isOn() ? between(0, 0.4) : 0,
-      calmLossRate: isOn() ? between(0, 0.1) : 0,
-      brokenRate: isOn(0.4) ? between(0, 0.3) : 0,
+      residualLossRate: isOn() ? between(0, 0.1) : 0,
+      brokenConnectionRate: isOn(0.4) ? between(0, 0.3) : 0,
       duplicateRate: isOn(0.5) ? between(0, 0.5) : 0,
       reorderRate: isOn(0.5) ? between(0, 0.3) : 0,
-      strangerRate: drawStrangerRate(seed),
+      strangerRate: drawAttackerRate(seed),
       clogs: maybeUpTo(6),
       clogMaxMs: 5000,
       partitions: maybeUpTo(3),
@@ -131,8 +135,8 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
       downMaxMs: isOn(0.5) ? between(1, 1000) : between(1000, 5000),
       gone: maybeUpTo(2),
       silentRate: isOn(0.2) ? between(0, 1) : isOn(0.5) ? 1 : 0,
-      namesakes: isOn(0.15) ? 1 : 0,
-      visitors: hasSmallPeerTable ? 1 + random.below(5) : 0,
+      nameConflicts: isOn(0.15) ? 1 : 0,
+      transientNodes: hasSmallPeerTable ? 1 + random.below(5) : 0,
       setBackRate: isOn(0.3) ? between(0, 1) : 0,
       moveRate: isOn(0.3) ? between(0, 1) : 0,
       seedMoveRate: 0,
@@ -140,7 +144,7 @@ export function drawGossipRun(seed: number): GossipSimulationOptions {
       rejectRate: 0,
       firewalls: 0,
       splits: isOn(0.15) ? 1 : 0,
-      drills: isOn(0.8) ? 1 : 0,
+      detectionTests: isOn(0.8) ? 1 : 0,
       driftRate: isOn() ? 0.01 : 0,
       lateMaxMs: isOn(0.3) ? between(0, 20) : 0,
     };

@@ -15,26 +15,26 @@ const HEAD_BYTES = 40;
 const RECORD_BYTES = 24;
 const ENTRY_BYTES = 8;
 
-export interface Parcel {
+export interface Packet {
   readonly content: GossipMessage | Uint8Array;
   /** The size, which is estimated if the message isn't encoded. */
   readonly bytes: number;
 }
 
 /** Wraps a message, and encodes it if its sequence number is a multiple of `ENCODED_EVERY`. */
-export function pack(message: GossipMessage, number: number): Parcel {
+export function pack(message: GossipMessage, number: number): Packet {
   if (number % ENCODED_EVERY !== 0) return { content: message, bytes: estimateSize(message) };
   const content = encodeGossip(message);
   return { content, bytes: content.length };
 }
 
 /** Returns the message; null if it is malformed. */
-export function unpack({ content }: Parcel): GossipMessage | null {
+export function unpack({ content }: Packet): GossipMessage | null {
   return content instanceof Uint8Array ? decodeGossip(content) : content;
 }
 
 function estimateSize(message: GossipMessage): number {
-  return HEAD_BYTES + RECORD_BYTES * message.news.length + estimateBodySize(message);
+  return HEAD_BYTES + RECORD_BYTES * message.updates.length + estimateBodySize(message);
 }
 
 function estimateBodySize(message: GossipMessage): number {

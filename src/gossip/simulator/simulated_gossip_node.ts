@@ -15,9 +15,9 @@ import {
 import { RumorPacker } from "../protocol/rumor_packer.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
-import type { GossipMaker, GossipSimulationOptions } from "./gossip_simulation_options.ts";
+import type { GossipFactory, GossipSimulationOptions } from "./gossip_simulation_options.ts";
 import { ExchangeRecorder } from "./exchange_recorder.ts";
-import { type Parcel, unpack } from "./parcel.ts";
+import { type Packet, unpack } from "./parcel.ts";
 import {
   type MachineProcess,
   SimulatedMachine,
@@ -47,13 +47,13 @@ function nodeAddress(node: ProcessId, moves: number): string {
 }
 
 /** Returns the node with this name or address. */
-export function nodeOf(nameOrAddress: string): ProcessId {
+export function parseNodeId(nameOrAddress: string): ProcessId {
   return parseInt(nameOrAddress.slice(1), 10);
 }
 
 /** Converts a rumor's ID to the form that the history uses. */
-export function saidRumor({ origin, run, seq }: RumorId): SaidRumor {
-  return { origin: nodeOf(origin), run, seq };
+export function toHistoryRumor({ origin, run, seq }: RumorId): SaidRumor {
+  return { origin: parseNodeId(origin), run, seq };
 }
 
 /** How a machine's processes start. */
@@ -63,7 +63,7 @@ export interface NodeStart {
   /** Whether no other node uses this one as its contact. */
   readonly mayMove: boolean;
   /** The node whose name this machine's processes reuse; null if the machine has its own name. */
-  readonly namesake: SimulatedGossipNode | null;
+  readonly conflictsWith: SimulatedGossipNode | null;
 }
 
 interface Process extends MachineProcess<GossipNode> {
@@ -71,11 +71,11 @@ interface Process extends MachineProcess<GossipNode> {
   /** All rumors that the process has received, including its own. */
   readonly heard: HeardRumors;
   readonly exchanges: ExchangeRecorder;
-  readonly beganAt: Millis;
+  readonly startedAt: Millis;
   /** The number of rumors that its user has started. */
   said: number;
   /** Whether other nodes acknowledge its rumors, so that it can wait for them before it leaves. */
-  readonly isPatient: boolean;
+  readonly awaitsAcks: boolean;
 }
 
 export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorld, Process> {
@@ -124,7 +124,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   get up(): ProcessId[] {
     const members = this.process?.node.members ?? [];
     return members.filter(({ state }) => state === "alive" || state === "suspect")
-      .map(({ name }) => nodeOf(name)).sort((one, other) => one - other);
+      .map(({ name }) => parseNodeId(name)).sort((one, other) => one - other);
   }
 
   /** Starts a process, unless one is running. */
@@ -136,17 +136,17 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     const run = this.world.newRun();
     const { now } = this.clock;
     const { setBackRate } = options.faults;
-    const { namesake } = this.#start;
+    const { conflictsWith } = this.#start;
     const isFirst = this.#incarnation === 0;
-    if (namesake !== null) this.#incarnation = namesake.#incarnation + 1;
+    if (conflictsWith !== null) this.#incarnation = conflictsWith.#incarnation + 1;
     else if (!isFirst && this.random.chance(setBackRate)) {
       this.#incarnation = Math.floor(this.random.float() * this.#incarnation);
     } else this.#incarnation = Math.max(Math.floor(now), this.#incarnation + 1);
     if (!isFirst) this.#move();
     const { address } = this;
-    const identity = { name: nodeName(namesake?.self ?? self), address };
+    const identity = { name: nodeName(conflictsWith?.self ?? self), address };
     const mixed = drawMixed(options, this.random.fork(run, SETTINGS_STREAM));
-    const makeNode: GossipMaker = options.makeNode ?? ((...gossip) => new GossipNode(...gossip));
+    const makeNode: GossipFactory = options.makeNode ?? ((...gossip) => new GossipNode(...gossip));
     const exchanges = new ExchangeRecorder(self, this.world.time, this.clock);
     this.world.exchanges.push(exchanges);
     const node = makeNode(
@@ -158,14 +158,14 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     const awaitsAcks = options.wantsReceipts ||
       (options.mixedRate === 0 && options.reaction === "feedback");
     const heard = new HeardRumors(options.maxPieces ?? Infinity);
-    this.began({
+    this.registerProcess({
       node,
       run,
       heard,
       exchanges,
-      beganAt: this.world.time.nowMs,
+      startedAt: this.world.time.nowMs,
       said: 0,
-      isPatient: awaitsAcks,
+      awaitsAcks,
       tickAt: Infinity,
       isLeaving: false,
     });
@@ -202,7 +202,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   #join(contact = this.#start.contact): void {
     if (contact === null) return;
     const address = this.world.addressOf(contact);
-    this.enter((gossip, now) => gossip.join({ name: nodeName(contact), address }, now));
+    this.handleInput((gossip, now) => gossip.join({ name: nodeName(contact), address }, now));
   }
 
   /** Called when the machines file has a new address for `seed`. */
@@ -219,7 +219,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
    */
   hasOldIpOf(other: SimulatedGossipNode): boolean {
     const { at, knownAt } = other.#ipChange;
-    return this.world.time.nowMs < knownAt && this.process !== null && this.process.beganAt < at;
+    return this.world.time.nowMs < knownAt && this.process !== null && this.process.startedAt < at;
   }
 
   /** Records that the process is no longer expected to start anti-entropy. */
@@ -239,7 +239,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   crash(): void {
     if (this.process === null) return;
     this.#isOn = !this.random.chance(this.world.options.faults.silentRate);
-    this.ended("crash");
+    this.removeProcess("crash");
   }
 
   /** Makes the process leave gracefully. */
@@ -247,13 +247,13 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     if (!this.isUp) return;
     this.process!.isLeaving = true;
     this.endLog();
-    this.enter((gossip, now) => gossip.leave(now));
+    this.handleInput((gossip, now) => gossip.leave(now));
   }
 
   // --- input
 
   /** Receives a message for this address. Returns false if no process is there. */
-  receive(packet: Parcel, address: string): boolean {
+  receive(packet: Packet, address: string): boolean {
     if (this.process === null || address !== this.address) return false;
     if (!this.hasRoom(packet.bytes)) return true;
     const message = unpack(packet);
@@ -269,9 +269,9 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
   }
 
   /** Reports the outcome of a connection attempt to the protocol. */
-  checked(address: string, isAccepted: boolean): void {
+  onConnectResult(address: string, isAccepted: boolean): void {
     if (!isAccepted) this.world.counts.refused++;
-    this.enter((gossip, now) => gossip[isAccepted ? "accepted" : "refused"](address, now));
+    this.handleInput((gossip, now) => gossip[isAccepted ? "accepted" : "refused"](address, now));
   }
 
   /** Starts a rumor. */
@@ -293,7 +293,7 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     by: RumorHeard["by"] | "nothing",
     input: (gossip: GossipNode, now: Millis) => void,
   ): void {
-    this.enter((gossip, now) => {
+    this.handleInput((gossip, now) => {
       this.#arrivalKind = by;
       input(gossip, now);
       this.#arrivalKind = "nothing";
@@ -319,20 +319,20 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
       peer: (name, isUp, address) =>
         step(() => {
           exchanges.add({ step: "peer", address, isUp });
-          this.world.observe({ event: "peer", ...nodeRun, other: nodeOf(name), isUp });
+          this.world.observe({ event: "peer", ...nodeRun, other: parseNodeId(name), isUp });
         }),
       displaced: (address) => step(() => this.#onDisplaced(address)),
-      left: () => step(() => this.ended("leave")),
+      left: () => step(() => this.removeProcess("leave")),
     };
   }
 
   /** Stops the process, because another one has the same name. */
   #onDisplaced(address: string): void {
-    if (this.world.options.faults.namesakes === 0) {
+    if (this.world.options.faults.nameConflicts === 0) {
       return this.world.defect(`node ${this.self} was displaced by ${address}`);
     }
     this.world.counts.displaced++;
-    this.ended("crash");
+    this.removeProcess("crash");
   }
 
   #send(nodeRun: NodeRun, address: string, message: GossipMessage): void {
@@ -353,15 +353,15 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
       this.world.defect(`node ${this.self} reported a rumor that it hadn't received`);
       return;
     }
-    const said = saidRumor(rumor);
+    const said = toHistoryRumor(rumor);
     this.process!.heard.add(said);
     this.process!.exchanges.heard(rumor);
     this.world.observe({ event: "heard", ...nodeRun, rumor: said, text: rumor.text, by });
   }
 
-  protected override goOn(): void {
+  protected override catchUp(): void {
     this.process?.exchanges.add({ step: "resumed" });
-    super.goOn();
+    super.catchUp();
   }
 
   /** Called after every turn. */
@@ -370,12 +370,12 @@ export class SimulatedGossipNode extends SimulatedMachine<GossipNode, GossipWorl
     super.setTimer();
   }
 
-  protected override ended(cause: "crash" | "leave"): void {
+  protected override removeProcess(cause: "crash" | "leave"): void {
     this.endLog();
-    const { run, isPatient: awaitsAcks } = this.process!;
-    super.ended(cause);
-    const isGoodbye = cause === "leave" && awaitsAcks;
-    this.world.observe({ event: "ended", node: this.self, run, isGoodbye });
+    const { run, awaitsAcks } = this.process!;
+    super.removeProcess(cause);
+    const isGraceful = cause === "leave" && awaitsAcks;
+    this.world.observe({ event: "ended", node: this.self, run, isGraceful });
     this.world.onExit(this.self);
   }
 }

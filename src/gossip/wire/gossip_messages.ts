@@ -36,7 +36,7 @@ import {
   table,
   Tuple,
 } from "../../core/wire/tuples.ts";
-import { array, boolean, type Check, integer, wrong } from "../../core/wire/validation.ts";
+import { array, boolean, type Check, integer, invalidField } from "../../core/wire/validation.ts";
 
 /** Kinds of gossip messages, distinct from other protocols'. */
 export const GossipKind = {
@@ -97,8 +97,8 @@ function orNull(read: () => GossipMessage): GossipMessage | null {
 }
 
 function read(value: unknown): GossipMessage {
-  if (!Array.isArray(value)) throw wrong("message", "an array");
-  if (value[0] !== DATAGRAM_VERSION) throw wrong("format", `${DATAGRAM_VERSION}`);
+  if (!Array.isArray(value)) throw invalidField("message", "an array");
+  if (value[0] !== DATAGRAM_VERSION) throw invalidField("format", `${DATAGRAM_VERSION}`);
   const body = bodies.read(value[1], value, ENVELOPE_AT + envelope.length);
   return { ...envelope.read(value, ENVELOPE_AT), ...body };
 }
@@ -115,17 +115,17 @@ const NAME = new RegExp(`^[^\\uFFFD\\p{Cc}\\p{Cf}\\p{Cs}\\p{Z}]{1,${MAX_NODE_NAM
 
 const name: Check<string> = (value, field) => {
   if (typeof value === "string" && NAME.test(value)) return value;
-  throw wrong(field, `a name of 1 to ${MAX_NODE_NAME} characters`);
+  throw invalidField(field, `a name of 1 to ${MAX_NODE_NAME} characters`);
 };
 
 const address: Check<string> = (value, field) => {
   if (typeof value === "string" && readAddress(value) !== null) return value;
-  throw wrong(field, "HOST:PORT");
+  throw invalidField(field, "HOST:PORT");
 };
 
 const text: Check<string> = (value, field) => {
   if (typeof value === "string" && value.isWellFormed() && fitsRumor(value)) return value;
-  throw wrong(field, `a text of at most ${MAX_RUMOR_BYTES} bytes`);
+  throw invalidField(field, `a text of at most ${MAX_RUMOR_BYTES} bytes`);
 };
 
 /** A node may forward a rumor that arrived with the maximum hop count. */
@@ -141,12 +141,12 @@ const pieces: Codec<DigestEntry["pieces"]> = {
   write: (all) => all.flat(),
   read(value, field) {
     const numbers = array(positive, Infinity)(value, field);
-    if (numbers.length === 0 || numbers.length % 2 !== 0) throw wrong(field, "pairs");
+    if (numbers.length === 0 || numbers.length % 2 !== 0) throw invalidField(field, "pairs");
     return Array.from({ length: numbers.length / 2 }, (_, i) => {
       const before = numbers[2 * i - 1] ?? -1;
       const first = numbers[2 * i]!;
       const last = numbers[2 * i + 1]!;
-      if (first <= before + 1 || last < first) throw wrong(field, "in ascending order");
+      if (first <= before + 1 || last < first) throw invalidField(field, "in ascending order");
       return [first, last] as const;
     });
   },
@@ -174,7 +174,7 @@ const entries = table(
   MAX_GOSSIP_ENTRIES,
 );
 
-const envelope = new Tuple<Envelope>({ from: member, news: members });
+const envelope = new Tuple<Envelope>({ from: member, updates: members });
 
 const bodies = new MessageTuples<GossipBody>(GossipKind, {
   push: { rumors },

@@ -9,7 +9,7 @@ import { UsageError } from "../../core/cli/exit_codes.ts";
 import { refuseOnWindows } from "../../core/cli/windows.ts";
 import { checkLive, checkLog, checkSenders } from "../../multicast/cli/experiment_options.ts";
 import { checkFaults } from "../../multicast/cli/fault_options.ts";
-import { type LabOptions, labOptions, PEERS } from "./lab_options.ts";
+import { DEFAULT_PEERS, type LabOptions, labOptions } from "./lab_options.ts";
 
 export const command: Command<LabOptions> = {
   usage: ["lab [OPTIONS]"],
@@ -45,7 +45,7 @@ export const command: Command<LabOptions> = {
    */
   check(options) {
     const isLocal = options.inventory === undefined;
-    const peers = isLocal ? options.peers ?? PEERS : undefined;
+    const peers = isLocal ? options.peers ?? DEFAULT_PEERS : undefined;
     checkSenders(options.senders, peers);
     checkFaults(options, peers);
     checkLog(options.log, options.out);

@@ -13,39 +13,43 @@ import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { formatLinkOverride, type LinkSpec } from "../../core/host/links/link_spec.ts";
 import { commandLine } from "../../core/host/shell_quote.ts";
 import { ORDERS, type ProcessId } from "../../core/protocol/process.ts";
-import { liveWords } from "../../multicast/cli/experiment_options.ts";
-import { type FaultOptions, firstPlanned, messagesFor } from "../../multicast/cli/fault_options.ts";
-import { type Experiment, experimentWords } from "../../multicast/cli/experiment_words.ts";
+import { liveArgs } from "../../multicast/cli/experiment_options.ts";
+import {
+  type FaultOptions,
+  firstFaultOption,
+  messagesToOutlast,
+} from "../../multicast/cli/fault_options.ts";
+import { type Experiment, experimentArgs } from "../../multicast/cli/experiment_words.ts";
 import {
   formatLabProvenance,
   type LabProvenance,
   PROVENANCE_VARIABLE,
 } from "../../multicast/cli/lab_messages.ts";
 import { prepareFolder } from "../../multicast/cli/protect_logs.ts";
-import { refuseUnwritableFile } from "../../report/cli/write_report.ts";
-import { type LabOptions, MESSAGES } from "./lab_options.ts";
+import { checkOutputFile } from "../../report/cli/write_report.ts";
+import { DEFAULT_MESSAGES, type LabOptions } from "./lab_options.ts";
 
 /** Exit codes from this value up mean that a signal killed the process. */
 const EXIT_SIGNAL = 128;
 
 /** The options of a lab, with all defaults filled in. */
-export type DecidedLab =
+export type ResolvedLabOptions =
   & LabOptions
   & Pick<Experiment, "peers" | "seed" | "messages" | "order">
   & { readonly faults: FaultOptions };
 
 /** Fills in the defaults, and checks that the output paths are writable. */
-export async function decideLab(
+export async function resolveLabOptions(
   options: LabOptions,
   peers: number,
   terminal: Terminal,
-): Promise<DecidedLab> {
+): Promise<ResolvedLabOptions> {
   const { out, report } = options;
-  const isPlanned = firstPlanned(options) !== null;
+  const isPlanned = firstFaultOption(options) !== null;
   const order = options.order ?? (isPlanned ? ["lamport"] : ORDERS);
-  const messages = options.messages ?? messagesFor(options) ?? MESSAGES;
+  const messages = options.messages ?? messagesToOutlast(options) ?? DEFAULT_MESSAGES;
   if (out !== undefined) await prepareFolder(out, order, terminal);
-  if (report !== undefined) await refuseUnwritableFile(report);
+  if (report !== undefined) await checkOutputFile(report);
   const seed = options.seed ?? crypto.getRandomValues(new Uint32Array(1))[0]!;
   return { ...options, peers, seed, messages, order, faults: options };
 }
@@ -54,7 +58,7 @@ export async function decideLab(
  * Returns the number of planned crashes of a process over all runs. The lab restarts it after each
  * crash, and the comparison server readmits it at the planned time or in the next run.
  */
-export function crashesOf({ crashes, order }: DecidedLab, process: ProcessId): number {
+export function countCrashes({ crashes, order }: ResolvedLabOptions, process: ProcessId): number {
   return order.length * crashes.filter((crash) => crash.process === process).length;
 }
 
@@ -62,7 +66,7 @@ export function crashesOf({ crashes, order }: DecidedLab, process: ProcessId): n
  * Formats the override for all links in the syntax of `--link`, or returns null if there is no
  * override.
  */
-export function linkOf({ link, loss }: Pick<LabOptions, "link" | "loss">): string | null {
+export function linkOverride({ link, loss }: Pick<LabOptions, "link" | "loss">): string | null {
   const override: Partial<LinkSpec> = {
     ...link,
     ...(loss === undefined ? {} : { lossRate: loss }),
@@ -72,17 +76,21 @@ export function linkOf({ link, loss }: Pick<LabOptions, "link" | "loss">): strin
 }
 
 /** Returns the arguments of the comparison server, which prints the results itself. */
-export function compareWords(options: DecidedLab, manager: string, terminal: Terminal): string[] {
+export function compareArgs(
+  options: ResolvedLabOptions,
+  manager: string,
+  terminal: Terminal,
+): string[] {
   const { out, report } = options;
   return [
     "compare",
     "--manager",
     manager,
     // A remote host may run an older executable, which only accepts the old name.
-    ...experimentWords(options).map((arg) => arg === "--failure-timeout" ? "--patience" : arg),
+    ...experimentArgs(options).map((arg) => arg === "--failure-timeout" ? "--patience" : arg),
     ...(out === undefined ? [] : ["--out", out]),
     ...(report === undefined ? [] : ["--report", report]),
-    ...liveWords(options),
+    ...liveArgs(options),
     ...(terminal.json ? ["--json"] : []),
     ...(terminal.quiet ? ["--quiet"] : []),
     ...(options.noColor ? ["--no-color"] : []),
@@ -90,8 +98,8 @@ export function compareWords(options: DecidedLab, manager: string, terminal: Ter
 }
 
 /** Returns whether the user can close the live page by pressing Enter. */
-export async function takesEnter({ live }: LabOptions, terminal: Terminal): Promise<boolean> {
-  return live && terminal.typed && !await isInBackground();
+export async function acceptsEnter({ live }: LabOptions, terminal: Terminal): Promise<boolean> {
+  return live && terminal.isStdinTerminal && !await isInBackground();
 }
 
 /**
@@ -102,7 +110,7 @@ export async function takesEnter({ live }: LabOptions, terminal: Terminal): Prom
  * @param inventory The inventory file; null for a local lab.
  */
 export function labEnvironment(
-  options: DecidedLab,
+  options: ResolvedLabOptions,
   isInteractive: boolean,
   where: string,
   inventory: string | null = null,
@@ -116,17 +124,17 @@ export function labEnvironment(
 
 /** Returns the lab's command line and settings, for the report. */
 function labProvenance(
-  options: DecidedLab,
+  options: ResolvedLabOptions,
   where: string,
   inventory: string | null,
 ): LabProvenance {
   const { peers, topology, report } = options;
-  const link = linkOf(options);
+  const link = linkOverride(options);
   const args = [
     "mpcomm",
     "lab",
     ...(inventory === null ? [] : ["--inventory", inventory]),
-    ...experimentWords({ ...options, peers: inventory === null ? peers : null }),
+    ...experimentArgs({ ...options, peers: inventory === null ? peers : null }),
     ...(topology === undefined ? [] : ["--topology", topology]),
     ...(link === null ? [] : ["--link", link]),
     ...(report === undefined ? [] : ["--report", report]),

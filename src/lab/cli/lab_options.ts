@@ -23,9 +23,9 @@ import {
 import { faultOptions } from "../../multicast/cli/fault_options.ts";
 
 /** The default number of local processes. */
-export const PEERS = 6;
+export const DEFAULT_PEERS = 6;
 /** The default number of messages per process. */
-export const MESSAGES = 50;
+export const DEFAULT_MESSAGES = 50;
 
 /** Returns the options of the emulated network. Each parser needs its own instances. */
 export function networkOptions(topologyDefault: string) {
@@ -73,12 +73,12 @@ export const labOptions = merge(
     peers: maybe(
       "--peers",
       wholeNumber("N", { min: 1, max: 100 }),
-      `Processes (default: ${PEERS})`,
+      `Processes (default: ${DEFAULT_PEERS})`,
     ),
     messages: maybe(
       "--messages",
       messageCount(),
-      `Messages from each process (default: ${MESSAGES}, or enough to last until all planned ` +
+      `Messages from each process (default: ${DEFAULT_MESSAGES}, or enough to last until all planned ` +
         "faults are over)",
     ),
     order: maybe(

@@ -6,8 +6,8 @@
  */
 
 import { EXIT_FAILURE } from "../../core/cli/exit_codes.ts";
-import { formatShownTerminal, RELAY_VARIABLE } from "../../core/cli/lab_relay.ts";
-import { secretLineOf } from "../../core/cli/secret_option.ts";
+import { formatLabTerminal, RELAY_VARIABLE } from "../../core/cli/lab_relay.ts";
+import { loadSecretLine } from "../../core/cli/secret_option.ts";
 import { catchSignals, type Signals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { newSecret } from "../../core/host/secret_file.ts";
@@ -15,29 +15,29 @@ import { formatAddress } from "../../core/protocol/address.ts";
 import { plural } from "../../core/protocol/plural.ts";
 import { checkSenders } from "../../multicast/cli/experiment_options.ts";
 import { checkFaults } from "../../multicast/cli/fault_options.ts";
-import { tellOfReport } from "../../report/cli/write_report.ts";
+import { announceReport } from "../../report/cli/write_report.ts";
 import { LabProcesses, type OutputReader } from "../host/lab_processes.ts";
 import { remotePath } from "../host/remote_executable.ts";
-import { lookAtNetwork } from "./check/check_hosts.ts";
+import { checkNetwork } from "./check/check_hosts.ts";
 import { Executables } from "./hosts/executables.ts";
-import { atEach, tellFailures } from "./hosts/host_failures.ts";
+import { forEachHost, printFailures } from "./hosts/host_failures.ts";
 import { resolveAliases } from "./hosts/host_names.ts";
 import { type Inventory, readInventory } from "./hosts/inventory_file.ts";
-import { introduce, startManager, startPeers } from "./hosts/inventory_group.ts";
-import { KeptHosts } from "./hosts/kept_hosts.ts";
+import { describeExperiment, startManager, startPeers } from "./hosts/inventory_group.ts";
+import { SupervisedHosts } from "./hosts/kept_hosts.ts";
 import { LabHosts } from "./hosts/lab_hosts.ts";
 import type { LabOptions } from "./lab_options.ts";
 import {
-  compareWords,
-  crashesOf,
-  type DecidedLab,
-  decideLab,
+  acceptsEnter,
+  compareArgs,
+  countCrashes,
   labEnvironment,
+  type ResolvedLabOptions,
+  resolveLabOptions,
   runExperiment,
-  takesEnter,
   untilEnter,
 } from "./lab_experiment.ts";
-import { checkForward, checkLivePlace, forwardLive } from "./relay/live_forward.ts";
+import { checkForward, checkLiveAddress, forwardLive } from "./relay/live_forward.ts";
 import { ReceivedFiles } from "./relay/received_files.ts";
 import { readRelay, type RelayTargets } from "./relay/relay_reader.ts";
 
@@ -50,11 +50,11 @@ export async function runInventoryLab(
   const inventory = await readInventory(path, given.topology, (text) => terminal.warn(text));
   checkSenders(given.senders, inventory.peers.length);
   checkFaults(given, inventory.peers.length);
-  checkLivePlace(given.liveListen);
-  const options = await decideLab(given, inventory.peers.length, terminal);
+  checkLiveAddress(given.liveListen);
+  const options = await resolveLabOptions(given, inventory.peers.length, terminal);
   const executables = await Executables.find(options.executables);
-  const secret = await secretLineOf(options, terminal) ?? newSecret(null);
-  const isInteractive = await takesEnter(options, terminal);
+  const secret = await loadSecretLine(options, terminal) ?? newSecret(null);
+  const isInteractive = await acceptsEnter(options, terminal);
   const where = `on the ${
     plural(inventory.hosts.length, "host")
   } of an inventory, started through ssh`;
@@ -64,23 +64,23 @@ export async function runInventoryLab(
     labHosts.kill();
   };
   using signals = catchSignals({ terminal, onSecond: killAll });
-  signals.stop.addEventListener("abort", () => terminal.say("Stopping"), { once: true });
+  signals.stop.addEventListener("abort", () => terminal.print("Stopping"), { once: true });
   await using labHosts = new LabHosts(options, terminal, signals.stop);
-  const supervised = new KeptHosts(labHosts, secret, terminal, signals.stop);
+  const supervised = new SupervisedHosts(labHosts, secret, terminal, signals.stop);
   const lab = new InventoryLab(options, {
     labHosts,
-    kept: supervised,
+    supervised,
     processes,
     signals,
-    isTyped: isInteractive,
+    isInteractive,
   }, terminal);
   try {
-    terminal.say(introduce(options, inventory));
+    terminal.print(describeExperiment(options, inventory));
     return await lab.run(inventory, executables);
   } catch (error) {
     // Stopping the lab before the run has started makes the current step fail.
-    if (signals.stop.aborted && !lab.isOn) return signals.exitCode(EXIT_FAILURE);
-    tellFailures(error, terminal);
+    if (signals.stop.aborted && !lab.hasStarted) return signals.exitCode(EXIT_FAILURE);
+    printFailures(error, terminal);
     return signals.exitCode(EXIT_FAILURE);
   } finally {
     await processes.end();
@@ -90,21 +90,21 @@ export async function runInventoryLab(
 
 interface LabContext {
   readonly labHosts: LabHosts;
-  readonly kept: KeptHosts;
+  readonly supervised: SupervisedHosts;
   readonly processes: LabProcesses;
   readonly signals: Signals;
   /** Whether the user can press Enter. */
-  readonly isTyped: boolean;
+  readonly isInteractive: boolean;
 }
 
 class InventoryLab {
-  readonly #options: DecidedLab;
+  readonly #options: ResolvedLabOptions;
   readonly #context: LabContext;
   readonly #terminal: Terminal;
   /** Whether the run has started, and so may have results. */
-  isOn = false;
+  hasStarted = false;
 
-  constructor(options: DecidedLab, context: LabContext, terminal: Terminal) {
+  constructor(options: ResolvedLabOptions, context: LabContext, terminal: Terminal) {
     this.#options = options;
     this.#context = context;
     this.#terminal = terminal;
@@ -112,7 +112,7 @@ class InventoryLab {
 
   /** Returns the exit code. */
   async run(given: Inventory, executables: Executables): Promise<number> {
-    const { labHosts, kept: supervised, processes, signals } = this.#context;
+    const { labHosts, supervised, processes, signals } = this.#context;
     const { live } = this.#options;
     await labHosts.open();
     const inventory = await resolveAliases(given, labHosts);
@@ -120,24 +120,24 @@ class InventoryLab {
     await labHosts.prepare(
       hosts,
       executables,
-      (host, ssh, executable) => supervised.place(host, ssh, remotePath(ssh, executable)),
+      (host, ssh, executable) => supervised.createLauncher(host, ssh, remotePath(ssh, executable)),
     );
     const installed = new Map(hosts.map((host) => [host, labHosts.at(host)]));
-    await lookAtNetwork(inventory, installed, signals.stop, this.#terminal);
+    await checkNetwork(inventory, installed, signals.stop, this.#terminal);
     if (signals.stop.aborted) return signals.exitCode(0);
     await startManager(inventory, labHosts, processes);
     const startAll = () =>
       startPeers(
         inventory,
-        { ...this.#options, crashesOf: (process) => crashesOf(this.#options, process) },
+        { ...this.#options, countCrashes: (process) => countCrashes(this.#options, process) },
         labHosts,
         processes,
         this.#terminal,
       );
     return await runExperiment(live, signals, startAll, async (onStartSignal) => {
       let code = EXIT_FAILURE;
-      this.isOn = true;
-      await atEach([compare], async () => {
+      this.hasStarted = true;
+      await forEachHost([compare], async () => {
         code = await this.#compare(inventory, onStartSignal);
       });
       return code;
@@ -149,37 +149,36 @@ class InventoryLab {
     { manager: { manager }, compare, peers }: Inventory,
     onStartSignal: () => void,
   ): Promise<number> {
-    const { labHosts, kept: supervised, processes, signals: { stop }, isTyped: isInteractive } =
-      this.#context;
-    const { ssh, place } = labHosts.at(compare);
+    const { labHosts, supervised, processes, signals: { stop }, isInteractive } = this.#context;
+    const { ssh, launcher } = labHosts.at(compare);
     const { live, liveListen } = this.#options;
     const page = live ? await forwardLive(ssh.ports, liveListen?.port ?? 0) : undefined;
-    if (page !== undefined) supervised.forwards(compare, page.port);
+    if (page !== undefined) supervised.rememberForward(compare, page.port);
     // Name the peers explicitly: peers of an earlier manager at the same address may have
     // registered too.
     const names = peers.map(({ name }) => name);
     const options = { ...this.#options, names, liveListen: page };
-    const args = compareWords(options, formatAddress(manager), this.#terminal);
+    const args = compareArgs(options, formatAddress(manager), this.#terminal);
     using files = new ReceivedFiles(
       this.#options,
-      (report) => tellOfReport(report, this.#terminal),
+      (report) => announceReport(report, this.#terminal),
     );
     const onLive = async () => await checkForward(page!.port);
     const targets: RelayTargets = {
       terminal: this.#terminal,
       files,
-      onRing: onStartSignal,
+      onStartSignal,
       onLive,
     };
     const reader: OutputReader = (stdout, onActivity) => readRelay(stdout, targets, onActivity);
-    const { shown, attended, width } = this.#terminal;
-    const display = { stdout: shown, stderr: attended, columns: width };
+    const { isStdoutTerminal, isStderrTerminal, width } = this.#terminal;
+    const display = { stdout: isStdoutTerminal, stderr: isStderrTerminal, columns: width };
     const code = await processes.relayToEnd(args, reader, {
       signal: stop,
       enter: isInteractive ? untilEnter(this.#terminal, stop) : null,
-      place,
+      launcher,
       environment: {
-        [RELAY_VARIABLE]: formatShownTerminal(display),
+        [RELAY_VARIABLE]: formatLabTerminal(display),
         ...(Deno.noColor ? { NO_COLOR: "1" } : {}),
       },
     });

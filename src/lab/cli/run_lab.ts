@@ -9,50 +9,50 @@ import { inputError } from "../../core/cli/exit_codes.ts";
 import { nameList } from "../../core/cli/quote.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { loadTopology, refuseOneTimeTopology } from "../../core/cli/topology_file.ts";
+import { checkTopologyRereadable, loadTopology } from "../../core/cli/topology_file.ts";
 import { regionOf, type Topology } from "../../core/host/links/topology.ts";
-import { Doorbell, DOORBELL_VARIABLE } from "../../multicast/cli/lab_messages.ts";
+import { START_PORT_VARIABLE, StartSignalListener } from "../../multicast/cli/lab_messages.ts";
 import { LabProcesses } from "../host/lab_processes.ts";
-import { type LabOptions, PEERS } from "./lab_options.ts";
+import { DEFAULT_PEERS, type LabOptions } from "./lab_options.ts";
 import {
-  compareWords,
-  crashesOf,
-  type DecidedLab,
-  decideLab,
+  acceptsEnter,
+  compareArgs,
+  countCrashes,
   labEnvironment,
-  linkOf,
+  linkOverride,
+  type ResolvedLabOptions,
+  resolveLabOptions,
   runExperiment,
-  takesEnter,
   untilEnter,
 } from "./lab_experiment.ts";
-import { LAB_SECRET_VARIABLE, secretLineOf } from "../../core/cli/secret_option.ts";
+import { LAB_SECRET_VARIABLE, loadSecretLine } from "../../core/cli/secret_option.ts";
 
 const DEFAULT_TOPOLOGY = "aws-2020";
 
-type LocalLab = DecidedLab & { readonly topology: string };
+type LocalLab = ResolvedLabOptions & { readonly topology: string };
 
 /** Runs the experiment, and returns the exit code. */
 export async function runLab(given: LabOptions, terminal: Terminal): Promise<number> {
-  const { topology: name = DEFAULT_TOPOLOGY, peers = PEERS } = given;
+  const { topology: name = DEFAULT_TOPOLOGY, peers = DEFAULT_PEERS } = given;
   const topology = await readTopology(name, terminal);
-  const options = { ...await decideLab(given, peers, terminal), topology: name };
-  const secret = await secretLineOf(given, terminal);
-  using startListener = options.live ? new Doorbell() : null;
-  const isInteractive = await takesEnter(options, terminal);
+  const options = { ...await resolveLabOptions(given, peers, terminal), topology: name };
+  const secret = await loadSecretLine(given, terminal);
+  using startListener = options.live ? new StartSignalListener() : null;
+  const isInteractive = await acceptsEnter(options, terminal);
   const processes = new LabProcesses({
     ...labEnvironment(options, isInteractive, "all processes on one machine"),
     ...(secret === null ? {} : { [LAB_SECRET_VARIABLE]: secret }),
-    ...(startListener === null ? {} : { [DOORBELL_VARIABLE]: String(startListener.port) }),
+    ...(startListener === null ? {} : { [START_PORT_VARIABLE]: String(startListener.port) }),
   });
   using signals = catchSignals({ terminal, onSecond: () => processes.kill() });
-  signals.stop.addEventListener("abort", () => terminal.say("Stopping"), { once: true });
+  signals.stop.addEventListener("abort", () => terminal.print("Stopping"), { once: true });
   try {
-    terminal.say(describeExperiment(options, topology));
+    terminal.print(describeExperiment(options, topology));
     const manager = await processes.startServer(["manager", "--listen", "127.0.0.1:0"]);
-    const args = compareWords(options, manager, terminal);
+    const args = compareArgs(options, manager, terminal);
     const startAll = () => startPeers(options, topology, manager, processes, terminal);
     return await runExperiment(options.live, signals, startAll, async (onStartSignal) => {
-      void startListener?.rung.then(onStartSignal);
+      void startListener?.signaled.then(onStartSignal);
       const enter = isInteractive ? untilEnter(terminal, signals.stop) : null;
       // If a peer dies, the comparison server reports it and checks the remaining logs.
       return await processes.runToEnd(args, { signal: signals.stop, enter });
@@ -63,7 +63,7 @@ export async function runLab(given: LabOptions, terminal: Terminal): Promise<num
 }
 
 async function readTopology(name: string, terminal: Terminal): Promise<Topology> {
-  await refuseOneTimeTopology(name);
+  await checkTopologyRereadable(name);
   try {
     return await loadTopology(name, (text) => terminal.warn(text));
   } catch (error) {
@@ -78,10 +78,10 @@ async function startPeers(
   processes: LabProcesses,
   terminal: Terminal,
 ): Promise<void> {
-  const link = linkOf(options);
+  const link = linkOverride(options);
   let started = 0;
   await Promise.all(Array.from({ length: options.peers }, async (_, p) => {
-    const crashes = crashesOf(options, p);
+    const crashes = countCrashes(options, p);
     const name = `p${p}`;
     const args = [
       "peer",
@@ -95,7 +95,7 @@ async function startPeers(
       ...(crashes === 0 ? [] : ["--region", regionOf(topology, p)]),
       ...(link === null ? [] : ["--link", link]),
     ];
-    await processes.keepServer(args, crashes, (reason) => {
+    await processes.superviseServer(args, crashes, (reason) => {
       terminal.error(`${name} can't be restarted: ${reason}`);
     });
     // With --live, the comparison server shows how many have registered.
@@ -111,7 +111,7 @@ function describeExperiment({ peers, loss, link }: LocalLab, topology: Topology)
     (_, p) => regionOf(topology, p),
   );
   const regions = used.length === 1 ? "" : `: ${nameList(used, used.length)}`;
-  const override = linkOf({ link, loss });
+  const override = linkOverride({ link, loss });
   if (peers === 1) return "Starting 1 process on this machine.";
   return `Starting ${peers} processes on this machine, with the ` +
     `network of ${topology.name} between them${regions}` +

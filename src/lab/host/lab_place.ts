@@ -1,7 +1,7 @@
 /** Launchers start a lab's processes, either on this machine or on a host over ssh. */
 
 import type { Millis } from "../../core/protocol/process.ts";
-import { startCopy } from "../../core/host/self_command.ts";
+import { spawnSelf } from "../../core/host/self_command.ts";
 
 export type OutputMode = "piped" | "inherit";
 
@@ -13,7 +13,7 @@ export interface LabChild extends Pick<Deno.ChildProcess, "stdin" | "kill"> {
 }
 
 /** Starts and stops mpcomm processes on one machine. */
-export interface LabPlace {
+export interface Launcher {
   /** Starts mpcomm in its own process group, so that Ctrl-C reaches only the lab. */
   spawn(
     args: readonly string[],
@@ -21,9 +21,9 @@ export interface LabPlace {
     output: OutputMode,
   ): LabChild;
   /** Called when a process's output is no longer needed. */
-  letGo?(child: LabChild): void;
+  release?(child: LabChild): void;
   /** Asks a process to exit. */
-  askToEnd(child: LabChild): void;
+  terminate(child: LabChild): void;
   /** Asks a process to stop its work and print its results. */
   interrupt(child: LabChild): void;
   /**
@@ -33,9 +33,9 @@ export interface LabPlace {
   failure(code: number, stderr: string): Promise<string | null>;
 }
 
-export const HERE: LabPlace = {
+export const LOCAL_LAUNCHER: Launcher = {
   spawn(args, environment, output) {
-    return startCopy(args, {
+    return spawnSelf(args, {
       env: environment,
       stdin: "piped",
       stdout: output,
@@ -43,7 +43,7 @@ export const HERE: LabPlace = {
       detached: true,
     });
   },
-  askToEnd: terminate,
+  terminate,
   interrupt: terminate,
   failure: () => Promise.resolve(null),
 };
@@ -66,7 +66,7 @@ export function signalChild(child: Pick<LabChild, "kill">, signal: Deno.Signal):
 }
 
 /** Waits for a process to exit, and kills it after `ms`. */
-export async function endsWithin(
+export async function waitOrKill(
   child: Pick<LabChild, "kill" | "status">,
   ms: Millis,
   kill = () => signalChild(child, "SIGKILL"),
@@ -77,12 +77,12 @@ export async function endsWithin(
 }
 
 /** Writes text to a process's stdin, if it is still running. */
-export async function typeInto(child: Input, text: string): Promise<void> {
-  await writeInto(child, new TextEncoder().encode(text));
+export async function writeText(child: Input, text: string): Promise<void> {
+  await writeBytes(child, new TextEncoder().encode(text));
 }
 
 /** Writes bytes to a process's stdin, if it is still running. */
-export async function writeInto(child: Input, bytes: Uint8Array): Promise<void> {
+export async function writeBytes(child: Input, bytes: Uint8Array): Promise<void> {
   await stdinWriter(child).write(bytes).catch(() => {}); // The process has exited.
 }
 
@@ -103,6 +103,6 @@ function stdinWriter(child: Input): WritableStreamDefaultWriter<Uint8Array> {
 const END_OF_TEXT = "\x03";
 
 /** Forwards Ctrl-C through stdin to a process that signals don't reach. */
-export function passOnInterrupt(child: LabChild): void {
-  void typeInto(child, END_OF_TEXT);
+export function forwardInterrupt(child: LabChild): void {
+  void writeText(child, END_OF_TEXT);
 }

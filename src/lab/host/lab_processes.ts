@@ -3,13 +3,13 @@
 import type { Millis } from "../../core/protocol/process.ts";
 import { collect, findLine, lastLine } from "./child_output.ts";
 import {
-  endsWithin,
-  HERE,
   type LabChild,
-  type LabPlace,
+  type Launcher,
+  LOCAL_LAUNCHER,
   type OutputMode,
   signalChild,
-  typeInto,
+  waitOrKill,
+  writeText,
 } from "./lab_place.ts";
 
 /** The grace period before a process is killed. */
@@ -35,9 +35,9 @@ export type OutputReader = (
 ) => Promise<Received>;
 
 /** The options for running a process to completion. */
-export interface RunToEnd {
+export interface RunOptions {
   /** Defaults to this machine. */
-  readonly place?: LabPlace;
+  readonly launcher?: Launcher;
   /** Interrupts the process. */
   readonly signal: AbortSignal;
   /** When this resolves, the process is sent an empty line. */
@@ -45,7 +45,7 @@ export interface RunToEnd {
   /** Environment variables for this process only. */
   readonly environment?: Readonly<Record<string, string>>;
   /** The longest time without output after an interrupt; 30 s by default. */
-  readonly concludeMs?: Millis;
+  readonly drainTimeoutMs?: Millis;
 }
 
 /**
@@ -57,7 +57,7 @@ export interface RunToEnd {
  */
 export class LabProcesses {
   readonly #environment: Readonly<Record<string, string>>;
-  readonly #children: { readonly child: LabChild; readonly place: LabPlace }[] = [];
+  readonly #children: { readonly child: LabChild; readonly launcher: Launcher }[] = [];
   #isEnding = false;
 
   /** @param environment Variables added to every child's environment. */
@@ -71,15 +71,15 @@ export class LabProcesses {
    * @returns The address in its `listening` event.
    * @throws {Error} with the process's error message, if it exits first.
    */
-  async startServer(args: readonly string[], launcher: LabPlace = HERE): Promise<string> {
+  async startServer(args: readonly string[], launcher: Launcher = LOCAL_LAUNCHER): Promise<string> {
     const { address, child } = await this.#startServer(args, launcher);
-    launcher.letGo?.(child);
+    launcher.release?.(child);
     return address;
   }
 
   async #startServer(
     args: readonly string[],
-    launcher: LabPlace,
+    launcher: Launcher,
   ): Promise<{ readonly address: string; readonly child: LabChild }> {
     const child = this.#spawn([...args, "--json"], launcher, "piped");
     const stderr = collect(child.stderr);
@@ -97,24 +97,24 @@ export class LabProcesses {
    *
    * @param onFailure Called with the reason if a restart fails.
    */
-  async keepServer(
+  async superviseServer(
     args: readonly string[],
     restarts: number,
     onFailure: (reason: string) => void,
-    launcher: LabPlace = HERE,
+    launcher: Launcher = LOCAL_LAUNCHER,
   ): Promise<void> {
     const { child } = await this.#startServer(args, launcher);
-    if (restarts === 0) return launcher.letGo?.(child);
+    if (restarts === 0) return launcher.release?.(child);
     void child.status.then(async () => {
       if (this.#isEnding) return;
-      await this.keepServer(args, restarts - 1, onFailure, launcher)
+      await this.superviseServer(args, restarts - 1, onFailure, launcher)
         .catch(({ message }) => this.#isEnding || onFailure(message));
     });
   }
 
   /** Runs a process to completion with inherited output, and returns its exit code. */
-  async runToEnd(args: readonly string[], run: RunToEnd): Promise<number> {
-    const child = this.#spawn(args, run.place ?? HERE, "inherit", run.environment);
+  async runToEnd(args: readonly string[], run: RunOptions): Promise<number> {
+    const child = this.#spawn(args, run.launcher ?? LOCAL_LAUNCHER, "inherit", run.environment);
     using _interrupter = new Interrupter(run, child);
     return (await child.status).code;
   }
@@ -127,24 +127,26 @@ export class LabProcesses {
   async relayToEnd(
     args: readonly string[],
     reader: OutputReader,
-    run: RunToEnd,
+    run: RunOptions,
   ): Promise<number> {
     const {
-      place: launcher = HERE,
+      launcher = LOCAL_LAUNCHER,
       signal,
       environment,
-      concludeMs: drainTimeoutMs = DRAIN_TIMEOUT_MS,
+      drainTimeoutMs = DRAIN_TIMEOUT_MS,
     } = run;
     const child = this.#spawn(args, launcher, "piped", environment);
     using interrupter = new Interrupter(run, child);
     const stderr = collect(child.stderr);
-    const received = await reader(child.stdout, () => interrupter.putOff()).catch((error) => {
-      signalChild(child, "SIGKILL");
-      throw error;
-    });
+    const received = await reader(child.stdout, () => interrupter.extendTimeout()).catch(
+      (error) => {
+        signalChild(child, "SIGKILL");
+        throw error;
+      },
+    );
     const { code } = await child.status;
     const errorOutput = await stderr;
-    if (interrupter.isOver) {
+    if (interrupter.hasTimedOut) {
       throw new Error(
         `no output for ${drainTimeoutMs / 1000} s: the rest of it is lost`,
       );
@@ -164,9 +166,9 @@ export class LabProcesses {
   async end(): Promise<void> {
     this.#isEnding = true;
     await Promise.all(
-      this.#children.map(async ({ child, place: launcher }) => {
-        launcher.askToEnd(child);
-        await endsWithin(child, EXIT_GRACE_MS);
+      this.#children.map(async ({ child, launcher }) => {
+        launcher.terminate(child);
+        await waitOrKill(child, EXIT_GRACE_MS);
       }),
     );
   }
@@ -179,12 +181,12 @@ export class LabProcesses {
 
   #spawn(
     args: readonly string[],
-    launcher: LabPlace,
+    launcher: Launcher,
     output: OutputMode,
     environment: Readonly<Record<string, string>> = {},
   ): LabChild {
     const child = launcher.spawn(args, { ...this.#environment, ...environment }, output);
-    this.#children.push({ child, place: launcher });
+    this.#children.push({ child, launcher });
     return child;
   }
 }
@@ -194,27 +196,27 @@ export class LabProcesses {
  * too long.
  */
 class Interrupter implements Disposable {
-  readonly #run: RunToEnd;
+  readonly #run: RunOptions;
   readonly #child: LabChild;
   readonly #stop = () => {
-    (this.#run.place ?? HERE).interrupt(this.#child);
+    (this.#run.launcher ?? LOCAL_LAUNCHER).interrupt(this.#child);
     this.#wait();
   };
   #timer: ReturnType<typeof setTimeout> | undefined;
   /** Whether the process was killed. */
-  isOver = false;
+  hasTimedOut = false;
 
-  constructor(run: RunToEnd, child: LabChild) {
+  constructor(run: RunOptions, child: LabChild) {
     this.#run = run;
     this.#child = child;
-    void run.enter?.then(() => typeInto(child, "\n"));
+    void run.enter?.then(() => writeText(child, "\n"));
     run.signal.addEventListener("abort", this.#stop);
     if (run.signal.aborted) this.#stop();
   }
 
   /** Restarts the timeout, because the process has produced output. */
-  putOff(): void {
-    if (this.#timer !== undefined && !this.isOver) this.#wait();
+  extendTimeout(): void {
+    if (this.#timer !== undefined && !this.hasTimedOut) this.#wait();
   }
 
   [Symbol.dispose](): void {
@@ -225,9 +227,9 @@ class Interrupter implements Disposable {
   #wait(): void {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
-      this.isOver = true;
+      this.hasTimedOut = true;
       signalChild(this.#child, "SIGKILL");
-    }, this.#run.concludeMs ?? DRAIN_TIMEOUT_MS);
+    }, this.#run.drainTimeoutMs ?? DRAIN_TIMEOUT_MS);
   }
 }
 

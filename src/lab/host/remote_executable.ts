@@ -6,7 +6,7 @@
  */
 
 import { commandLine, shellQuote } from "../../core/host/shell_quote.ts";
-import { execScript, type RemoteFile, type RemotePlace } from "./remote_place.ts";
+import { execScript, type RemoteExecutable, type RemoteLauncher } from "./remote_place.ts";
 import type { SshHost } from "./ssh/ssh_host.ts";
 import { SECURE_FOLDER } from "../../core/host/secure_folder.ts";
 
@@ -69,7 +69,7 @@ why=$(mpcomm_secure ${commandLine([file.slice(0, slash), file.slice(slash + 1)])
 export async function isThere(
   host: SshHost,
   { sha256 }: Executable,
-  target: RemoteFile,
+  target: RemoteExecutable,
 ): Promise<boolean> {
   const file = shellQuote(target.file);
   try {
@@ -77,16 +77,16 @@ export async function isThere(
     await host.run(`${refuseInsecure(target.file)}\n${SUM_FUNCTION}\n${isIntact}`);
     return true;
   } catch (error) {
-    if (host.trouble !== null) throw error;
+    if (host.closeReason !== null) throw error;
     return false;
   }
 }
 
 /** Copies the executable from the host's cache, and returns whether it was cached. */
-export async function reuseThere(
+export async function installFromCache(
   host: SshHost,
   executable: Executable,
-  target: RemotePlace,
+  target: RemoteLauncher,
 ): Promise<boolean> {
   const cached = { ...target, file: remotePath(host, executable) };
   if (cached.file === target.file || !await isThere(host, executable, cached)) return false;
@@ -105,10 +105,10 @@ mkdir -p ${folder} && cp ${from} ${to}.new && mv -f ${to}.new ${to}`);
  * @param onSent Called with the size of each chunk sent.
  * @throws {Error} with a one-line message, if the upload fails.
  */
-export async function copyThere(
+export async function uploadExecutable(
   host: SshHost,
   { bytes, sha256 }: Executable,
-  { file }: RemoteFile,
+  { file }: RemoteExecutable,
   onSent: (count: number) => void,
 ): Promise<void> {
   const folder = file.slice(0, file.lastIndexOf("/"));
@@ -128,7 +128,7 @@ found=$(sum "$new")
 [ "$found" = ${sha256} ] || { echo 'the copy of mpcomm is not what was sent' >&2; exit 1; }
 mv -f "$new" "$folder/mpcomm"`,
     { bytes, onSent },
-  ).catch(helpWith);
+  ).catch(rethrowWithHint);
 }
 
 /**
@@ -136,14 +136,14 @@ mv -f "$new" "$folder/mpcomm"`,
  *
  * @throws {Error} with a one-line message, if it can't be run or isn't mpcomm.
  */
-export async function tryThere(host: SshHost, executable: RemoteFile): Promise<void> {
+export async function verifyExecutable(host: SshHost, executable: RemoteExecutable): Promise<void> {
   const script = `${execScript(executable, ["--version"])} </dev/null`;
-  const printed = await host.run(script).catch(helpWith);
+  const printed = await host.run(script).catch(rethrowWithHint);
   if (!/^mpcomm \d.*$/m.test(printed)) throw new Error("the copied file is not mpcomm");
 }
 
 /** Rethrows a host's error with a hint for fixing it. */
-export function helpWith({ message }: Error): never {
+export function rethrowWithHint({ message }: Error): never {
   const [, hint] = ERROR_HINTS.find(([pattern]) => pattern.test(message)) ?? [];
   throw new Error(hint === undefined ? message : `${message}: ${hint}`);
 }

@@ -8,24 +8,24 @@
 import { RELAY_MARK } from "../../core/host/relay_frames.ts";
 import { commandLine } from "../../core/host/shell_quote.ts";
 import { OWN_HOST_VARIABLE } from "../../core/host/tcp_client.ts";
-import { closeInput, type LabPlace, passOnInterrupt } from "./lab_place.ts";
+import { closeInput, forwardInterrupt, type Launcher } from "./lab_place.ts";
 import type { SshHost } from "./ssh/ssh_host.ts";
 
 /** An executable on another machine. */
-export interface RemoteFile {
+export interface RemoteExecutable {
   readonly file: string;
   /** The environment variables to run it with. */
   readonly environment: Readonly<Record<string, string>>;
 }
 
 /** A launcher for processes on another machine. */
-export interface RemotePlace extends LabPlace, RemoteFile {
+export interface RemoteLauncher extends Launcher, RemoteExecutable {
   /**
    * Prepares the machine after the executable has been installed.
    *
    * @throws {Error} with a one-line message, if that fails.
    */
-  begin?(): Promise<void>;
+  prepare?(): Promise<void>;
 }
 
 /**
@@ -35,7 +35,7 @@ export interface RemotePlace extends LabPlace, RemoteFile {
 export const SECRET_OPTION = "--secret-file";
 
 /** Explains a process's error if it rejects {@linkcode SECRET_OPTION}; otherwise returns null. */
-export function tooOldFor(error: string): string | null {
+export function explainTooOld(error: string): string | null {
   if (!error.startsWith(`unknown option "${SECRET_OPTION}"`)) return null;
   return "its mpcomm is too old for a closed group: use the executables of this version " +
     "(--executables)";
@@ -43,7 +43,7 @@ export function tooOldFor(error: string): string | null {
 
 /** Returns a script that execs the executable, with `extraEnvironment` added to its variables. */
 export function execScript(
-  { file, environment }: RemoteFile,
+  { file, environment }: RemoteExecutable,
   args: readonly string[],
   extraEnvironment: Readonly<Record<string, string>> = {},
 ): string {
@@ -58,19 +58,19 @@ export function execScript(
  *
  * @param address The host's advertised address, which the host itself may be unable to reach.
  */
-export function sshPlace(
+export function sshLauncher(
   ssh: Pick<SshHost, "spawn" | "failure">,
-  { file, environment }: RemoteFile,
+  { file, environment }: RemoteExecutable,
   address: string,
-): RemotePlace {
+): RemoteLauncher {
   const own = { file, environment: { ...environment, [OWN_HOST_VARIABLE]: address } };
   return {
     ...own,
     // The mark separates the login shell's output from mpcomm's.
     spawn: (args, extraEnvironment) =>
       ssh.spawn(`echo '${RELAY_MARK}'; ${execScript(own, args, extraEnvironment)}`),
-    askToEnd: (child) => void closeInput(child),
-    interrupt: passOnInterrupt,
+    terminate: (child) => void closeInput(child),
+    interrupt: forwardInterrupt,
     failure: (code, stderr) => ssh.failure(code, stderr),
   };
 }

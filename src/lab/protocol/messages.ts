@@ -42,7 +42,7 @@ export type Outcome =
   | "elsewhere";
 
 /** An update from a host's probe. Paths are identified by index. */
-export interface PathNews {
+export interface PathUpdate {
   /** The outcomes of the probe's own attempts. */
   readonly ends?: readonly (readonly [path: number, outcome: Outcome])[];
   /** The datagrams that the probe received. */

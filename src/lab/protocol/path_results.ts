@@ -1,6 +1,6 @@
 /** Combines the probes' updates into an outcome for each path. */
 
-import type { Outcome, Path, PathNews } from "./messages.ts";
+import type { Outcome, Path, PathUpdate } from "./messages.ts";
 
 export class PathResults {
   readonly #paths: readonly Path[];
@@ -26,7 +26,7 @@ export class PathResults {
   }
 
   /** Applies a host's update, and returns whether it changed any outcome. */
-  take(host: number, { ends = [], arrived = [] }: PathNews): boolean {
+  apply(host: number, { ends = [], arrived = [] }: PathUpdate): boolean {
     let isNew = false;
     for (const [path, outcome] of ends) {
       if (this.#paths[path]?.from === host) isNew = this.#set(path, outcome) || isNew;

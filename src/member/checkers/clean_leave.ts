@@ -12,7 +12,7 @@ import {
 } from "../history/member_history.ts";
 import type { Checker, ObservedGroup, ObservedProcess } from "./observed_group.ts";
 
-export class CleanLeave implements Checker {
+export class CleanLeaveChecker implements Checker {
   readonly property = "clean-leave";
   /** The sender of each message that no process has delivered. */
   readonly #undelivered = new Map<MessageNumber, ProcessNumber>();

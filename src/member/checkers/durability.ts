@@ -21,10 +21,10 @@ interface PendingLoss {
   readonly process: ProcessNumber;
   readonly at: Millis;
   readonly witness: string;
-  readonly unless: "minority" | "failed";
+  readonly excusedBy: "minority" | "failed";
 }
 
-export class Durability implements Checker {
+export class DurabilityChecker implements Checker {
   readonly property = "durability";
   readonly #sentAt = new Map<MessageNumber, Millis>();
   /** Processes that have announced a bootstrap, and haven't installed its view yet. */
@@ -50,7 +50,12 @@ export class Durability implements Checker {
     const witness = fork && this.#checkFork(fork, group, event.at);
     // The last messages of a view are delivered just before the warning about the next one.
     if (witness !== null) {
-      this.#pending.push({ process: fork!.deliveredBy, at: event.at, witness, unless: "minority" });
+      this.#pending.push({
+        process: fork!.deliveredBy,
+        at: event.at,
+        witness,
+        excusedBy: "minority",
+      });
     }
     return null;
   }
@@ -86,9 +91,9 @@ export class Durability implements Checker {
     }
   }
 
-  #excuse(process: ProcessNumber, report: PendingLoss["unless"]): void {
+  #excuse(process: ProcessNumber, report: PendingLoss["excusedBy"]): void {
     this.#pending = this.#pending.filter((loss) =>
-      loss.process !== process || loss.unless !== report
+      loss.process !== process || loss.excusedBy !== report
     );
   }
 
@@ -106,7 +111,7 @@ export class Durability implements Checker {
       const witness =
         `at ${formatTime(event.at)}, ${label} continued without an error with a state that is ` +
         `missing m${before.message}, which it had delivered at position ${before.length}`;
-      this.#pending.push({ process: event.process, at: event.at, witness, unless: "failed" });
+      this.#pending.push({ process: event.process, at: event.at, witness, excusedBy: "failed" });
     }
   }
 
@@ -114,7 +119,7 @@ export class Durability implements Checker {
     const common = fork.parent!;
     if (common.length === 0 && common.children.length <= this.#bootstrappedGroups.size) return null;
     const lost = common.children.at(-2)!;
-    // If a member still has the other branch, this is a split, which `OneSequence` checks.
+    // If a member still has the other branch, this is a split, which `OneSequenceChecker` checks.
     const members = group.running.filter((process) => !group.isExcluded(process));
     if (members.some(({ sequence }) => sequence.startsWith(lost))) return null;
     const agreedAt = Math.max(0, ...common.messages.map((message) => this.#sentAt.get(message)!));

@@ -8,10 +8,10 @@ import {
   type Removed,
   type ViewInstalled,
 } from "../history/member_history.ts";
-import { CleanLeave } from "./clean_leave.ts";
-import { Durability } from "./durability.ts";
+import { CleanLeaveChecker } from "./clean_leave.ts";
+import { DurabilityChecker } from "./durability.ts";
 import { type Checker, ObservedGroup } from "./observed_group.ts";
-import { OneSequence, SplitDetection } from "./one_sequence.ts";
+import { OneSequenceChecker, SplitDetectionChecker } from "./one_sequence.ts";
 
 export interface MemberViolation {
   readonly property: string;
@@ -20,12 +20,12 @@ export interface MemberViolation {
 }
 
 /** Returns the first violation of each property. */
-export function judgeMembers(history: MemberHistory): MemberViolation[] {
+export function checkMembers(history: MemberHistory): MemberViolation[] {
   const checkers: readonly Checker[] = [
-    new OneSequence(),
-    new SplitDetection(),
-    new Durability(),
-    new CleanLeave(),
+    new OneSequenceChecker(),
+    new SplitDetectionChecker(),
+    new DurabilityChecker(),
+    new CleanLeaveChecker(),
     new IntegrityChecker(),
     new SelfRecoveryChecker(),
   ];
@@ -83,9 +83,9 @@ class SelfRecoveryChecker implements Checker {
         view.members.includes(number) && !removed?.has(number)
       );
       const hasState = alive.some((process) => process.view?.group === view.group);
-      return { view, alive, canGoOn: hasState && 2 * alive.length > view.members.length };
+      return { view, alive, canContinue: hasState && 2 * alive.length > view.members.length };
     });
-    if (sides.length === 0 || sides.some(({ canGoOn: canContinue }) => !canContinue)) return null;
+    if (sides.length === 0 || sides.some(({ canContinue }) => !canContinue)) return null;
     const { view, alive } = sides[0]!;
     return `the healed group was still stuck at ${formatTime(event.at)}, although a majority of ` +
       `view ${view.number} was running: ${alive.map(({ label }) => label).join(", ")}`;

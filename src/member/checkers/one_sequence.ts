@@ -28,7 +28,7 @@ import type { Checker, ObservedGroup, ObservedProcess } from "./observed_group.t
  */
 const JUST_JOINED_MS: Millis = 1500;
 
-export class OneSequence implements Checker {
+export class OneSequenceChecker implements Checker {
   readonly property = "one-sequence";
   #wasOperatorWrong = false;
   /** Whether a group has started while another ran that it had no way to discover. */
@@ -142,7 +142,7 @@ function isUninformedRemoval({ process }: Removed, group: ObservedGroup): boolea
  * Checks that a split doesn't persist while both sides can communicate. If neither side has a
  * quorum, both deliver nothing and wait for an operator.
  */
-export class SplitDetection implements Checker {
+export class SplitDetectionChecker implements Checker {
   readonly property = "split-detection";
   /** Since when every inspection has found a split; Infinity if the last one found none. */
   #splitSince: Millis = Infinity;

@@ -23,7 +23,7 @@ const ENDINGS = {
 } as const;
 
 /** Describes the events of a history, except for the simulator's own inspections. */
-export function timelineOf(history: MemberHistory): TimelineEntry[] {
+export function buildTimeline(history: MemberHistory): TimelineEntry[] {
   const labels = processLabels(history);
   return history.filter(({ event }) => event !== "inspected").map((event) => {
     const subject = "process" in event && event.process !== null ? `${labels[event.process]} ` : "";

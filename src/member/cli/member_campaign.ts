@@ -5,11 +5,11 @@ import { GroupNetwork } from "../../multicast/host/group_network.ts";
 import { counted } from "../../report/model/formats.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { CampaignPlan, KeptRun } from "../../simulation/cli/campaign_plan.ts";
-import { type FinishedRun, hiddenViolations } from "../../simulation/cli/finished_run.ts";
+import { type FinishedRun, simulatorViolations } from "../../simulation/cli/finished_run.ts";
 import { serveRuns } from "../../simulation/cli/run_server.ts";
 import { describeOutcome, reportCampaign } from "../../simulation/cli/simulation_document.ts";
-import { judgeMembers } from "../checkers/judge_members.ts";
-import { timelineOf } from "../checkers/timeline.ts";
+import { checkMembers } from "../checkers/judge_members.ts";
+import { buildTimeline } from "../checkers/timeline.ts";
 import { MEMBER_BUGS } from "../simulator/member_bugs.ts";
 import { MEMBER_COSTS } from "../simulator/member_costs.ts";
 import {
@@ -34,45 +34,45 @@ const NON_FAULT_COUNTS: readonly string[] = [
 ] satisfies (keyof MemberCounts)[];
 
 /** Returns the plan for these command-line options. */
-export function planMembers(options: SimulateMemberOptions): CampaignPlan<MemberRun> {
+export function planMemberCampaign(options: SimulateMemberOptions): CampaignPlan<MemberRun> {
   const bug = MEMBER_BUGS.get(options.bug ?? "") ?? null;
-  const isDefault = !MEMBER_KNOBS.isAnyTurned(options);
+  const isDefault = !MEMBER_KNOBS.isAnySet(options);
   const isSwarm = options.swarm || isDefault;
   return {
     protocol: "member",
-    worlds: "groups of programs",
+    subject: "groups of programs",
     bug,
     isSwarm,
     isDefault,
-    settings: [...(isSwarm ? ["--swarm"] : []), ...MEMBER_KNOBS.formatTurned(options)],
-    spelling: {
+    settings: [...(isSwarm ? ["--swarm"] : []), ...MEMBER_KNOBS.toArgs(options)],
+    commandLine: {
       knobs: MEMBER_KNOBS,
       sizes: MEMBER_SIZES,
       describe: ({ members }) => counted(members, "member"),
       plan: (knobValues) =>
-        planMembers({ ...options, swarm: false, ...MEMBER_KNOBS.none(), ...knobValues }),
+        planMemberCampaign({ ...options, swarm: false, ...MEMBER_KNOBS.unsetAll(), ...knobValues }),
     },
-    landmarks: [],
+    coveragePoints: [],
     costs: MEMBER_COSTS,
     source: { module: import.meta.url, data: options },
     run(seed) {
-      const run = MEMBER_KNOBS.turn(isSwarm ? drawMemberRun(seed) : plainMemberRun(seed), options);
+      const run = MEMBER_KNOBS.apply(isSwarm ? drawMemberRun(seed) : plainMemberRun(seed), options);
       return bug === null ? run : { ...run, parts: bug.parts };
     },
     simulate: (run) => new MemberSimulation(run, GroupNetwork),
-    judge: (_, result) => ({ violations: findMemberViolations(result), notDemanded: [] }),
-    keep,
-    noCounts: noMemberCounts(),
+    check: (_, result) => ({ violations: findMemberViolations(result), notDemanded: [] }),
+    writeArtifacts: keep,
+    zeroCounts: noMemberCounts(),
     rows,
-    isUneventful: (counts) =>
+    hadNoFaults: (counts) =>
       Object.entries(counts).every(([kind, times]) =>
         times === 0 || NON_FAULT_COUNTS.includes(kind)
       ),
-    eventfulOptions: "--swarm or --crashes 3",
+    suggestedFaultOptions: "--swarm or --crashes 3",
   };
 }
 
-serveRuns(planMembers);
+serveRuns(planMemberCampaign);
 
 function rows(counts: MemberCounts): [name: string, count: number][] {
   return [
@@ -114,13 +114,13 @@ function rows(counts: MemberCounts): [name: string, count: number][] {
 
 /** Returns the violations of a run: those in its history, and those that the simulator detected. */
 export function findMemberViolations(result: MemberSimulationResult): FoundViolation[] {
-  return [...judgeMembers(result.history), ...hiddenViolations(result)];
+  return [...checkMembers(result.history), ...simulatorViolations(result)];
 }
 
 async function keep(kept: KeptRun<MemberRun>, terminal: Terminal): Promise<void> {
   const { run, campaign: { options, tally }, isShrunk } = kept;
   const { history } = run.result;
-  for (const { time, at, text } of options.seconds ? timelineOf(history) : []) {
+  for (const { time, at, text } of options.seconds ? buildTimeline(history) : []) {
     terminal.event({ event: "timeline", atMs: at, text });
     terminal.result(`${time.padStart(10)}  ${text}`);
   }
@@ -129,10 +129,10 @@ async function keep(kept: KeptRun<MemberRun>, terminal: Terminal): Promise<void>
     title: ({ options: { members, seed } }) =>
       `A group of ${counted(members, "member")}, seed ${seed}`,
     part: ({ verdict: { violations } }) => ({
-      story: [
+      summary: [
         describeOutcome(tally, run, isShrunk),
         ...violations.map(({ property, witness }) => `${property} was violated: ${witness}.`),
-        ...timelineOf(withoutMessages).map(({ time, text }) => `${time}: ${text}.`),
+        ...buildTimeline(withoutMessages).map(({ time, text }) => `${time}: ${text}.`),
       ],
     }),
   }, terminal);

@@ -63,7 +63,7 @@ const parser = merge(
       "lamport",
       "The order of messages, the same for all members; see mpcomm help order",
     ),
-    patienceMs: defaulted(
+    failureTimeoutMs: defaulted(
       renamed("--failure-timeout", "--patience"),
       duration({ minMs: 50, maxMs: 3_600_000 }),
       1000,

@@ -4,9 +4,9 @@
 
 import { gauge, type Metrics } from "../../core/host/metrics.ts";
 import { GROUP_METRICS } from "../../multicast/cli/group_metrics.ts";
-import { type ProgramFigures } from "../host/program_member.ts";
+import { type ProgramStats } from "../host/program_member.ts";
 
-export const MEMBER_METRICS: Metrics<ProgramFigures> = {
+export const MEMBER_METRICS: Metrics<ProgramStats> = {
   ...GROUP_METRICS,
   mpcomm_member_unread_bytes: gauge(
     "Bytes that the program hasn't read yet; above 16 MiB, the group waits for it",

@@ -6,7 +6,7 @@
 import { nameList } from "../../core/cli/quote.ts";
 import { reportReadiness } from "../../core/cli/service.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import type { MemberNews } from "../host/program_member.ts";
+import type { ProgramEvent } from "../host/program_member.ts";
 import type { Phase, Start } from "../host/program_readiness.ts";
 
 const STATUS: Readonly<Record<Phase, string>> = {
@@ -54,7 +54,7 @@ export class MemberNotices {
   }
 
   /** Reports an event that was sent to the program. */
-  tell(event: MemberNews): void {
+  report(event: ProgramEvent): void {
     const terminal = this.#terminal;
     switch (event.event) {
       case "waiting":
@@ -83,7 +83,7 @@ export class MemberNotices {
 }
 
 function describeWaiting(
-  { for: names, answered, reason }: MemberNews & { readonly event: "waiting" },
+  { for: names, answered, reason }: ProgramEvent & { readonly event: "waiting" },
   self: string,
 ): string {
   const list = nameList(names);
@@ -105,7 +105,7 @@ function describeWaiting(
 }
 
 function describeCutOff(
-  { from, reason }: MemberNews & { readonly event: "cut-off" },
+  { from, reason }: ProgramEvent & { readonly event: "cut-off" },
   self: string,
 ): string {
   const cutOff = `Cut off from ${nameList(from)}`;

@@ -4,16 +4,16 @@
 
 import { inputError } from "../../core/cli/exit_codes.ts";
 import { loadMembers, MEMBERS_MAX } from "../../core/cli/members_file.ts";
-import { openDoor, type SecretOptions } from "../../core/cli/secret_option.ts";
+import { createAuthenticator, type SecretOptions } from "../../core/cli/secret_option.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { forgetMember, readList } from "../../multicast/host/manager_client.ts";
 import {
   askMember,
-  type MemberAnswer,
   type MemberRequest,
+  type MemberResult,
 } from "../../multicast/host/member_client.ts";
 import { GroupSurvey, type SurveyOptions, type Target } from "../host/group_survey.ts";
 import type { GroupOptions } from "./operator_options.ts";
@@ -24,26 +24,26 @@ type Options = GroupOptions & SecretOptions & { readonly timeoutMs: Millis };
 export type ForgetResult = Awaited<ReturnType<typeof forgetMember>>;
 
 /** A client for the group named on the command line. */
-export class OperatedGroup {
+export class GroupAdminClient {
   readonly #options: Options;
-  readonly #door: Door;
+  readonly #authenticator: Authenticator;
   /** The processes in the members file or the manager's list. */
   readonly #targets: readonly Target[];
 
   /** Reads the file or the manager's list.
    *
    * @throws {Error} if that fails. */
-  static async open(options: Options, terminal: Terminal): Promise<OperatedGroup> {
-    const door = await openDoor(options, terminal);
+  static async open(options: Options, terminal: Terminal): Promise<GroupAdminClient> {
+    const authenticator = await createAuthenticator(options, terminal);
     const targets = "members" in options
       ? await readFile(options.members, terminal)
-      : await readManager(options.manager, options.group, door);
-    return new OperatedGroup(options, door, targets);
+      : await readManager(options.manager, options.group, authenticator);
+    return new GroupAdminClient(options, authenticator, targets);
   }
 
-  private constructor(options: Options, door: Door, targets: readonly Target[]) {
+  private constructor(options: Options, authenticator: Authenticator, targets: readonly Target[]) {
     this.#options = options;
-    this.#door = door;
+    this.#authenticator = authenticator;
     this.#targets = targets;
   }
 
@@ -54,12 +54,15 @@ export class OperatedGroup {
 
   /** Queries only the processes that responded before, to avoid waiting for timeouts. */
   surveyAgain(before: GroupSurvey): Promise<GroupSurvey> {
-    return before.again(this.#surveyOptions);
+    return before.repeat(this.#surveyOptions);
   }
 
   /** Sends one request to a process. */
-  ask(address: Address, request: MemberRequest): Promise<MemberAnswer> {
-    return askMember(address, request, { door: this.#door, timeoutMs: this.#options.timeoutMs });
+  ask(address: Address, request: MemberRequest): Promise<MemberResult> {
+    return askMember(address, request, {
+      authenticator: this.#authenticator,
+      timeoutMs: this.#options.timeoutMs,
+    });
   }
 
   /** Makes the manager forget the lost processes of this name.
@@ -69,7 +72,7 @@ export class OperatedGroup {
     const options = this.#options;
     if ("members" in options) return "unknown";
     const { manager, group } = options;
-    return await forgetMember(manager, group, name, { door: this.#door });
+    return await forgetMember(manager, group, name, { authenticator: this.#authenticator });
   }
 
   get #surveyOptions(): SurveyOptions {
@@ -89,8 +92,12 @@ async function readFile(path: string, terminal: Terminal): Promise<readonly Targ
   }
 }
 
-async function readManager(manager: Address, groupName: string, door: Door): Promise<Target[]> {
-  const { members, lost } = await readList(manager, { door, group: groupName });
+async function readManager(
+  manager: Address,
+  groupName: string,
+  authenticator: Authenticator,
+): Promise<Target[]> {
+  const { members, lost } = await readList(manager, { authenticator, group: groupName });
   const prefix = `${groupName}/`;
   return [...members, ...lost]
     .filter(({ name }) => name.startsWith(prefix))

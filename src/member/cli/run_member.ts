@@ -1,14 +1,14 @@
 /** Runs `mpcomm member`. */
 
 import { hostname } from "node:os";
-import { DOOR_METRICS } from "../../core/cli/common_metrics.ts";
+import { AUTHENTICATOR_METRICS } from "../../core/cli/common_metrics.ts";
 import { EXIT_FAILURE, EXIT_USAGE, UsageError } from "../../core/cli/exit_codes.ts";
 import type { OutputOptions } from "../../core/cli/options.ts";
-import { openDoor, type SecretOptions } from "../../core/cli/secret_option.ts";
+import { createAuthenticator, type SecretOptions } from "../../core/cli/secret_option.ts";
 import { serveMetrics, type ServiceOptions } from "../../core/cli/service.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { nonsense } from "../../core/cli/warnings.ts";
+import { describeMalformed } from "../../core/cli/warnings.ts";
 import type { LinkSpec } from "../../core/host/links/link_spec.ts";
 import { waitAtMost } from "../../core/host/pause.ts";
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
@@ -27,7 +27,7 @@ import { MemberNotices } from "./member_notices.ts";
 
 interface CommonOptions extends SecretOptions, ServiceOptions, OutputOptions {
   readonly order: Exclude<Order, "none">;
-  readonly patienceMs: Millis;
+  readonly failureTimeoutMs: Millis;
   readonly fromNowOn: boolean;
   readonly bootstrap: BootstrapPolicy;
   readonly replace: boolean;
@@ -68,9 +68,9 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
     );
   }
   const group = await loadGroupSource(options, name, terminal);
-  const door = await openDoor(options, terminal);
+  const authenticator = await createAuthenticator(options, terminal);
   const notices = new MemberNotices(name, !options.fromNowOn, terminal);
-  serveMetrics(terminal, DOOR_METRICS, () => door);
+  serveMetrics(terminal, AUTHENTICATOR_METRICS, () => authenticator);
   serveMetrics(terminal, READINESS_METRICS, () => notices.isReady);
   if (options.socket !== undefined) notices.enter("joining", "Waiting for a program to connect");
   const streams = await openStreams(options.socket, signals.stop);
@@ -82,9 +82,9 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
     name,
     group,
     title: options.group,
-    door,
+    authenticator,
     order: options.order,
-    patienceMs: options.patienceMs,
+    failureTimeoutMs: options.failureTimeoutMs,
     format: options.format,
     listen,
     link: options.link,
@@ -94,11 +94,12 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
     hasRunBefore: marker.existed,
     ...streams,
     stop: signals.stop,
-    onListening: ({ host }) => warnAboutAddress(host, { name, group, door, listen }, terminal),
-    onBegin: (member) => serveMetrics(terminal, MEMBER_METRICS, () => member.figures),
-    onNews(event) {
+    onListening: ({ host }) =>
+      warnAboutAddress(host, { name, group, authenticator, listen }, terminal),
+    onStart: (member) => serveMetrics(terminal, MEMBER_METRICS, () => member.stats),
+    onEvent(event) {
       if (event.event === "view") marker.write();
-      notices.tell(event);
+      notices.report(event);
     },
     onBootstrap: (start) => notices.bootstrap(start),
     onPhase: (phase) => notices.enter(phase),
@@ -113,7 +114,7 @@ export async function runMember(options: MemberOptions, terminal: Terminal): Pro
   // The error has already been printed.
   if (member.failure instanceof UsageError) return EXIT_USAGE;
   if (member.failure !== null) return EXIT_FAILURE;
-  if (member.malformed > 0) terminal.warn(nonsense(member.malformed));
+  if (member.malformed > 0) terminal.warn(describeMalformed(member.malformed));
   return signals.exitCode(0);
 }
 

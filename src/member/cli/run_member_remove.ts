@@ -8,7 +8,7 @@ import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { pause } from "../../core/host/pause.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { GroupSurvey } from "../host/group_survey.ts";
-import { OperatedGroup } from "./operated_group.ts";
+import { GroupAdminClient } from "./operated_group.ts";
 import type { GroupOptions } from "./operator_options.ts";
 import { describeHealth } from "./run_member_status.ts";
 
@@ -28,7 +28,7 @@ export async function runMemberRemove(
   terminal: Terminal,
 ): Promise<number> {
   const names = [...new Set(options.names)];
-  const group = await OperatedGroup.open(options, terminal);
+  const group = await GroupAdminClient.open(options, terminal);
   let survey = await group.survey();
   checkRemovable(names, survey);
   const risk = describeRisk(names, survey);
@@ -70,7 +70,7 @@ function describeRisk(names: readonly string[], survey: GroupSurvey): string {
 
 /** @throws {Error} unless the user confirms. */
 async function confirm(names: readonly string[], terminal: Terminal): Promise<void> {
-  if (!terminal.typed) throw new UsageError("Nothing was removed: confirm with --yes");
+  if (!terminal.isStdinTerminal) throw new UsageError("Nothing was removed: confirm with --yes");
   const answer = await terminal.ask(`Declare ${nameList(names, Infinity)} dead? [y/N] `);
   if (!/^y(es)?$/i.test(answer?.trim() ?? "")) throw new Error("Nothing was removed");
 }
@@ -81,7 +81,7 @@ async function confirm(names: readonly string[], terminal: Terminal): Promise<vo
  */
 async function remove(
   name: string,
-  group: OperatedGroup,
+  group: GroupAdminClient,
   survey: GroupSurvey,
   terminal: Terminal,
 ): Promise<boolean> {
@@ -126,7 +126,7 @@ async function remove(
   const untold = survey.findings.filter(({ kind }) => kind === "unknown").map(({ name }) => name);
   if (untold.length > 0) terminal.warn(`couldn't ask ${nameList(untold)} to remove ${shown}`);
   terminal.event({ event: "removed", name, acceptedBy, manager: isForgotten, untold });
-  terminal.say(`Removed ${shown} at ${nameList(acceptors, Infinity)}`);
+  terminal.print(`Removed ${shown} at ${nameList(acceptors, Infinity)}`);
   return true;
 }
 
@@ -138,7 +138,7 @@ function stillReachable(name: string, by: readonly string[]): string {
  * Polls the responding processes until the group is running or is waiting for a different member.
  */
 async function waitForResume(
-  group: OperatedGroup,
+  group: GroupAdminClient,
   before: GroupSurvey,
   removed: readonly string[],
 ): Promise<GroupSurvey> {

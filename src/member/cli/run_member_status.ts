@@ -15,7 +15,7 @@ import type {
   ReportedView,
   StatusReply,
 } from "../host/group_survey.ts";
-import { OperatedGroup } from "./operated_group.ts";
+import { GroupAdminClient } from "./operated_group.ts";
 import type { GroupOptions } from "./operator_options.ts";
 
 export type MemberStatusOptions = GroupOptions & SecretOptions & OutputOptions & {
@@ -35,7 +35,7 @@ export async function runMemberStatus(
   options: MemberStatusOptions,
   terminal: Terminal,
 ): Promise<number> {
-  const group = await OperatedGroup.open(options, terminal);
+  const group = await GroupAdminClient.open(options, terminal);
   const survey = await group.survey();
   terminal.event({
     event: "status",

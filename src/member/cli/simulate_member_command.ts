@@ -1,7 +1,7 @@
 /** `mpcomm simulate member`: simulates a group of `mpcomm member` processes. */
 
 import type { Command } from "../../core/cli/command.ts";
-import { campaignNotes, explainOrRun } from "../../simulation/cli/campaign_options.ts";
+import { campaignNotes, runSimulateCommand } from "../../simulation/cli/campaign_options.ts";
 import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { MEMBER_BUGS } from "../simulator/member_bugs.ts";
 import { parser, type SimulateMemberOptions } from "./member_knobs.ts";
@@ -27,9 +27,9 @@ export const command: Command<SimulateMemberOptions> = {
   },
   check: checkDelays,
   async run(options, terminal) {
-    return await explainOrRun(command, MEMBER_BUGS, options, terminal, async (options) => {
-      const { planMembers } = await import("./member_campaign.ts");
-      return planMembers(options);
+    return await runSimulateCommand(command, MEMBER_BUGS, options, terminal, async (options) => {
+      const { planMemberCampaign } = await import("./member_campaign.ts");
+      return planMemberCampaign(options);
     });
   },
 };

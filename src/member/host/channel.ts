@@ -3,12 +3,12 @@
 import type { Snapshot } from "../protocol/replica_log.ts";
 
 /** The maximum size of a request. Snapshots can be large. */
-export const LONGEST_REQUEST_BYTES = 256 * 2 ** 20;
+export const MAX_REQUEST_BYTES = 256 * 2 ** 20;
 
 /** Handles the requests of a program. */
-export interface Requests {
+export interface RequestHandler {
   /** Multicasts a message. The caller must not modify `content` afterwards. */
-  say(isText: boolean, content: Uint8Array): void;
+  multicast(isText: boolean, content: Uint8Array): void;
   /** The program's reply to `snapshot-wanted`. */
   snapshot(snapshot: Snapshot): void;
   leave(): void;
@@ -35,12 +35,12 @@ export interface Channel {
   /** @param isSelf Whether this program sent the message. */
   deliver(sender: string, seq: number, isText: boolean, content: Uint8Array, isSelf: boolean): void;
   restore(snapshot: Snapshot | null, own: number): void;
-  tell(event: ChannelEvent): void;
+  writeEvent(event: ChannelEvent): void;
   /** The size of the buffered output. */
-  readonly waitingBytes: number;
+  readonly bufferedBytes: number;
   /** Removes and returns the buffered output. */
   take(): Uint8Array;
 }
 
 /** The valid requests, for error messages. */
-export const REQUESTS = '{"multicast":"TEXT"}, {"snapshot":STATE} or {"leave":true}';
+export const VALID_REQUESTS = '{"multicast":"TEXT"}, {"snapshot":STATE} or {"leave":true}';

@@ -1,7 +1,7 @@
 /** Queries all processes of a group for their status, and summarizes the replies. */
 
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
-import type { MemberAnswer } from "../../multicast/host/member_client.ts";
+import type { MemberResult } from "../../multicast/host/member_client.ts";
 import type { ReportedView, StatusReply } from "../../multicast/wire/member_requests.ts";
 
 export type { ReportedView, StatusReply };
@@ -41,7 +41,7 @@ export interface SurveyOptions {
    */
   readonly isFromFile: boolean;
   /** Sends `status` to an address. */
-  readonly ask: (address: Address) => Promise<MemberAnswer>;
+  readonly ask: (address: Address) => Promise<MemberResult>;
 }
 
 /** A snapshot of the statuses of a group's processes. */
@@ -76,7 +76,7 @@ export class GroupSurvey {
   }
 
   /** Repeats the survey for the processes that responded. */
-  async again(options: SurveyOptions): Promise<GroupSurvey> {
+  async repeat(options: SurveyOptions): Promise<GroupSurvey> {
     const probes = this.answered.map(({ name, address }) => probe({ name, address }, options));
     return new GroupSurvey(await Promise.all(probes));
   }

@@ -6,9 +6,9 @@ import type { Snapshot } from "../protocol/replica_log.ts";
 import {
   type Channel,
   type ChannelEvent,
-  LONGEST_REQUEST_BYTES,
-  REQUESTS,
-  type Requests,
+  MAX_REQUEST_BYTES,
+  type RequestHandler,
+  VALID_REQUESTS,
 } from "./channel.ts";
 
 const LINE_FEED = 0x0a;
@@ -32,7 +32,7 @@ const PREFIX_BYTES = 100;
 const PLAIN = printableAscii('"', "\\");
 
 export class JsonChannel implements Channel {
-  readonly #requests: Requests;
+  readonly #requests: RequestHandler;
   readonly #lines = new LineBuffer();
   /** The chunks of the current, incomplete line. */
   #chunks: Uint8Array[] = [];
@@ -41,11 +41,11 @@ export class JsonChannel implements Channel {
   /** The cached prefix of a `deliver` line, by sender. */
   readonly #deliver = new Map<string, string>();
 
-  constructor(requests: Requests) {
+  constructor(requests: RequestHandler) {
     this.#requests = requests;
   }
 
-  get waitingBytes(): number {
+  get bufferedBytes(): number {
     return this.#lines.length;
   }
 
@@ -58,7 +58,7 @@ export class JsonChannel implements Channel {
     for (;;) {
       const end = bytes.indexOf(LINE_FEED, start);
       const chunk = bytes.subarray(start, end === -1 ? bytes.length : end);
-      const isTooLong = this.#chunkBytes + chunk.length > LONGEST_REQUEST_BYTES;
+      const isTooLong = this.#chunkBytes + chunk.length > MAX_REQUEST_BYTES;
       if (end === -1) {
         if (!isTooLong && chunk.length > 0) this.#chunks.push(chunk);
         this.#chunkBytes += chunk.length;
@@ -67,7 +67,7 @@ export class JsonChannel implements Channel {
       this.#line++;
       if (isTooLong) {
         const prefix = decoder.decode((this.#chunks[0] ?? chunk).subarray(0, PREFIX_BYTES));
-        this.#refuse(`a line has at most ${LONGEST_REQUEST_BYTES} bytes`, guessIntent(prefix));
+        this.#refuse(`a line has at most ${MAX_REQUEST_BYTES} bytes`, guessIntent(prefix));
       } else {
         this.#read(this.#chunks.length === 0 ? chunk : Buffer.concat([...this.#chunks, chunk]));
       }
@@ -115,7 +115,7 @@ export class JsonChannel implements Channel {
     lines.text(`,"own":${own}}\n`);
   }
 
-  tell(event: ChannelEvent): void {
+  writeEvent(event: ChannelEvent): void {
     this.#lines.text(`${JSON.stringify(event)}\n`);
   }
 
@@ -130,7 +130,7 @@ export class JsonChannel implements Channel {
     } catch {
       return this.#refuse("this isn't base64", "message");
     }
-    this.#requests.say(false, content);
+    this.#requests.multicast(false, content);
   }
 
   #read(line: Uint8Array): void {
@@ -141,7 +141,7 @@ export class JsonChannel implements Channel {
       );
     }
     const content = parsePlainMulticast(line);
-    if (content !== null) return this.#requests.say(true, content);
+    if (content !== null) return this.#requests.multicast(true, content);
     const text = decoder.decode(line).trim(); // `trim` also removes a byte order mark.
     if (text === "") return;
     const state = extractSnapshot(text);
@@ -155,7 +155,7 @@ export class JsonChannel implements Channel {
       const intent = guessIntent(text);
       const reason = intent === "snapshot" ? `: ${(error as Error).message}` : "";
       return this.#refuse(
-        `this isn't a JSON object${reason}, but one of these is expected: ${REQUESTS}`,
+        `this isn't a JSON object${reason}, but one of these is expected: ${VALID_REQUESTS}`,
         intent,
       );
     }
@@ -164,7 +164,7 @@ export class JsonChannel implements Channel {
       const intent = multicast === undefined ? "snapshot" : "message";
       this.#refuse("a line may have only one request", intent);
     } else if (typeof multicast === "string") {
-      this.#requests.say(true, encoder.encode(multicast));
+      this.#requests.multicast(true, encoder.encode(multicast));
     } else if (typeof Object(multicast).base64 === "string") {
       this.#multicastBase64(multicast.base64);
     } else if (multicast !== undefined) {
@@ -177,7 +177,7 @@ export class JsonChannel implements Channel {
       this.#requests.snapshot({ isJson: true, content });
     } else if (leave === true) {
       this.#requests.leave();
-    } else this.#refuse(`one of these is expected: ${REQUESTS}`);
+    } else this.#refuse(`one of these is expected: ${VALID_REQUESTS}`);
   }
 }
 

@@ -49,17 +49,17 @@ export class LogLimit {
           `messages and will stop at ${formatMib(group.logBytesMax)}: ${HINT}`,
       );
     }
-    if (!group.isLogFull) return this.#full.note("");
+    if (!group.isLogFull) return this.#full.set("");
     const reason =
       "the program hasn't given a snapshot, and this member has reached its limit of " +
       `${formatMib(group.logBytesMax)} of messages: ${HINT}`;
     if (phase === "leaving") {
       if (group.queued > 0) this.#actions.stop(reason);
-    } else this.#full.note(phase !== "cut-off" && mayLeave(group) ? reason : "");
+    } else this.#full.set(phase !== "cut-off" && mayLeave(group) ? reason : "");
   }
 
   close(): void {
-    this.#full.note("");
+    this.#full.set("");
   }
 }
 

@@ -4,15 +4,15 @@
  */
 
 import { Buffer } from "node:buffer";
-import { frameOf, FrameReader } from "../../core/wire/framing.ts";
+import { frameBody, FrameReader } from "../../core/wire/framing.ts";
 import { decodeValue, encodeValue } from "../../core/wire/msgpack.ts";
 import type { Snapshot } from "../protocol/replica_log.ts";
 import {
   type Channel,
   type ChannelEvent,
-  LONGEST_REQUEST_BYTES,
-  REQUESTS,
-  type Requests,
+  MAX_REQUEST_BYTES,
+  type RequestHandler,
+  VALID_REQUESTS,
 } from "./channel.ts";
 
 /**
@@ -26,17 +26,17 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 export class MsgpackChannel implements Channel {
-  readonly #requests: Requests;
+  readonly #requests: RequestHandler;
   /** Null after a framing error, when the start of the next request is unknown. */
-  #reader: FrameReader | null = new FrameReader(LONGEST_REQUEST_BYTES);
+  #reader: FrameReader | null = new FrameReader(MAX_REQUEST_BYTES);
   #frames: Uint8Array[] = [];
   #waitingBytes = 0;
 
-  constructor(requests: Requests) {
+  constructor(requests: RequestHandler) {
     this.#requests = requests;
   }
 
-  get waitingBytes(): number {
+  get bufferedBytes(): number {
     return this.#waitingBytes;
   }
 
@@ -76,12 +76,12 @@ export class MsgpackChannel implements Channel {
     this.#write({ event: "restore", snapshot: value, own });
   }
 
-  tell(event: ChannelEvent): void {
+  writeEvent(event: ChannelEvent): void {
     this.#write(event);
   }
 
   #write(value: object): void {
-    const frame = frameOf(encodeValue(value, MAX_DEPTH));
+    const frame = frameBody(encodeValue(value, MAX_DEPTH));
     this.#frames.push(frame);
     this.#waitingBytes += frame.length;
   }
@@ -116,14 +116,17 @@ export class MsgpackChannel implements Channel {
     }
     const { multicast, snapshot, leave } = Object(value);
     if (typeof multicast === "string") this.#multicastText(multicast, frame);
-    else if (multicast instanceof Uint8Array) this.#requests.say(false, multicast);
+    else if (multicast instanceof Uint8Array) this.#requests.multicast(false, multicast);
     else if (snapshot instanceof Uint8Array) {
       this.#requests.snapshot({ isJson: false, content: snapshot });
     } else if (snapshot !== undefined) this.#handleSnapshot(snapshot);
     else if (leave === true) this.#requests.leave();
     else {
       const intent = multicast === undefined ? undefined : "message";
-      this.#requests.refuse(`one of these is expected: ${REQUESTS}; TEXT may be a binary`, intent);
+      this.#requests.refuse(
+        `one of these is expected: ${VALID_REQUESTS}; TEXT may be a binary`,
+        intent,
+      );
     }
   }
 
@@ -132,7 +135,7 @@ export class MsgpackChannel implements Channel {
     // The msgpack library silently replaces invalid UTF-8, so compare with the raw frame.
     const isText = !text.includes(REPLACEMENT_CHARACTER) ||
       Buffer.from(frame).includes(Buffer.from(content));
-    if (isText) this.#requests.say(true, content);
+    if (isText) this.#requests.multicast(true, content);
     else this.#requests.refuse("this text isn't UTF-8; send bytes as a binary", "message");
   }
 }

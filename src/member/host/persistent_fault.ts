@@ -15,7 +15,7 @@ export class PersistentFault {
   }
 
   /** Sets the current fault; an empty reason clears it. */
-  note(reason: string): void {
+  set(reason: string): void {
     if (reason === this.#reason) return;
     this.#reason = reason;
     clearTimeout(this.#timer);

@@ -7,16 +7,16 @@ import { waitAtMost } from "../../core/host/pause.ts";
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
 import type { Order } from "../../core/protocol/process.ts";
 import {
-  type Leaver,
-  StandingHost,
-  type StandingHostOptions,
+  type FormerMember,
+  NamedGroupHost,
+  type NamedGroupHostOptions,
 } from "../../multicast/host/standing_host.ts";
 import type { WaitReason } from "../../multicast/protocol/standing/group_status.ts";
-import type { Awaited, StandingNews } from "../../multicast/protocol/standing/standing_news.ts";
+import type { Awaited, NamedGroupEvent } from "../../multicast/protocol/standing/standing_news.ts";
 import { type Program, ProgramGroup } from "../protocol/program_group.ts";
 import type { Snapshot } from "../protocol/replica_log.ts";
 import { stateCodec } from "../wire/replica_state.ts";
-import type { Channel, Requests } from "./channel.ts";
+import type { Channel, RequestHandler } from "./channel.ts";
 import { JsonChannel } from "./json_channel.ts";
 import { PersistentFault } from "./persistent_fault.ts";
 import { LogLimit } from "./log_limit.ts";
@@ -57,14 +57,14 @@ export type ChannelFormat = "json" | "msgpack";
  */
 export type BootstrapPolicy = "always" | "first" | "never";
 
-type HostOptions = StandingHostOptions<ProgramGroup>;
+type HostOptions = NamedGroupHostOptions<ProgramGroup>;
 
 export interface ProgramMemberOptions
   extends Pick<HostOptions, "name" | "group" | "title" | "listen" | "link" | "replace"> {
-  readonly door: HostOptions["door"];
+  readonly authenticator: HostOptions["authenticator"];
   readonly order: Exclude<Order, "none">;
   /** How long a member may be silent before the others remove it. */
-  readonly patienceMs: number;
+  readonly failureTimeoutMs: number;
   /** Whether joiners get the messages that were multicast before they joined. */
   readonly keepsLog: boolean;
   /** @default {"always"} */
@@ -89,16 +89,16 @@ export interface ProgramMemberOptions
   /** Called once the socket is bound. */
   readonly onListening?: (address: Address) => void;
   /** Called once the member has its list of contacts. Its stats are available from then on. */
-  readonly onBegin?: (member: ProgramMember) => void;
+  readonly onStart?: (member: ProgramMember) => void;
   /** Called synchronously with each event other than deliveries and restores. */
-  readonly onNews?: (event: MemberNews) => void;
+  readonly onEvent?: (event: ProgramEvent) => void;
   /** Called if the member starts the group with an empty state. */
   readonly onBootstrap?: (start: Start) => void;
   /** Called with each phase after `joining`. */
   readonly onPhase?: (phase: Phase) => void;
 }
 
-export type ProgramFigures = StandingHost<ProgramGroup>["figures"] & {
+export type ProgramStats = NamedGroupHost<ProgramGroup>["stats"] & {
   /** The bytes that the program hasn't read yet. */
   readonly unreadBytes: number;
   /** The size of the messages kept for joiners since the latest snapshot. */
@@ -106,7 +106,7 @@ export type ProgramFigures = StandingHost<ProgramGroup>["figures"] & {
 };
 
 /** The events that a program receives, other than deliveries and restores. */
-export type MemberNews =
+export type ProgramEvent =
   | { readonly event: "listening"; readonly name: string; readonly address: string }
   | {
     readonly event: "waiting";
@@ -119,7 +119,7 @@ export type MemberNews =
     readonly number: number;
     readonly members: readonly string[];
     readonly joined: readonly string[];
-    readonly departed: readonly Leaver[];
+    readonly departed: readonly FormerMember[];
   }
   | { readonly event: "ready"; readonly start: Start }
   | { readonly event: "cut-off"; readonly from: readonly string[]; readonly reason: WaitReason }
@@ -128,14 +128,14 @@ export type MemberNews =
   | { readonly event: "error"; readonly reason: string; readonly fatal?: true }
   | { readonly event: "snapshot-wanted" | "pause" | "resume" | "left" };
 
-export class ProgramMember implements Program, Requests {
+export class ProgramMember implements Program, RequestHandler {
   readonly #options: ProgramMemberOptions;
   readonly #channel: Channel;
   readonly #output: ProgramOutput;
   readonly #readiness: ProgramReadiness;
   readonly #ended = Promise.withResolvers<void>();
   /** Null until the manager has answered. Meanwhile, the program's messages wait in `#early`. */
-  #host: StandingHost<ProgramGroup> | null = null;
+  #host: NamedGroupHost<ProgramGroup> | null = null;
   readonly #early = new EarlyMessages();
   #opening: Promise<void> = Promise.resolve();
   readonly #stopOpening = new AbortController();
@@ -144,7 +144,7 @@ export class ProgramMember implements Program, Requests {
   /**
    * Events held back until `listening`, which must come first but may have to wait for the manager.
    */
-  #withheld: MemberNews[] | null = [];
+  #withheld: ProgramEvent[] | null = [];
   #closed: Promise<void> | undefined;
   #members: readonly string[] = [];
   #isPaused = false;
@@ -184,7 +184,7 @@ export class ProgramMember implements Program, Requests {
     this.#channel = options.format === "json" ? new JsonChannel(this) : new MsgpackChannel(this);
     this.#output = new ProgramOutput(options.output, this.#channel, {
       progress: () => this.#updateBackpressure(),
-      giveUp: (reason) => this.#stop(reason),
+      tooSlow: (reason) => this.#stop(reason),
     }, options.catchUpSlackBytes);
     this.#readiness = new ProgramReadiness(this.#output, {
       announce: (start) => this.#emit({ event: "ready", start }),
@@ -198,8 +198,8 @@ export class ProgramMember implements Program, Requests {
   }
 
   /** Available after `onStart`. */
-  get figures(): ProgramFigures {
-    const { figures: stats, group } = this.#host!;
+  get stats(): ProgramStats {
+    const { stats, group } = this.#host!;
     return { ...stats, unreadBytes: this.#output.unreadBytes, logBytes: group.logBytes };
   }
 
@@ -218,14 +218,16 @@ export class ProgramMember implements Program, Requests {
 
   // --- Requests
 
-  say(isText: boolean, content: Uint8Array): void {
+  multicast(isText: boolean, content: Uint8Array): void {
     if (this.#readiness.phase === "leaving") {
       return this.refuse("a member that is leaving can't send anything");
     }
     const sender = this.#sender;
-    if (content.length <= MAX_MESSAGE_BYTES) return sender.say(isText, content);
+    if (content.length <= MAX_MESSAGE_BYTES) return sender.submit(isText, content);
     this.refuse(
-      `message ${sender.said + 1} has ${content.length} bytes, and no message may have more than ` +
+      `message ${
+        sender.submittedCount + 1
+      } has ${content.length} bytes, and no message may have more than ` +
         MAX_MESSAGE_BYTES,
       "message",
     );
@@ -248,10 +250,10 @@ export class ProgramMember implements Program, Requests {
   refuse(reason: string, intent?: "message" | "snapshot"): void {
     this.#emit({ event: "error", reason });
     if (intent === "message") this.#sender.skip();
-    if (intent !== "snapshot" || !this.#host?.group.missSnapshot()) return;
+    if (intent !== "snapshot" || !this.#host?.group.rejectSnapshot()) return;
     clearTimeout(this.#snapshotTimer);
     this.#snapshotTimer = setTimeout(() => {
-      this.#host?.act((group) => group.wantSnapshot());
+      this.#host?.act((group) => group.requestSnapshot());
     }, SNAPSHOT_RETRY_MS);
   }
 
@@ -267,11 +269,11 @@ export class ProgramMember implements Program, Requests {
     if (!this.#isFinished) this.#channel.restore(snapshot, own);
   }
 
-  wantSnapshot(): void {
+  requestSnapshot(): void {
     this.#emit({ event: "snapshot-wanted" });
   }
 
-  news(event: StandingNews): void {
+  onEvent(event: NamedGroupEvent): void {
     switch (event.type) {
       case "bootstrap":
         return this.#bootstrap();
@@ -346,17 +348,17 @@ export class ProgramMember implements Program, Requests {
   }
 
   async #openHost(): Promise<void> {
-    const { order, patienceMs, keepsLog, logBytes, name } = this.#options;
-    await StandingHost.open<ProgramGroup>({
+    const { order, failureTimeoutMs, keepsLog, logBytes, name } = this.#options;
+    await NamedGroupHost.open<ProgramGroup>({
       ...this.#options,
       terms: [order, keepsLog ? "kept" : "from now on"],
       largerDatagrams: true,
-      isCareful: true,
+      isStrict: true,
       positionOf: (group) => group.position,
       signal: this.#stopOpening.signal,
       makeGroup: (context, network, now) =>
         new ProgramGroup(
-          { ...context, order, patienceMs, keepsLog, logBytes, codec: stateCodec },
+          { ...context, order, failureTimeoutMs, keepsLog, logBytes, codec: stateCodec },
           this,
           network,
           now,
@@ -366,13 +368,13 @@ export class ProgramMember implements Program, Requests {
         this.#release();
         this.#options.onListening?.(address);
       },
-      onBegin: (_contacts, host) => {
+      onStart: (_contacts, host) => {
         this.#host = host;
         host.act((group) => this.#early.moveTo(group));
-        this.#options.onBegin?.(this);
+        this.#options.onStart?.(this);
       },
       onFellowBootstrap: () => this.#observeBootstrap(),
-      onTrouble: (reason) => {
+      onWarning: (reason) => {
         this.#warn(reason);
         this.#warned.resolve();
       },
@@ -412,8 +414,8 @@ export class ProgramMember implements Program, Requests {
     await this.#host?.close();
     clearTimeout(this.#waitingTimer);
     clearTimeout(this.#snapshotTimer);
-    this.#slowReading.note("");
-    this.#heldMessages.note("");
+    this.#slowReading.set("");
+    this.#heldMessages.set("");
     this.#logLimit.close();
     await this.#output.end();
     this.#options.input.destroy();
@@ -475,7 +477,7 @@ export class ProgramMember implements Program, Requests {
     const isBlocking = isBehind && !isCatchingUp || host.group.isLogFull && !this.#isFinished;
     if (isBlocking === this.#isBlocking) return;
     this.#isBlocking = isBlocking;
-    host.act((group) => group.fallBehind(isBlocking));
+    host.act((group) => group.setBehind(isBlocking));
   }
 
   /** Reports a wait only after a delay, because most waits are brief. */
@@ -491,13 +493,13 @@ export class ProgramMember implements Program, Requests {
   /** Warns about programs that are blocking the group. */
   #watchPrograms(group: ProgramGroup): void {
     const names = group.behind.join(" and ");
-    this.#slowReading.note(
+    this.#slowReading.set(
       names && `the program of ${names} isn't reading fast enough and is blocking the group`,
     );
     const required = group.lacksSnapshot
       ? "answer snapshot-wanted"
       : group.isHeld && "read its input";
-    this.#heldMessages.note(
+    this.#heldMessages.set(
       required && group.queued > 0
         ? `the program has to ${required} before more of its messages are multicast`
         : "",
@@ -510,15 +512,15 @@ export class ProgramMember implements Program, Requests {
     this.#output.flush();
   }
 
-  #emit(event: MemberNews): void {
+  #emit(event: ProgramEvent): void {
     if (this.#isFinished) return;
-    if (this.#withheld === null) this.#channel.tell(event);
+    if (this.#withheld === null) this.#channel.writeEvent(event);
     else this.#withheld.push(event);
-    this.#options.onNews?.(event);
+    this.#options.onEvent?.(event);
   }
 
   #release(): void {
-    for (const event of this.#withheld ?? []) this.#channel.tell(event);
+    for (const event of this.#withheld ?? []) this.#channel.writeEvent(event);
     this.#withheld = null;
   }
 
@@ -557,7 +559,7 @@ export class ProgramMember implements Program, Requests {
   #fail(error: Error): void {
     const event = { event: "error", reason: error.message, fatal: true } as const;
     // The program has had its last event, but operators must still learn of a further loss.
-    if (this.#isFinished) return this.#options.onNews?.(event);
+    if (this.#isFinished) return this.#options.onEvent?.(event);
     this.failure = error;
     this.#emit(event);
     this.#isFinished = true;
@@ -574,25 +576,25 @@ function describeUnsent(count: number): string {
 
 type MessageQueue = Pick<
   ProgramGroup,
-  "say" | "skip" | "expectNoSnapshot" | "said" | "queued" | "queuedBytes"
+  "submit" | "skip" | "expectNoSnapshot" | "submittedCount" | "queued" | "queuedBytes"
 >;
 
 /** Buffers the program's messages until the manager has answered and the group exists. */
 class EarlyMessages implements MessageQueue {
   #calls: ((group: MessageQueue) => void)[] = [];
-  said = 0;
+  submittedCount = 0;
   queued = 0;
   queuedBytes = 0;
 
-  say(isText: boolean, content: Uint8Array): void {
-    this.said++;
+  submit(isText: boolean, content: Uint8Array): void {
+    this.submittedCount++;
     this.queued++;
     this.queuedBytes += content.length;
-    this.#calls.push((group) => group.say(isText, content));
+    this.#calls.push((group) => group.submit(isText, content));
   }
 
   skip(): void {
-    this.said++;
+    this.submittedCount++;
     this.#calls.push((group) => group.skip());
   }
 

@@ -29,20 +29,20 @@ const FINAL_READ_TIMEOUT_MS = 2000;
 const WRITE_BYTES = 2 ** 18;
 
 /** Callbacks for a program's reading progress. */
-export interface Reading {
+export interface ReadListener {
   /** Called when the backlog shrinks outside a call of `flush`. */
   progress(): void;
   /**
    * Called when the program reads too slowly to stay in the group. Its backlog has been discarded.
    */
-  giveUp(reason: string): void;
+  tooSlow(reason: string): void;
 }
 
 /** Writes a channel's events to the program's stream. */
 export class ProgramOutput {
   readonly #stream: Writable;
-  readonly #channel: Pick<Channel, "waitingBytes" | "take">;
-  readonly #listener: Reading;
+  readonly #channel: Pick<Channel, "bufferedBytes" | "take">;
+  readonly #listener: ReadListener;
   readonly #slackBytes: number;
   /** Output taken from the channel. Each chunk holds whole events. */
   #chunks: Uint8Array[] = [];
@@ -60,8 +60,8 @@ export class ProgramOutput {
 
   constructor(
     stream: Writable,
-    channel: Pick<Channel, "waitingBytes" | "take">,
-    listener: Reading,
+    channel: Pick<Channel, "bufferedBytes" | "take">,
+    listener: ReadListener,
     slackBytes = CATCH_UP_SLACK_BYTES,
   ) {
     this.#stream = stream;
@@ -120,7 +120,7 @@ export class ProgramOutput {
 
   /** Must be called between events, to keep the chunks of a large backlog small. */
   collect(): void {
-    if (this.#channel.waitingBytes >= WRITE_BYTES) this.#take();
+    if (this.#channel.bufferedBytes >= WRITE_BYTES) this.#take();
   }
 
   /** Writes buffered events, as far as the program's reading allows. */
@@ -163,7 +163,7 @@ export class ProgramOutput {
   }
 
   get #waitingBytes(): number {
-    return this.#rest.length + this.#chunkBytes + this.#channel.waitingBytes;
+    return this.#rest.length + this.#chunkBytes + this.#channel.bufferedBytes;
   }
 
   #take(): void {
@@ -221,6 +221,6 @@ export class ProgramOutput {
     this.#isBehind = false;
     this.#catchUp = null;
     this.#discard();
-    this.#listener.giveUp(reason);
+    this.#listener.tooSlow(reason);
   }
 }

@@ -7,17 +7,24 @@
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
-import type { Application, Restored } from "../../multicast/protocol/standing/application.ts";
-import { StandingGroup } from "../../multicast/protocol/standing/standing_group.ts";
+import type { Application, RestoreResult } from "../../multicast/protocol/standing/application.ts";
+import { NamedGroup } from "../../multicast/protocol/standing/standing_group.ts";
 import type {
-  StandingGroupOptions,
-  StandingOutbox,
+  NamedGroupOptions,
+  NamedGroupOutbox,
 } from "../../multicast/protocol/standing/standing_options.ts";
-import type { StandingNews } from "../../multicast/protocol/standing/standing_news.ts";
-import type { GroupFigures } from "../../multicast/protocol/views/group_figures.ts";
+import type { NamedGroupEvent } from "../../multicast/protocol/standing/standing_news.ts";
+import type { GroupStats } from "../../multicast/protocol/views/group_figures.ts";
 import type { Member, View } from "../../multicast/protocol/views/view.ts";
 import { describeDivergence, describeUnmerged } from "./divergence.ts";
-import { HEAD_BYTES, kindOf, MessageKind, ownOf, seqOf, writeMessage } from "./program_message.ts";
+import {
+  MESSAGE_HEADER_BYTES,
+  MessageKind,
+  readKind,
+  readProgramSeq,
+  readSeq,
+  writeMessage,
+} from "./program_message.ts";
 import { ReplicaLog, type ReplicaState, type Snapshot } from "./replica_log.ts";
 
 /** A joiner that receives no part of the state for this long looks for another group. */
@@ -64,8 +71,8 @@ export interface Program {
    */
   restore(snapshot: Snapshot | null, own: number): void;
   /** Requests a snapshot of the program's current state. */
-  wantSnapshot(): void;
-  news(event: StandingNews): void;
+  requestSnapshot(): void;
+  onEvent(event: NamedGroupEvent): void;
 }
 
 /** Encodes and decodes states. The wire layer implements it. */
@@ -76,7 +83,7 @@ export interface StateCodec {
 }
 
 export interface ProgramGroupOptions
-  extends Omit<StandingGroupOptions, "noun" | "isCareful" | "toldWithinMs" | "waitingMax"> {
+  extends Omit<NamedGroupOptions, "noun" | "isStrict" | "stateTimeoutMs" | "maxQueued"> {
   readonly codec: StateCodec;
   /** Whether joiners receive the messages that were multicast before they joined. */
   readonly keepsLog: boolean;
@@ -91,7 +98,7 @@ export interface ProgramGroupOptions
   readonly logBytes?: number | undefined;
 }
 
-export class ProgramGroup extends StandingGroup {
+export class ProgramGroup extends NamedGroup {
   readonly #replica: Replica;
   /** The program's messages that haven't been handed to the group, from `#next` on. */
   #queue: { readonly own: number; readonly isText: boolean; readonly content: Uint8Array }[] = [];
@@ -111,7 +118,7 @@ export class ProgramGroup extends StandingGroup {
   constructor(
     options: ProgramGroupOptions,
     program: Program,
-    network: StandingOutbox,
+    network: NamedGroupOutbox,
     now: Millis,
   ) {
     const replica = new Replica(options, program);
@@ -119,9 +126,9 @@ export class ProgramGroup extends StandingGroup {
       {
         ...options,
         noun: "group",
-        isCareful: true,
-        toldWithinMs: STATE_TIMEOUT_MS,
-        waitingMax: Infinity,
+        isStrict: true,
+        stateTimeoutMs: STATE_TIMEOUT_MS,
+        maxQueued: Infinity,
       },
       replica,
       network,
@@ -145,7 +152,7 @@ export class ProgramGroup extends StandingGroup {
 
   /** The size at which the log is full. */
   get logBytesMax(): number {
-    return 2 * this.#replica.heldBytes;
+    return 2 * this.#replica.blockingBytes;
   }
 
   /** Whether the log has grown a lot since a snapshot was requested. */
@@ -164,7 +171,7 @@ export class ProgramGroup extends StandingGroup {
   /** Whether another member is known to have the state: it isn't a joiner of this view, or it has
    * multicast something since. */
   get hasOtherCopy(): boolean {
-    const joiners = this.view?.newcomers ?? [];
+    const joiners = this.view?.joiners ?? [];
     return this.members.some(({ id }, position) =>
       id !== this.self.id && (!joiners.includes(position) || this.#replica.sendersInView.has(id))
     );
@@ -178,7 +185,7 @@ export class ProgramGroup extends StandingGroup {
   }
 
   /** The number of messages that the program has submitted, including rejected ones. */
-  get said(): number {
+  get submittedCount(): number {
     return this.#submittedCount;
   }
 
@@ -194,7 +201,7 @@ export class ProgramGroup extends StandingGroup {
 
   override get undelivered(): number {
     // `inFlight` includes flow control messages, and the program's numbers include rejected ones.
-    const taken = Math.min(this.underWay, this.#lastHandedOver - this.#replica.ownDelivered);
+    const taken = Math.min(this.inFlight, this.#lastHandedOver - this.#replica.ownDelivered);
     return Math.max(0, taken) + this.queued;
   }
 
@@ -202,8 +209,8 @@ export class ProgramGroup extends StandingGroup {
     return this.#hasRefusedBootstrap ? null : super.view;
   }
 
-  override get figures(): GroupFigures {
-    const stats = super.figures;
+  override get stats(): GroupStats {
+    const stats = super.stats;
     return { ...stats, waiting: stats.waiting + this.queued };
   }
 
@@ -216,7 +223,7 @@ export class ProgramGroup extends StandingGroup {
    *
    * @throws {Error} This process is leaving.
    */
-  say(isText: boolean, content: Uint8Array): void {
+  submit(isText: boolean, content: Uint8Array): void {
     if (this.#isLeaving) throw new Error("A member that is leaving can't send anything");
     this.#queue.push({ own: ++this.#submittedCount, isText, content });
     this.#queuedBytes += content.length;
@@ -248,13 +255,13 @@ export class ProgramGroup extends StandingGroup {
   }
 
   /** Records that the program's snapshot was malformed. Returns whether one had been requested. */
-  missSnapshot(): boolean {
-    return this.#replica.missSnapshot();
+  rejectSnapshot(): boolean {
+    return this.#replica.rejectSnapshot();
   }
 
   /** Requests a snapshot again, after a malformed one. */
-  wantSnapshot(): void {
-    this.#replica.wantSnapshot();
+  requestSnapshot(): void {
+    this.#replica.requestSnapshot();
   }
 
   /**
@@ -266,7 +273,7 @@ export class ProgramGroup extends StandingGroup {
   }
 
   /** Notifies the others that this program is behind with reading, or has caught up. */
-  fallBehind(isBehind: boolean): void {
+  setBehind(isBehind: boolean): void {
     this.#replica.isBehind = isBehind;
     this.#sendFlowControl(isBehind ? MessageKind.behind : MessageKind.ready);
   }
@@ -388,11 +395,11 @@ class Replica implements Application {
 
   /** The number of the program's latest delivered message. */
   get ownDelivered(): number {
-    return this.#log.ownOf(this.#self);
+    return this.#log.programSeqOf(this.#self);
   }
 
   get lacksSnapshot(): boolean {
-    return this.mayExpectSnapshot && this.#log.lengthBytes >= this.#stagger * this.heldBytes;
+    return this.mayExpectSnapshot && this.#log.lengthBytes >= this.#stagger * this.blockingBytes;
   }
 
   get logLengthBytes(): number {
@@ -400,7 +407,7 @@ class Replica implements Application {
   }
 
   /** The minimum log size at which a program without a snapshot may be blocked. */
-  get heldBytes(): number {
+  get blockingBytes(): number {
     return Math.max(
       BLOCKING_FACTOR * this.#logBytes,
       BLOCKING_SNAPSHOT_FACTOR * this.#log.snapshotBytes,
@@ -416,11 +423,11 @@ class Replica implements Application {
   }
 
   deliver(sender: Member, message: Uint8Array): number {
-    if (kindOf(message) === -1) return 0;
+    if (readKind(message) === -1) return 0;
     this.sendersInView.add(sender.id);
-    if (this.#log.note(sender, message)) this.#apply(sender, message);
+    if (this.#log.add(sender, message)) this.#apply(sender, message);
     this.#requestSnapshotIfDue();
-    return seqOf(message);
+    return readSeq(message);
   }
 
   compact(snapshot: Snapshot): void {
@@ -431,14 +438,14 @@ class Replica implements Application {
     this.#requestSnapshotIfDue();
   }
 
-  missSnapshot(): boolean {
+  rejectSnapshot(): boolean {
     if (this.#snapshotRequests.length === 0) return false;
     this.#snapshotRequests.shift();
     this.#areRequestsSuspended = true;
     return true;
   }
 
-  wantSnapshot(): void {
+  requestSnapshot(): void {
     this.#areRequestsSuspended = false;
     this.#requestSnapshotIfDue();
   }
@@ -447,27 +454,27 @@ class Replica implements Application {
     return this.#codec.encode(this.#log.state);
   }
 
-  restore(bytes: Uint8Array, isMerge: boolean): Restored | null {
+  restore(bytes: Uint8Array, isMerge: boolean): RestoreResult | null {
     const state = this.#codec.decode(bytes);
     if (state === null) return null;
     const divergence = this.#log.divergence(state, isMerge);
-    const { isReset, snapshot, own, missed, seq, lacking } = this.#log.restore(state, this.#self);
+    const { isReset, snapshot, own, missed, seq, toResend } = this.#log.restore(state, this.#self);
     this.#snapshotRequests = this.#snapshotRequests.map(() => null);
     if (this.#requestedAtBytes < Infinity) {
       this.#requestedAtBytes = Math.min(this.#requestedAtBytes, this.#log.lengthBytes);
     }
     this.hasConflict ||= divergence !== null;
     if (divergence !== null) {
-      return { own: seq, again: [], conflict: describeDivergence(divergence) };
+      return { ownCount: seq, toResend: [], conflict: describeDivergence(divergence) };
     }
-    if (this.hasConflict) return { own: seq, again: [] };
+    if (this.hasConflict) return { ownCount: seq, toResend: [] };
     if (isReset) {
       this.behind.clear();
       this.#program.restore(snapshot, own);
     }
     for (const { sender, message } of missed) this.#apply(sender, message);
     this.#requestSnapshotIfDue();
-    return { own: seq, again: lacking };
+    return { ownCount: seq, toResend };
   }
 
   describeUnmerged(): string {
@@ -475,12 +482,12 @@ class Replica implements Application {
     return describeUnmerged(this.#log.ranges);
   }
 
-  news(event: StandingNews): void {
+  onEvent(event: NamedGroupEvent): void {
     if (event.type === "view") {
       this.isInNewView = true;
       this.sendersInView.clear();
     }
-    this.#program.news(event);
+    this.#program.onEvent(event);
   }
 
   #requestSnapshotIfDue(): void {
@@ -488,17 +495,17 @@ class Replica implements Application {
     if (this.#log.lengthBytes < this.#snapshotThresholdBytes) return;
     this.#snapshotRequests.push(this.#log.mark());
     this.#requestedAtBytes = Math.min(this.#requestedAtBytes, this.#log.lengthBytes);
-    this.#program.wantSnapshot();
+    this.#program.requestSnapshot();
   }
 
   #apply({ id, name }: Pick<Member, "id" | "name">, message: Uint8Array): void {
-    const kind = kindOf(message);
+    const kind = readKind(message);
     if (kind === MessageKind.behind) this.behind.add(id);
     else if (kind === MessageKind.ready) this.behind.delete(id);
     else if (!this.hasConflict) {
       const isText = kind === MessageKind.text;
-      const content = message.subarray(HEAD_BYTES);
-      this.#program.deliver(name, ownOf(message), isText, content, id === this.#self);
+      const content = message.subarray(MESSAGE_HEADER_BYTES);
+      this.#program.deliver(name, readProgramSeq(message), isText, content, id === this.#self);
     }
   }
 }

@@ -15,7 +15,7 @@ export const MessageKind = {
 } as const;
 
 /** The offset of the content. */
-export const HEAD_BYTES = 13;
+export const MESSAGE_HEADER_BYTES = 13;
 
 const SEQ_AT = 1;
 const OWN_AT = 7;
@@ -33,26 +33,28 @@ export function writeMessage(
   own: number,
   content: Uint8Array,
 ): Uint8Array {
-  const message = new Uint8Array(HEAD_BYTES + content.length);
+  const message = new Uint8Array(MESSAGE_HEADER_BYTES + content.length);
   message[0] = kind;
   writeNumber(message, SEQ_AT, seq);
   writeNumber(message, OWN_AT, own);
-  message.set(content, HEAD_BYTES);
+  message.set(content, MESSAGE_HEADER_BYTES);
   return message;
 }
 
 /** Returns the kind of a message, or -1 if it is malformed. */
-export function kindOf(message: Uint8Array): number {
-  return message.length >= HEAD_BYTES && message[0]! <= MessageKind.ready ? message[0]! : -1;
+export function readKind(message: Uint8Array): number {
+  return message.length >= MESSAGE_HEADER_BYTES && message[0]! <= MessageKind.ready
+    ? message[0]!
+    : -1;
 }
 
 /** Returns the message's number among all of its sender's messages. */
-export function seqOf(message: Uint8Array): number {
+export function readSeq(message: Uint8Array): number {
   return readNumber(message, SEQ_AT);
 }
 
 /** Returns the message's number among the messages of the sender's program. */
-export function ownOf(message: Uint8Array): number {
+export function readProgramSeq(message: Uint8Array): number {
   return readNumber(message, OWN_AT);
 }
 

@@ -7,7 +7,7 @@
 
 import type { Member } from "../../multicast/protocol/views/view.ts";
 import type { Divergence, MessageRange } from "./divergence.ts";
-import { kindOf, ownOf, seqOf } from "./program_message.ts";
+import { readKind, readProgramSeq, readSeq } from "./program_message.ts";
 
 /** The delivery counts of one sender. */
 export interface Sender {
@@ -67,7 +67,7 @@ export interface CatchUp {
   /** The number of this process's messages in the state. */
   readonly seq: number;
   /** This process's messages that the state is missing. */
-  readonly lacking: readonly Uint8Array[];
+  readonly toResend: readonly Uint8Array[];
 }
 
 /** Each log record starts with the sender's ID and the message's length. */
@@ -126,7 +126,7 @@ export class ReplicaLog {
   }
 
   /** Returns the number of the latest message from this member's program. */
-  ownOf(id: number): number {
+  programSeqOf(id: number): number {
     return this.#senders.get(id)?.own ?? 0;
   }
 
@@ -141,7 +141,7 @@ export class ReplicaLog {
     if (this.#position === 0 || (!this.#isTotal && !isMerge)) return null;
     const records = parseRecords(log ?? EMPTY);
     const theirs = new Map(from.senders.map(({ id, own }) => [id, own]));
-    for (const { id, message } of records) theirs.set(id, ownOf(message));
+    for (const { id, message } of records) theirs.set(id, readProgramSeq(message));
     const missing = [...this.#senders.values()]
       .map(({ id, name, own }) => ({ name, first: (theirs.get(id) ?? 0) + 1, last: own }))
       .filter(({ first, last }) => first <= last);
@@ -156,8 +156,8 @@ export class ReplicaLog {
    * Appends a message. Returns false for a duplicate, which occurs if a group ended before the
    * sender learned of the delivery.
    */
-  note({ id, name }: Pick<Member, "id" | "name">, message: Uint8Array): boolean {
-    const seq = seqOf(message);
+  add({ id, name }: Pick<Member, "id" | "name">, message: Uint8Array): boolean {
+    const seq = readSeq(message);
     let sender = this.#senders.get(id);
     if (sender === undefined) {
       sender = { id, name, seq: 0, own: 0 };
@@ -165,7 +165,7 @@ export class ReplicaLog {
     }
     if (seq <= sender.seq) return false;
     sender.seq = seq;
-    sender.own = ownOf(message);
+    sender.own = readProgramSeq(message);
     this.#position++;
     this.#digestA = extendDigest(this.#digestA, id, seq, PRIMES[0]);
     this.#digestB = extendDigest(this.#digestB, id, seq, PRIMES[1]);
@@ -212,12 +212,12 @@ export class ReplicaLog {
     const missed: Missed[] = [];
     const replay = ({ id, message }: LogRecord) => {
       const sender = { id, name: allNames.get(id) ?? "" };
-      const isNew = isReset || seqOf(message) > (known.get(id) ?? 0);
-      if (this.note(sender, message) && isNew) missed.push({ sender, message });
+      const isNew = isReset || readSeq(message) > (known.get(id) ?? 0);
+      if (this.add(sender, message) && isNew) missed.push({ sender, message });
     };
     for (const record of records) replay(record);
     const own = this.#senders.get(self)?.seq ?? 0;
-    const toResend = former.filter(({ id, message }) => id === self && seqOf(message) > own);
+    const toResend = former.filter(({ id, message }) => id === self && readSeq(message) > own);
     // Without a total order, the others will deliver these later, but this process doesn't deliver
     // them again.
     if (!this.#isTotal) { for (const record of former) replay(record); }
@@ -227,7 +227,7 @@ export class ReplicaLog {
       own: from.senders.find(({ id }) => id === self)?.own ?? 0,
       missed,
       seq: own,
-      lacking: toResend.map(({ message }) => message),
+      toResend: toResend.map(({ message }) => message),
     };
   }
 
@@ -246,8 +246,8 @@ export class ReplicaLog {
     if (missing < 0 || missing > records.length) return false;
     let [a, b] = from.digest;
     for (const { id, message } of records.slice(0, missing)) {
-      a = extendDigest(a, id, seqOf(message), PRIMES[0]);
-      b = extendDigest(b, id, seqOf(message), PRIMES[1]);
+      a = extendDigest(a, id, readSeq(message), PRIMES[0]);
+      b = extendDigest(b, id, readSeq(message), PRIMES[1]);
     }
     return a === this.#digestA && b === this.#digestB;
   }
@@ -298,7 +298,7 @@ function parseRecords(log: Uint8Array): LogRecord[] {
     const end = start + view.getUint32(at + 4);
     if (end > log.length) break; // The log is truncated.
     const message = log.subarray(start, end);
-    if (kindOf(message) !== -1) records.push({ id: view.getUint32(at), message });
+    if (readKind(message) !== -1) records.push({ id: view.getUint32(at), message });
     at = end;
   }
   return records;

@@ -137,13 +137,13 @@ export class Deployment {
   #start(slot: Slot): void {
     if (slot.process?.isRunning || slot.isRetired || !this.#slots.includes(slot)) return;
     const contact = this.#createContact(slot);
-    this.#world.network.point(contact.host, slot.machine);
+    this.#world.network.route(contact.host, slot.machine);
     slot.process = new SimulatedMember(this.#world, {
       contact,
       machine: slot.machine,
       file: this.#file,
       onView: (process, view) => this.onView(process, view),
-      onEnd: (process) => {
+      onExit: (process) => {
         if (slot.process === process) this.#restart(slot, process);
       },
     });

@@ -10,7 +10,7 @@ import type { Machine } from "./machine_network.ts";
 import type { MemberFaults } from "./member_options.ts";
 import type { MemberWorld } from "./member_world.ts";
 import type { SimulatedMember } from "./simulated_member.ts";
-import { awaitedBy, removeAwaited } from "./simulated_operator.ts";
+import { awaitedNames, removeAwaited } from "./simulated_operator.ts";
 
 /** How often an operator checks for a stuck member. */
 const OPERATOR_POLL_MS: Millis = 1000;
@@ -158,8 +158,8 @@ export class FaultInjector {
     const durationMs = this.#drawDuration(this.#faults.pauseMaxMs);
     this.#world.counts.slowReads++;
     this.#world.note(`has a program that reads nothing for ${Math.round(durationMs)} ms`, process);
-    process.after(0, () => process.act((group) => group.fallBehind(true)));
-    process.after(durationMs, () => process.act((group) => group.fallBehind(false)));
+    process.after(0, () => process.act((group) => group.setBehind(true)));
+    process.after(durationMs, () => process.act((group) => group.setBehind(false)));
   }
 
   #crash(victims: readonly SimulatedMember[]): void {
@@ -168,7 +168,7 @@ export class FaultInjector {
     for (const process of this.#deployment.running) {
       if (!(isSilent ? machines.includes(process.machine) : victims.includes(process))) continue;
       if (isSilent) this.#world.counts.silentCrashes++;
-      process.end("crashed", isSilent ? "its machine loses power" : null, isSilent);
+      process.exit("crashed", isSilent ? "its machine loses power" : null, isSilent);
     }
   }
 
@@ -214,9 +214,9 @@ export class FaultInjector {
    * Disrupts the state transfer that starts with this view, if a transfer fault is pending and
    * `donor` sends the state.
    */
-  #disruptTransfer(donor: SimulatedMember, { members, newcomers }: View): void {
-    const holders = members.filter((_, position) => !newcomers.includes(position));
-    if (this.#pendingTransferFaults === 0 || newcomers.length === 0) return;
+  #disruptTransfer(donor: SimulatedMember, { members, joiners }: View): void {
+    const holders = members.filter((_, position) => !joiners.includes(position));
+    if (this.#pendingTransferFaults === 0 || joiners.length === 0) return;
     if (holders[0]!.id !== donor.id) return;
     this.#pendingTransferFaults--;
     const spanMs = 2 * this.#world.network.roundTripMs + 5 * this.#faults.transferDelayMs;
@@ -242,7 +242,7 @@ export class FaultInjector {
 
   /** The operator keeps checking until a removal has been accepted. */
   #callOperator(isCareless: boolean): void {
-    const stuck = this.#pickProcesses(Infinity).find((process) => awaitedBy(process).length > 0);
+    const stuck = this.#pickProcesses(Infinity).find((process) => awaitedNames(process).length > 0);
     const policy = isCareless ? "careless" : "careful";
     if (stuck !== undefined && removeAwaited(this.#world, stuck, policy)) return;
     this.#injectAfter(OPERATOR_POLL_MS, () => this.#callOperator(isCareless));

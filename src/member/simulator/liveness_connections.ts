@@ -1,6 +1,6 @@
 /**
  * Simulates the liveness connections between members, which yield suspicions and proofs of exit.
- * The real ones are in `Lifelines`.
+ * The real ones are in `LivenessMonitor`.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
@@ -27,7 +27,7 @@ export function closeConnections(
     const isProof = isLocal && !process.isRunning;
     watcher.after(isLocal ? 1 : 1.5 * network.roundTripMs, () => {
       counts[isProof ? "proofs" : "suspicions"]++;
-      watcher.act((group) => isProof ? group.end(member) : group.suspect(member));
+      watcher.act((group) => isProof ? group.markDead(member) : group.suspect(member));
     });
   }
 }
@@ -52,7 +52,7 @@ export function attestPredecessor(
       return watcher.after(RECONNECT_MS, () => connect(watcher));
     }
     counts.proofs++;
-    watcher.act((group) => group.end(member));
+    watcher.act((group) => group.markDead(member));
   };
   for (const watcher of processes) {
     if (findWatched(watcher, earlier) === undefined) continue;

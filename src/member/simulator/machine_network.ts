@@ -95,7 +95,7 @@ export class MachineNetwork {
   }
 
   /** Routes a host name or a proxy's address to this machine. */
-  point(host: string, machine: Machine): void {
+  route(host: string, machine: Machine): void {
     this.#hosts.set(host, machine);
   }
 
@@ -174,7 +174,7 @@ export class NameCache {
   }
 
   /** Records that a datagram has arrived from this socket. */
-  hear({ machine, port }: Socket, now: Millis): void {
+  recordArrival({ machine, port }: Socket, now: Millis): void {
     this.#heardAt.set(socketKey(machine, port), now);
   }
 

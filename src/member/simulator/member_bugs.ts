@@ -1,7 +1,7 @@
 /** Planted bugs for the member simulator. Each wraps the real protocol to remove one safeguard. */
 
 import type { Millis } from "../../core/protocol/process.ts";
-import type { StandingNews } from "../../multicast/protocol/standing/standing_news.ts";
+import type { NamedGroupEvent } from "../../multicast/protocol/standing/standing_news.ts";
 import type { Member } from "../../multicast/protocol/views/view.ts";
 import type { ViewMessage } from "../../multicast/protocol/views/view_messages.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
@@ -20,14 +20,14 @@ export interface MemberBug {
 
 class RefusalIsProof extends ProgramGroup {
   override suspect(member: Member): void {
-    this.end(member);
+    this.markDead(member);
   }
 }
 
 class SameNameIsProof extends ProgramGroup {
   override receive(message: ViewMessage, now: Millis): boolean {
-    const { from, news } = message;
-    const isNameConflict = news.type === "join" &&
+    const { from, body } = message;
+    const isNameConflict = body.type === "join" &&
       this.members.some(({ id, name }) => name === from.name && id !== from.id);
     if (isNameConflict) this.remove(from.name, now);
     return super.receive(message, now);
@@ -64,10 +64,10 @@ class LeavesWithoutError extends ProgramGroup {
 }
 
 /** Returns a program from which some events are hidden. */
-function hideEvents(isHidden: (news: StandingNews) => boolean, program: Program): Program {
+function hideEvents(isHidden: (news: NamedGroupEvent) => boolean, program: Program): Program {
   return withOverrides(program, {
-    news: (news) => {
-      if (!isHidden(news)) program.news(news);
+    onEvent: (news) => {
+      if (!isHidden(news)) program.onEvent(news);
     },
   });
 }
@@ -83,9 +83,9 @@ const createSilentlyMergingGroup: MemberParts["makeGroup"] = (options, program, 
     return type === "failed";
   }, program);
   let group = new ProgramGroup(options, uninformedProgram, outbox, now);
-  let contacts: Parameters<ProgramGroup["meet"]> = [[]];
+  let contacts: Parameters<ProgramGroup["setContacts"]> = [[]];
   const overrides: Partial<ProgramGroup> = {
-    meet: (...list) => group.meet(...contacts = list),
+    setContacts: (...list) => group.setContacts(...contacts = list),
     tick: (now) => {
       group.tick(now);
       if (!hasFailed) return;
@@ -93,7 +93,7 @@ const createSilentlyMergingGroup: MemberParts["makeGroup"] = (options, program, 
       const self = { ...group.self, id: (group.self.id + 2 ** 16) % 2 ** 32 };
       program.restore(null, 0);
       group = new ProgramGroup({ ...options, self }, uninformedProgram, outbox, now);
-      group.meet(...contacts);
+      group.setContacts(...contacts);
     },
     // The new instance didn't request the snapshots that are still in progress.
     snapshot: () => {},
@@ -126,7 +126,7 @@ const BUGS: readonly MemberBug[] = [
     caughtBy: "durability",
     parts: {
       makeGroup: (options, program, ...rest) => {
-        const isWarning = (news: StandingNews) => news.type === "warning" && !!news.isMinority;
+        const isWarning = (news: NamedGroupEvent) => news.type === "warning" && !!news.isMinority;
         return new OutdatedContinues(options, hideEvents(isWarning, program), ...rest);
       },
     },
@@ -189,10 +189,12 @@ const BUGS: readonly MemberBug[] = [
     caughtBy: "split-detection",
     parts: {
       makeGroup: (options, program, outbox, now) => {
-        const tell: typeof outbox.tell = (to, message) => {
-          if (message.news.type !== "inside" || message.view !== 0) outbox.tell(to, message);
+        const sendViewMessage: typeof outbox.sendViewMessage = (to, message) => {
+          if (message.body.type !== "inside" || message.view !== 0) {
+            outbox.sendViewMessage(to, message);
+          }
         };
-        return new ProgramGroup(options, program, { ...outbox, tell }, now);
+        return new ProgramGroup(options, program, { ...outbox, sendViewMessage }, now);
       },
     },
   },

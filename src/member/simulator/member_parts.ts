@@ -6,7 +6,7 @@ import {
   Registry,
   type RegistryOptions,
 } from "../../multicast/protocol/registry.ts";
-import type { StandingOutbox } from "../../multicast/protocol/standing/standing_options.ts";
+import type { NamedGroupOutbox } from "../../multicast/protocol/standing/standing_options.ts";
 import type { Member } from "../../multicast/protocol/views/view.ts";
 import { type Program, ProgramGroup, type ProgramGroupOptions } from "../protocol/program_group.ts";
 
@@ -15,7 +15,7 @@ export interface MemberParts {
   makeGroup(
     options: ProgramGroupOptions,
     program: Program,
-    outbox: StandingOutbox,
+    outbox: NamedGroupOutbox,
     now: Millis,
   ): ProgramGroup;
   /** Creates the registry when the manager starts. */
@@ -28,7 +28,7 @@ export const REAL_PARTS: MemberParts = {
 };
 
 /** Encodes a group's messages as datagrams, and decodes them. */
-export interface DatagramCodec extends StandingOutbox {
+export interface DatagramCodec extends NamedGroupOutbox {
   readonly fragmentBytes: (size: number) => number;
   receive(
     bytes: Uint8Array,

@@ -5,7 +5,7 @@
 
 import type { Random } from "../../core/protocol/random.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
-import { streamOf } from "../../simulation/simulator/streams.ts";
+import { randomStream } from "../../simulation/simulator/streams.ts";
 import { type WorldResult, WorldSimulation } from "../../simulation/simulator/world_simulation.ts";
 import type {
   MemberEvent,
@@ -70,13 +70,13 @@ export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
     super(options);
     this.parts = { ...REAL_PARTS, ...options.parts };
     this.Codec = Codec;
-    this.processRandom = streamOf(options, PROCESS_STREAM);
-    const random = streamOf(options, NETWORK_STREAM);
+    this.processRandom = randomStream(options, PROCESS_STREAM);
+    const random = randomStream(options, NETWORK_STREAM);
     this.network = new MachineNetwork(this.time, options.faults, this.counts, random);
     this.manager = options.discovery === "manager" ? new SimulatedManager(this) : null;
     this.#deployment = new Deployment(this, (process) => {
       if (options.isReplacing) replacePredecessor(this, process);
-      process.program.sendWhile(() => this.#recovery?.isLoaded ?? true);
+      process.program.sendWhile(() => this.#recovery?.isLoadRunning ?? true);
     });
     const injector = new FaultInjector(this, this.#deployment, this.random);
     for (const [count, inject] of injector.plan) this.schedule(count, inject);
@@ -88,7 +88,7 @@ export class MemberSimulation extends WorldSimulation<MemberSimulationOptions>
     this.#count(event);
     if (event.event === "delivered") this.time.note(event.message);
     if (event.event === "view" || (event.event === "ended" && event.how !== "failed")) {
-      this.#recovery?.noteProgress();
+      this.#recovery?.recordProgress();
     }
   }
 

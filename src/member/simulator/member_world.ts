@@ -8,7 +8,7 @@ import type {
   ProcessNumber,
   UntimedEvent,
 } from "../history/member_history.ts";
-import type { Contact, StandingNews } from "../../multicast/protocol/standing/standing_news.ts";
+import type { Contact, NamedGroupEvent } from "../../multicast/protocol/standing/standing_news.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { ProgramGroup } from "../protocol/program_group.ts";
 import type { Registrant, Registry } from "../../multicast/protocol/registry.ts";
@@ -55,10 +55,10 @@ export interface MemberProcess {
   readonly hasVanished: boolean;
   after(delayMs: Millis, action: () => void): void;
   act(action: (group: ProgramGroup) => void): void;
-  meet(list: ContactList): void;
-  hear(event: StandingNews): void;
+  setContacts(list: ContactList): void;
+  handleEvent(event: NamedGroupEvent): void;
   recordView(): void;
-  end(how: Ending, reason?: string | null): void;
+  exit(how: Ending, reason?: string | null): void;
 }
 
 /** The manager. `SimulatedManager` implements and documents these members. */

@@ -66,12 +66,12 @@ export class Recovery {
   }
 
   /** Whether programs should keep sending messages. */
-  get isLoaded(): boolean {
+  get isLoadRunning(): boolean {
     return this.#convergedAt === null;
   }
 
   /** Postpones the operator's intervention, because a process has installed a view or exited. */
-  noteProgress(): void {
+  recordProgress(): void {
     const { time: { nowMs }, options: { recoveryMs } } = this.#world;
     this.#operatorAt = nowMs + recoveryMs;
   }
@@ -116,7 +116,7 @@ export class Recovery {
       if (this.#finished.has(process)) continue;
       this.#finished.add(process);
       process.leave();
-      world.time.after(GRACE_MS, () => process.end("crashed", "the scheduler kills it"));
+      world.time.after(GRACE_MS, () => process.exit("crashed", "the scheduler kills it"));
     }
     if (superseded.length > 0 || nowMs < this.#operatorAt || haveConverged(running)) return;
     world.record({ event: "operator-needed", reachable: reachable.map(({ number }) => number) });

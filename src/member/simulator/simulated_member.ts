@@ -1,17 +1,17 @@
 /**
  * Simulates one process of `mpcomm member`: the real protocol and codecs, with simulated sockets
- * and timers in place of `StandingHost` and `ProgramMember`.
+ * and timers in place of `NamedGroupHost` and `ProgramMember`.
  */
 
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
 import { fnv1a } from "../../core/protocol/fnv.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { MemberRoutes } from "../../multicast/protocol/standing/member_routes.ts";
-import type { Contact, StandingNews } from "../../multicast/protocol/standing/standing_news.ts";
-import type { StandingOutbox } from "../../multicast/protocol/standing/standing_options.ts";
+import type { Contact, NamedGroupEvent } from "../../multicast/protocol/standing/standing_news.ts";
+import type { NamedGroupOutbox } from "../../multicast/protocol/standing/standing_options.ts";
 import type { Member, View } from "../../multicast/protocol/views/view.ts";
 import type { ViewMessage } from "../../multicast/protocol/views/view_messages.ts";
-import { streamOf } from "../../simulation/simulator/streams.ts";
+import { randomStream } from "../../simulation/simulator/streams.ts";
 import type { Ending, ProcessNumber } from "../history/member_history.ts";
 import type { ProgramGroup } from "../protocol/program_group.ts";
 import { stateCodec } from "../wire/replica_state.ts";
@@ -25,7 +25,7 @@ import { SimulatedRegistration } from "./simulated_registration.ts";
 /** The label of the random streams that the protocols draw from, one for each process. */
 const PROTOCOL_STREAM = 5;
 
-/** A graceful leave times out after this long, as in `StandingHost`. */
+/** A graceful leave times out after this long, as in `NamedGroupHost`. */
 const LEAVE_WITHIN_MS: Millis = 60_000;
 
 /** A paused process's socket holds this many datagrams. */
@@ -47,7 +47,7 @@ const ENCODED_EVERY = 13;
 const TERMS = 0x7e57;
 
 /** The parameters with which a process is started. */
-export interface Launch {
+export interface LaunchOptions {
   readonly contact: Contact;
   readonly machine: Machine;
   /** Its members file; null with a manager. */
@@ -55,12 +55,12 @@ export interface Launch {
   /** Called when the process has installed a view. It must not call the protocol. */
   onView(member: SimulatedMember, view: View): void;
   /** Called when the process has exited. */
-  onEnd(member: SimulatedMember): void;
+  onExit(member: SimulatedMember): void;
 }
 
 export class SimulatedMember implements MemberProcess {
   readonly #world: MemberWorld<SimulatedMember>;
-  readonly #launch: Launch;
+  readonly #launch: LaunchOptions;
   readonly #socket: Socket;
   readonly #names: NameCache;
   readonly #routes: MemberRoutes;
@@ -95,7 +95,7 @@ export class SimulatedMember implements MemberProcess {
   hasVanished = false;
 
   /** Starts the process. */
-  constructor(world: MemberWorld<SimulatedMember>, launch: Launch) {
+  constructor(world: MemberWorld<SimulatedMember>, launch: LaunchOptions) {
     const { contact, machine, file } = launch;
     this.#world = world;
     this.#launch = launch;
@@ -119,7 +119,7 @@ export class SimulatedMember implements MemberProcess {
     attestPredecessor(world, this);
     if (file === null) return;
     const list = { contacts: file, dead: [], isComplete: true, listedAt: this.#startedAt };
-    this.after(0, () => this.meet(list));
+    this.after(0, () => this.setContacts(list));
   }
 
   get contact(): Contact {
@@ -188,17 +188,17 @@ export class SimulatedMember implements MemberProcess {
   }
 
   /** Passes a list of contacts to the protocol. The first list starts the protocol. */
-  meet({ contacts, dead, isComplete, listedAt }: ContactList): void {
+  setContacts({ contacts, dead, isComplete, listedAt }: ContactList): void {
     this.#group ??= this.#makeGroup();
     this.contacts = contacts;
     this.#listedAt = listedAt;
     this.act((group) => {
       for (const contact of dead) group.confirmDead(contact);
-      group.meet(contacts, isComplete);
+      group.setContacts(contacts, isComplete);
     });
     // As in `DeathNotices`: a running group needs no proof.
     if (dead.length === 0 || this.#group.status(this.now).state === "member") return;
-    this.askContacts((other) =>
+    this.requestContacts((other) =>
       other.act((group) => {
         for (const contact of dead) group.confirmDead(contact);
       })
@@ -209,7 +209,7 @@ export class SimulatedMember implements MemberProcess {
    * Sends a request over TCP to the process at each contact's address, skipping this process's own
    * name.
    */
-  askContacts(handle: (other: SimulatedMember) => void): void {
+  requestContacts(handle: (other: SimulatedMember) => void): void {
     const { network, processes } = this.#world;
     for (const { name, host, port } of this.contacts) {
       const machine = network.lookUp(host);
@@ -228,10 +228,10 @@ export class SimulatedMember implements MemberProcess {
     this.isLeaving = true;
     this.#world.record({ event: "leaving", process: this.number });
     this.after(0, () => {
-      if (this.#group === null) return this.end("left");
+      if (this.#group === null) return this.exit("left");
       this.act((group) => group.leave());
       if (this.#group.isHandingOver) this.#world.counts.leftMidTransfer++;
-      this.after(LEAVE_WITHIN_MS, () => this.end("leave-failed", "it took too long"));
+      this.after(LEAVE_WITHIN_MS, () => this.exit("leave-failed", "it took too long"));
     });
   }
 
@@ -251,7 +251,7 @@ export class SimulatedMember implements MemberProcess {
    *
    * @param isSilent Whether its connections stay open, because the whole machine is down.
    */
-  end(how: Ending, reason: string | null = null, isSilent = false): void {
+  exit(how: Ending, reason: string | null = null, isSilent = false): void {
     if (!this.isRunning) return;
     const world = this.#world;
     this.ending = how;
@@ -260,11 +260,11 @@ export class SimulatedMember implements MemberProcess {
     world.record({ event: "ended", process: this.number, how, reason });
     if (how !== "crashed") this.#registration?.close();
     if (!isSilent) closeConnections(world, this, world.processes);
-    this.#launch.onEnd(this);
+    this.#launch.onExit(this);
   }
 
   /** Handles an event that the protocol reports to the program. */
-  hear(event: StandingNews): void {
+  handleEvent(event: NamedGroupEvent): void {
     const world = this.#world;
     const process = this.number;
     switch (event.type) {
@@ -302,7 +302,7 @@ export class SimulatedMember implements MemberProcess {
     this.#isViewAnnounced = false;
     const numberOf = ({ id }: Member) => id % 2 ** 16 - 1;
     const members = view.members.map(numberOf);
-    const joiners = view.newcomers.map((position) => members[position]!);
+    const joiners = view.joiners.map((position) => members[position]!);
     const { group, number } = view;
     this.lastView = view;
     this.#world.record({ event: "view", process: this.number, group, number, members, joiners });
@@ -313,28 +313,28 @@ export class SimulatedMember implements MemberProcess {
   #makeGroup(): ProgramGroup {
     const { options, parts } = this.#world;
     const codec = this.#codec;
-    const outbox: StandingOutbox = {
+    const outbox: NamedGroupOutbox = {
       open: (...channel) => codec.open(...channel),
       close: (run) => codec.close(run),
-      tell: (to, message) => {
+      sendViewMessage: (to, message) => {
         this.#countViewMessage();
-        if (this.#viewMessages % ENCODED_EVERY === 0) codec.tell(to, message);
+        if (this.#viewMessages % ENCODED_EVERY === 0) codec.sendViewMessage(to, message);
         else this.#send(this.#routes.addressOf(to), message);
-        const copy = this.#routes.copyOf(message, to, this.#group!.view);
+        const copy = this.#routes.extraCopy(message, to, this.#group!.view);
         if (copy !== null) this.#send(copy.address, copy.message);
       },
     };
     return parts.makeGroup(
       {
-        self: { ...this.contact, id: this.id, life: 0 },
+        self: { ...this.contact, id: this.id, incarnation: 0 },
         kind: this.file === null ? "open" : "static",
         list: hashNames(this.file ?? []),
         terms: TERMS,
         isAddressForwarded: options.addressing === "forwarded",
         order: options.order,
-        patienceMs: options.failureTimeoutMs,
+        failureTimeoutMs: options.failureTimeoutMs,
         fragmentBytes: codec.fragmentBytes,
-        random: streamOf(options, PROTOCOL_STREAM, this.number),
+        random: randomStream(options, PROTOCOL_STREAM, this.number),
         codec: stateCodec,
         keepsLog: true,
         logBytes: options.logBytes,
@@ -375,10 +375,10 @@ export class SimulatedMember implements MemberProcess {
       else this.#deferred.push(() => this.#receive(datagram, from));
       return;
     }
-    this.#names.hear(from, this.now);
+    this.#names.recordArrival(from, this.now);
     this.act((group) => {
       const receive = (message: ViewMessage, now: Millis) => {
-        this.#routes.note(message, { host: from.machine.ip, port: from.port }, group.view);
+        this.#routes.recordSource(message, { host: from.machine.ip, port: from.port }, group.view);
         return group.receive(message, now);
       };
       if (!(datagram instanceof Uint8Array)) return void receive(datagram as ViewMessage, this.now);
@@ -396,9 +396,9 @@ export class SimulatedMember implements MemberProcess {
       this.recordView();
       deadline = group.deadline;
     }
-    if (this.#failure !== null) return this.end("failed", this.#failure);
+    if (this.#failure !== null) return this.exit("failed", this.#failure);
     if (!group.left) return this.#setTimer(deadline);
-    this.end(group.leaveFailure === null ? "left" : "leave-failed", group.leaveFailure);
+    this.exit(group.leaveFailure === null ? "left" : "leave-failed", group.leaveFailure);
   }
 
   #setTimer(deadline: Millis): void {
@@ -413,7 +413,7 @@ export class SimulatedMember implements MemberProcess {
   }
 }
 
-/** Hashes the names to a number from 1 to 2^24 - 1, as `StandingHost` does. */
+/** Hashes the names to a number from 1 to 2^24 - 1, as `NamedGroupHost` does. */
 function hashNames(file: readonly Contact[]): number {
   const names = file.map(({ name }) => name).toSorted().join();
   const hash = fnv1a(Array.from(names, (character) => character.charCodeAt(0)));

@@ -19,10 +19,10 @@ const REPLACE_POLL_MS: Millis = 250;
  * - `healed`: the names whose running processes can reach all others, so that members can
  *   distinguish them from dead ones.
  */
-export type Judgement = "careful" | "careless" | "healed";
+export type RemovalPolicy = "careful" | "careless" | "healed";
 
 /** Returns the names that a process waits for, if a removal could unblock it. */
-export function awaitedBy(process: SimulatedMember): readonly string[] {
+export function awaitedNames(process: SimulatedMember): readonly string[] {
   if (process.group === null || process.isPaused) return [];
   const { state, waitingFor, reason } = process.group.status(process.now);
   const isStuck = state === "joining" || state === "cut-off";
@@ -34,14 +34,14 @@ export function awaitedBy(process: SimulatedMember): readonly string[] {
 export function removeAwaited(
   world: MemberWorld<SimulatedMember>,
   stuck: SimulatedMember,
-  policy: Judgement,
+  policy: RemovalPolicy,
 ): boolean {
   const { processes, network, manager, time } = world;
   const running = processes.filter(({ isRunning }) => isRunning);
   const connected = running.filter(({ machine }) => network.canConnect(stuck.machine, machine));
   const reached = connected.filter(({ isPaused }) => !isPaused);
   let isAccepted = false;
-  for (const name of awaitedBy(stuck)) {
+  for (const name of awaitedNames(stuck)) {
     const alive = running.filter((process) =>
       process.name === name && (process.lastView !== null || !connected.includes(process))
     );
@@ -124,7 +124,7 @@ export function replacePredecessor(
     const { reason, waitingFor } = status;
     if (reason !== "name-conflict" && reason !== "outdated" && !waitingFor.includes(name)) return;
     remove(process);
-    process.askContacts(remove);
+    process.requestContacts(remove);
     const request = { by: "replacement", name: listedName(name) } as const;
     const outcome = world.manager?.reach(process.machine)?.forget(request, world.time.nowMs);
     if (outcome === "forgotten") recordRemoval(process);

@@ -5,7 +5,7 @@
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
-import type { StandingNews } from "../../multicast/protocol/standing/standing_news.ts";
+import type { NamedGroupEvent } from "../../multicast/protocol/standing/standing_news.ts";
 import type { MessageNumber } from "../history/member_history.ts";
 import type { Program } from "../protocol/program_group.ts";
 import type { Snapshot } from "../protocol/replica_log.ts";
@@ -47,7 +47,7 @@ export class SimulatedProgram implements Program {
       const message = this.#world.nextMessage();
       this.undelivered.add(message);
       this.#world.record({ event: "sent", process: this.#member.number, message });
-      group.say(false, encodeNumbers([message], 0));
+      group.submit(false, encodeNumbers([message], 0));
     });
   }
 
@@ -67,7 +67,7 @@ export class SimulatedProgram implements Program {
     this.#world.record({ event: "restored", process: this.#member.number, sequence });
   }
 
-  wantSnapshot(): void {
+  requestSnapshot(): void {
     const { options, counts, processRandom } = this.#world;
     const content = encodeNumbers(this.sequence, options.stateBytes);
     this.#member.after(processRandom.between(0, SNAPSHOT_MAX_MS), () => {
@@ -76,8 +76,8 @@ export class SimulatedProgram implements Program {
     });
   }
 
-  news(event: StandingNews): void {
-    this.#member.hear(event);
+  onEvent(event: NamedGroupEvent): void {
+    this.#member.handleEvent(event);
   }
 }
 

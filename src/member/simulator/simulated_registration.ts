@@ -1,10 +1,10 @@
 /**
- * Simulates a process's requests to the manager, as `StandingRegistration` and `Registration` make
+ * Simulates a process's requests to the manager, as `GroupRegistration` and `Registration` make
  * them: it registers, renews its lease, reports its view, and reads the member list.
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
-import { type GroupProcess, isSameAddress } from "../../multicast/protocol/group_record.ts";
+import { isSameAddress, type RecordedProcess } from "../../multicast/protocol/group_record.ts";
 import type { Registrant, Registry } from "../../multicast/protocol/registry.ts";
 import type { Contact } from "../../multicast/protocol/standing/standing_news.ts";
 import type { ManagerProcess, MemberProcess, MemberWorld } from "./member_world.ts";
@@ -105,7 +105,7 @@ export class SimulatedRegistration {
 
   #open(registry: Registry<Registrant>): void {
     if (this.#isNameTaken(registry)) {
-      return this.#member.end("failed", `${this.#member.name} is already in the group`);
+      return this.#member.exit("failed", `${this.#member.name} is already in the group`);
     }
     this.#register(registry);
     this.#poll(0);
@@ -177,19 +177,19 @@ export class SimulatedRegistration {
     ];
     const isComplete = this.#manager.upMs >= LIST_COMPLETE_AFTER_MS;
     const list = { contacts, dead: this.#dead, isComplete, listedAt: now };
-    this.#member.after(this.#world.network.roundTripMs / 2, () => this.#member.meet(list));
+    this.#member.after(this.#world.network.roundTripMs / 2, () => this.#member.setContacts(list));
   }
 
   /**
    * Returns whether the local kernel proves that this process has exited. After a power loss it
    * can't.
    */
-  #isProvenDead({ id }: GroupProcess): boolean {
+  #isProvenDead({ id }: RecordedProcess): boolean {
     const other = this.#world.processes.find((process) => process.id === id);
     return other?.machine === this.#member.machine && !other.isRunning && !other.hasVanished;
   }
 
-  #toContact({ name, udp, id, isSuperseded }: GroupProcess): Contact {
+  #toContact({ name, udp, id, isSuperseded }: RecordedProcess): Contact {
     const contact = { name: name.slice(GROUP.length + 1), host: udp.host, port: udp.port, id };
     return isSuperseded && id !== this.#member.id ? { ...contact, isSuperseded } : contact;
   }

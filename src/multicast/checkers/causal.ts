@@ -24,7 +24,7 @@
  * Hadzilacos and Toueg 1994, section 3.3; Lamport 1978, section 1.
  */
 
-import { judgeFifo } from "./fifo.ts";
+import { checkFifoFor } from "./fifo.ts";
 import { holdsUnless, type Verdict, violated } from "./verdict.ts";
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
 
@@ -34,7 +34,7 @@ import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
  * @param receivers The processes to check. The deliveries of all others still count as causes.
  */
 export function checkCausal(index: MessageIndex, receivers = index.logs): Verdict {
-  const fifo = judgeFifo("causal", index, receivers);
+  const fifo = checkFifoFor("causal", index, receivers);
   if (fifo.outcome === "violated") return fifo;
   let doubt = fifo.reason;
   const senders = index.logs.map((log) => ({ log, actions: bindingActions(log, index) }));

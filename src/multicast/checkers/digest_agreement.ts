@@ -11,16 +11,16 @@
 import { sumBy } from "../../core/protocol/sum.ts";
 import type { DigestLog, DigestRun } from "./digest_run.ts";
 import {
-  highestOf,
-  isPlaced,
-  leastDifferent,
+  areDuplicatesKnown,
+  highestDelivered,
+  maxDistinct,
+  minDistinct,
   missingProcess,
-  mostDifferent,
 } from "./digest_run.ts";
 import { holds, inconclusive, type Verdict, violated, violatedBy } from "./verdict.ts";
 
 /** Takes O(N³) time for N processes. */
-export function judgeDigestAgreement(run: DigestRun, logs: readonly DigestLog[]): Verdict {
+export function checkDigestAgreement(run: DigestRun, logs: readonly DigestLog[]): Verdict {
   if (logs.length === 0) return inconclusive("agreement", "there is no digest");
   const violation = findHigher(logs) ?? findMore(logs) ?? findDifferentSet(logs);
   if (violation !== null) return violation;
@@ -63,12 +63,10 @@ function findMore(logs: readonly DigestLog[]): Verdict | null {
   for (const other of logs.filter(({ complete }) => complete)) {
     for (const log of logs) {
       const sender = log.digest.senders.findIndex((counts, s) =>
-        leastDifferent(counts) > mostDifferent(other.digest.senders[s]!)
+        minDistinct(counts) > maxDistinct(other.digest.senders[s]!)
       );
       if (sender < 0) continue;
-      const [more, fewer] = [log, other].map(({ digest }) =>
-        mostDifferent(digest.senders[sender]!)
-      );
+      const [more, fewer] = [log, other].map(({ digest }) => maxDistinct(digest.senders[sender]!));
       const sentence = `process ${log.process} delivered ${more} messages from process ` +
         `${sender}, but process ${other.process} only ${fewer}`;
       return violatedBy("agreement", sentence, [log.process, other.process]);
@@ -82,7 +80,7 @@ function findMore(logs: readonly DigestLog[]): Verdict | null {
  * a message.
  */
 function findDifferentSet(logs: readonly DigestLog[]): Verdict | null {
-  const placed = logs.filter(({ digest }) => isPlaced(digest));
+  const placed = logs.filter(({ digest }) => areDuplicatesKnown(digest));
   for (const other of placed.filter(({ complete }) => complete)) {
     for (const log of placed) {
       const isOther = log.digest.setHash !== other.digest.setHash;
@@ -97,17 +95,19 @@ function findDifferentSet(logs: readonly DigestLog[]): Verdict | null {
 
 /** Returns the number of distinct messages that a process delivered. */
 function distinctCount({ digest }: DigestLog): number {
-  return sumBy(digest.senders, leastDifferent);
+  return sumBy(digest.senders, minDistinct);
 }
 
 /** Whether each process delivered all messages up to the highest of each sender. */
 function hasNoGaps(logs: readonly DigestLog[]): boolean {
   return logs[0]!.digest.senders.every((_, sender) => {
-    const highest = highestOf(sender, logs);
-    return logs.every(({ digest }) => leastDifferent(digest.senders[sender]!) === highest);
+    const highest = highestDelivered(sender, logs);
+    return logs.every(({ digest }) => minDistinct(digest.senders[sender]!) === highest);
   });
 }
 
 function isSameSet(logs: readonly DigestLog[]): boolean {
-  return logs.every(({ digest }) => isPlaced(digest) && digest.setHash === logs[0]!.digest.setHash);
+  return logs.every(({ digest }) =>
+    areDuplicatesKnown(digest) && digest.setHash === logs[0]!.digest.setHash
+  );
 }

@@ -36,12 +36,12 @@ export function digestLogs({ digests, incomplete }: DigestRun): DigestLog[] {
 }
 
 /** Returns a lower bound of the distinct messages delivered from a sender. */
-export function leastDifferent({ delivered, repeated, unplaced }: SenderSummary): number {
+export function minDistinct({ delivered, repeated, unplaced }: SenderSummary): number {
   return delivered - repeated - unplaced;
 }
 
 /** Returns an upper bound of the distinct messages delivered from a sender. */
-export function mostDifferent(counts: SenderSummary): number {
+export function maxDistinct(counts: SenderSummary): number {
   return Math.min(counts.delivered - counts.repeated, counts.highest);
 }
 
@@ -51,12 +51,12 @@ export function deliveries({ senders }: DigestSummary): number {
 }
 
 /** Whether it is known for each delivery if it was a duplicate. */
-export function isPlaced({ senders }: DigestSummary): boolean {
+export function areDuplicatesKnown({ senders }: DigestSummary): boolean {
   return senders.every(({ unplaced }) => unplaced === 0);
 }
 
 /** Returns the highest message number that any process delivered from a sender, or 0. */
-export function highestOf(sender: ProcessId, logs: readonly DigestLog[]): number {
+export function highestDelivered(sender: ProcessId, logs: readonly DigestLog[]): number {
   return Math.max(0, ...logs.map(({ digest }) => digest.senders[sender]!.highest));
 }
 

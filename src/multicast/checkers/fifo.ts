@@ -21,11 +21,11 @@ import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
 
 /** Takes O(D) time for D deliveries. */
 export function checkFifo(index: MessageIndex): Verdict {
-  return judgeFifo("fifo", index);
+  return checkFifoFor("fifo", index);
 }
 
 /** Checks FIFO order as part of `property`, at all processes or only at `receivers`. */
-export function judgeFifo(
+export function checkFifoFor(
   property: Property,
   index: MessageIndex,
   receivers = index.logs,

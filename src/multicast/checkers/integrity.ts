@@ -81,7 +81,7 @@ function findUnconfirmed(log: DeliveryLog, index: MessageIndex): string | null {
   for (const m of log.firsts) {
     const sender = index.senderOf(m);
     if (index.multicastEvents[m]! >= 0 || index.isGone(sender)) continue;
-    if (!index.multicastsNoted) return "no log records a multicast";
+    if (!index.hasMulticasts) return "no log records a multicast";
     return `process ${log.process} delivered ${index.nameOf(m)}, and process ${sender} left no ` +
       "complete log to say whether it multicast it";
   }

@@ -40,7 +40,7 @@ import { MessageIndex } from "../history/message_index.ts";
 export type { LatencyOf, Percentiles };
 
 /** The verdicts and measures of a run. */
-export interface Judgement {
+export interface CheckResult {
   readonly verdicts: Readonly<Record<Property, Verdict>>;
   readonly measures: Measures;
   /** Latency in milliseconds; null if no message has both times. */
@@ -59,7 +59,7 @@ export interface Judgement {
 }
 
 /** Facts about a run besides its journals. */
-export interface JudgeOptions {
+export interface CheckOptions {
   /**
    * The group's delivery order. It matters after a crash or a partition: in `fifo` and `causal`
    * order, the affected process may have delivered messages that the others don't.
@@ -91,7 +91,7 @@ const CHECKS: Readonly<Record<Property, (index: MessageIndex) => Verdict>> = {
 };
 
 /** Checks a run by its journals alone, in about a second for a million deliveries. */
-export function judge(run: Run, options: JudgeOptions = {}): Judgement {
+export function checkRun(run: Run, options: CheckOptions = {}): CheckResult {
   const isUniform = options.order !== "fifo" && options.order !== "causal";
   const index = new MessageIndex(run, options.damaged, isUniform);
   const verdicts = Object.fromEntries(
@@ -141,7 +141,7 @@ export function promised(order: string): readonly Property[] {
 /** Returns the verdict of the first violated property among `properties`, or null. */
 export function firstBroken(
   properties: readonly Property[],
-  result: Pick<Judgement, "verdicts">,
+  result: Pick<CheckResult, "verdicts">,
 ): Verdict | null {
   const broken = properties.find((property) => result.verdicts[property].outcome === "violated");
   return broken === undefined ? null : result.verdicts[broken];

@@ -20,22 +20,22 @@
  */
 
 import { sumBy } from "../../core/protocol/sum.ts";
-import type { DigestSighting, DigestSummary } from "../../core/history/delivery_digest.ts";
+import type { DigestDelivery, DigestSummary } from "../../core/history/delivery_digest.ts";
 import type { ProcessId } from "../../core/protocol/process.ts";
 import {
+  areDuplicatesKnown,
   deliveries,
   type DigestLog,
   digestLogs,
   type DigestRun,
-  highestOf,
-  isPlaced,
-  leastDifferent,
+  highestDelivered,
+  maxDistinct,
+  minDistinct,
   missingProcess,
-  mostDifferent,
   range,
 } from "./digest_run.ts";
-import type { Judgement } from "./judge.ts";
-import { judgeDigestAgreement } from "./digest_agreement.ts";
+import type { CheckResult } from "./judge.ts";
+import { checkDigestAgreement } from "./digest_agreement.ts";
 import {
   exceptUnseen,
   holds,
@@ -62,8 +62,8 @@ export interface DigestMeasures {
   readonly duplicated: number | null;
 }
 
-export interface DigestJudgement
-  extends Omit<Judgement, "measures" | "latencyMs" | "latencyMessages" | "ownLatencyMs"> {
+export interface DigestCheckResult
+  extends Omit<CheckResult, "measures" | "latencyMs" | "latencyMessages" | "ownLatencyMs"> {
   readonly measures: DigestMeasures;
   /** Digests don't keep the times of single messages. */
   readonly latencyMs: null;
@@ -72,13 +72,13 @@ export interface DigestJudgement
 }
 
 /** Takes O(N³) time for N processes. */
-export function judgeDigests(run: DigestRun): DigestJudgement {
+export function checkDigests(run: DigestRun): DigestCheckResult {
   const logs = digestLogs(run);
   const missing = missingProcess(run);
   const verdicts = {
     integrity: checkIntegrity(run, logs),
     validity: checkValidity(run, logs),
-    agreement: judgeDigestAgreement(run, logs),
+    agreement: checkDigestAgreement(run, logs),
     fifo: checkFifo("fifo", run, logs),
     causal: checkCausal(run, logs),
     total: checkTotal(run, logs),
@@ -120,7 +120,7 @@ function checkIntegrity(run: DigestRun, logs: readonly DigestLog[]): Verdict {
     }
     const unknown = findUnknown(run, log);
     if (unknown?.outcome === "violated") return unknown;
-    doubt ??= unknown?.reason ?? (isPlaced(log.digest) ? null : describeUnplaced(log));
+    doubt ??= unknown?.reason ?? (areDuplicatesKnown(log.digest) ? null : describeUnplaced(log));
   }
   return holdsUnless("integrity", doubt);
 }
@@ -163,9 +163,9 @@ function checkValidity(run: DigestRun, logs: readonly DigestLog[]): Verdict {
     const { process, complete, digest: { multicast } } = log;
     const own = log.digest.senders[process]!;
     // Messages that the process didn't multicast don't count.
-    const fewest = own.highest > multicast ? 0 : leastDifferent(own);
+    const fewest = own.highest > multicast ? 0 : minDistinct(own);
     if (fewest === multicast) continue;
-    const most = mostDifferent(own);
+    const most = maxDistinct(own);
     if (complete && most < multicast) {
       return violated(
         "validity",
@@ -219,7 +219,7 @@ function checkCausal(run: DigestRun, logs: readonly DigestLog[]): Verdict {
   const fifo = checkFifo("causal", run, logs);
   if (fifo.outcome !== "holds") return fifo;
   const multicasts = range(processes).map((p) => digests.get(p)?.multicast ?? 0);
-  const areMulticastsConfirmed = multicasts.every((count, p) => highestOf(p, logs) <= count);
+  const areMulticastsConfirmed = multicasts.every((count, p) => highestDelivered(p, logs) <= count);
   const isSingle = multicasts.filter((count) => count > 0).length <= 1;
   // A message delivered before its multicast may be its own cause.
   const isEarly = logs.some(({ digest }) => digest.firstEarly !== null);
@@ -234,7 +234,7 @@ function checkTotal(run: DigestRun, all: readonly DigestLog[]): Verdict {
   // A process without deliveries agrees with all others.
   const [first, ...others] = all.filter(({ digest }) => deliveries(digest) > 0);
   if (first === undefined || others.length === 0) return holds("total");
-  const late = [first, ...others].find(({ digest }) => !isPlaced(digest));
+  const late = [first, ...others].find(({ digest }) => !areDuplicatesKnown(digest));
   if (late !== undefined) return inconclusive("total", describeUnplaced(late));
   const logs = [first, ...others];
   const pair = findReordered(logs);
@@ -267,12 +267,12 @@ function findReordered(logs: readonly DigestLog[]): [ProcessId, ProcessId] | nul
 // --- measures
 
 function measureDigests(run: DigestRun, logs: readonly DigestLog[]): DigestMeasures {
-  const isKnown = logs.every(({ digest }) => isPlaced(digest));
+  const isKnown = logs.every(({ digest }) => areDuplicatesKnown(digest));
   const messages = countMessages(run, logs);
   const total = messages === null ? null : sumBy(messages, (count) => count);
   const repeated = sumBy(logs, ({ digest }) => sumBy(digest.senders, (counts) => counts.repeated));
   const lostBy = (some: readonly DigestLog[]) => {
-    const different = sumBy(some, ({ digest }) => sumBy(digest.senders, leastDifferent));
+    const different = sumBy(some, ({ digest }) => sumBy(digest.senders, minDistinct));
     return isKnown && total !== null ? some.length * total - different : null;
   };
   return {
@@ -294,12 +294,12 @@ function measureDigests(run: DigestRun, logs: readonly DigestLog[]): DigestMeasu
 function countMessages({ processes, digests }: DigestRun, logs: readonly DigestLog[]) {
   const counts: number[] = [];
   for (const sender of range(processes)) {
-    const highest = highestOf(sender, logs);
+    const highest = highestDelivered(sender, logs);
     const own = digests.get(sender);
     if (own !== undefined && highest > own.multicast) return null;
     const isCovered = highest === 0 || logs.some(({ digest }) => {
       const counted = digest.senders[sender]!;
-      return counted.highest === highest && leastDifferent(counted) === highest;
+      return counted.highest === highest && minDistinct(counted) === highest;
     });
     if (own === undefined && !isCovered) return null;
     counts.push(own?.multicast ?? highest);
@@ -330,10 +330,10 @@ function deliveryRate(digest: DigestSummary): number | null {
 
 // --- witnesses
 
-function formatMessage({ sender, seq }: DigestSighting): string {
+function formatMessage({ sender, seq }: DigestDelivery): string {
   return `${sender}:${seq}`;
 }
 
-function toSighting(process: ProcessId, { sender, seq, position }: DigestSighting): Sighting {
+function toSighting(process: ProcessId, { sender, seq, position }: DigestDelivery): Sighting {
   return { process, position, message: `${sender}:${seq}` };
 }

@@ -25,10 +25,10 @@
 
 import type { Operation } from "../history/operation.ts";
 import { findCounterConflict } from "./linear/counter_conflict.ts";
-import { type Effort, hasOrder } from "./linear/find_order.ts";
+import { type Budget, hasOrder } from "./linear/find_order.ts";
 import { type Conflict, findRegisterConflict } from "./linear/register_conflict.ts";
 import { findSmallestConflict } from "./linear/smallest_conflict.ts";
-import { type Steps, stepsOf } from "./linear/steps.ts";
+import { type Steps, toSteps } from "./linear/steps.ts";
 import type { Outcome } from "./verdict.ts";
 
 /** Why the operations on a key aren't linearizable. */
@@ -55,17 +55,17 @@ const FIRST_PASS_BUDGET_PER_OPERATION = 100;
 const MAX_EXPLAINED = 5;
 
 /** Checks a history, whose operations may be in any order. */
-export function judgeLinearizability(
+export function checkLinearizability(
   operations: Iterable<Operation>,
   { effort = DEFAULT_BUDGET }: { readonly effort?: number } = {},
 ): LinearizabilityVerdict {
-  const total: Effort = { left: effort };
+  const total: Budget = { left: effort };
   const violated: { key: string; conflict: Conflict | null }[] = [];
   let undecided: string[] = [];
   const keys = groupByKey(operations);
   const checkKey = (key: string, limit: number): void => {
-    const steps = stepsOf(keys.get(key)!);
-    const own: Effort = { left: limit };
+    const steps = toSteps(keys.get(key)!);
+    const own: Budget = { left: limit };
     const isOrdered = hasOrder(steps, own);
     total.left -= limit - own.left;
     if (isOrdered === true) return;
@@ -117,7 +117,7 @@ function explain(
     .slice(0, Math.max(1, MAX_EXPLAINED - plain.length));
   const found = others.map(({ key }) => ({
     key,
-    ...findSmallestConflict(stepsOf(keys.get(key)!), { left: DEFAULT_BUDGET / MAX_EXPLAINED }),
+    ...findSmallestConflict(toSteps(keys.get(key)!), { left: DEFAULT_BUDGET / MAX_EXPLAINED }),
   }));
   const latestStart = ({ operations }: Violation) =>
     Math.max(...operations.map(({ start }) => start));

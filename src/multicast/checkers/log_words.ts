@@ -9,7 +9,7 @@ import { PROPERTIES, type Property, type Verdict } from "./verdict.ts";
 export type LogNames = readonly string[] | null;
 
 /** Replaces process numbers in a sentence by the names in the logs. */
-export function inLogWords(sentence: string, names: LogNames): string {
+export function withLogNames(sentence: string, names: LogNames): string {
   if (names === null) return sentence;
   return sentence.replace(
     /\b(process )(\d+)\b|\b(\d+)(:\d+)\b/g,
@@ -22,7 +22,7 @@ export function inLogWords(sentence: string, names: LogNames): string {
 }
 
 /** Returns the verdicts with the logs' names instead of process numbers. */
-export function explainInLogWords(
+export function verdictsWithLogNames(
   verdicts: Readonly<Record<Property, Verdict>>,
   names: LogNames,
 ): Readonly<Record<Property, Verdict>> {
@@ -32,8 +32,8 @@ export function explainInLogWords(
       const { witness, reason, ...verdict } = verdicts[property];
       return [property, {
         ...verdict,
-        witness: witness && { ...witness, sentence: inLogWords(witness.sentence, names) },
-        reason: reason && inLogWords(reason, names),
+        witness: witness && { ...witness, sentence: withLogNames(witness.sentence, names) },
+        reason: reason && withLogNames(reason, names),
       }];
     }),
   ) as Record<Property, Verdict>;

@@ -10,7 +10,7 @@ import type { Run } from "../../core/history/run.ts";
 import { DELIVER, type JournalColumns, MULTICAST } from "../../core/history/journal.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { Sighting } from "../history/message_index.ts";
-import type { Calm, PaceBounds } from "../history/pace_bounds.ts";
+import type { FaultFreePeriod, PaceBounds } from "../history/pace_bounds.ts";
 
 /** A start, a delivery or an end that took too long. */
 export interface PaceViolation {
@@ -67,7 +67,7 @@ function multicastTimes({ kind, seq, at }: JournalColumns): Millis[] {
  * Returns the deadline for something that started at `since`, or Infinity if no fault-free period
  * was long enough.
  */
-function findDeadline(since: Millis, calms: readonly Calm[], longestMs: Millis): Millis {
+function findDeadline(since: Millis, calms: readonly FaultFreePeriod[], longestMs: Millis): Millis {
   for (const { from, to } of calms) {
     const dueAt = Math.max(since, from) + longestMs;
     if (dueAt < to) return dueAt;

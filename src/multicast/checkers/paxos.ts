@@ -17,8 +17,8 @@
 import type { ProcessId } from "../../core/protocol/process.ts";
 import type {
   Accepted,
+  BallotBody,
   BallotEvent,
-  BallotNews,
   Member,
   Successor,
 } from "../history/ballot_log.ts";
@@ -33,7 +33,7 @@ export function findPaxosViolation(log: readonly BallotEvent[]): string | null {
     if (event.kind === "founded") startView(1, event.members);
     else if (event.kind === "ended") ended.add(incarnationKey(event.member));
     else {
-      const { view, from, news: body } = event.message;
+      const { view, from, body } = event.message;
       // A view has ballots only after the decision that names its members.
       const instance = views.get(view);
       if (instance === undefined) {
@@ -83,7 +83,7 @@ class PaxosInstance {
     this.#ended = ended;
   }
 
-  receive(process: ProcessId, from: ProcessId, body: BallotNews): void {
+  receive(process: ProcessId, from: ProcessId, body: BallotBody): void {
     if (body.type === "decided") this.#voter(process).knowsDecision = true;
     else if (body.type === "accept") this.#ballot(body.ballot).accepts.add(from);
     else if (body.type === "frozen") {
@@ -91,7 +91,7 @@ class PaxosInstance {
     }
   }
 
-  send(from: ProcessId, body: BallotNews): string | null {
+  send(from: ProcessId, body: BallotBody): string | null {
     if (body.type === "outbid") return null; // A rejection is only a hint.
     if (body.type === "decided") return this.#decide(from, body.successor);
     const voter = this.#voter(from);
@@ -194,7 +194,7 @@ class PaxosInstance {
   }
 }
 
-function incarnationKey({ id, life: incarnation }: Member): string {
+function incarnationKey({ id, incarnation }: Member): string {
   return `${id}.${incarnation}`;
 }
 
@@ -202,7 +202,7 @@ function isSameValue(a: Successor, b: Successor): boolean {
   return a === b || serializeValue(a) === serializeValue(b);
 }
 
-function serializeValue({ members, newcomers: joiners, left, cut, time }: Successor): string {
+function serializeValue({ members, joiners, left, cut, time }: Successor): string {
   return [members.map(incarnationKey), joiners, left, cut, time].join(" ");
 }
 

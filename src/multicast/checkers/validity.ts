@@ -45,7 +45,7 @@ function findUndelivered(log: DeliveryLog, index: MessageIndex): number {
 
 function findDoubt(index: MessageIndex): string | null {
   const isOpen = (m: number) => !index.isGone(index.senderOf(m));
-  if (!index.multicastsNoted && index.logs.some(({ firsts }) => firsts.some(isOpen))) {
+  if (!index.hasMulticasts && index.logs.some(({ firsts }) => firsts.some(isOpen))) {
     return "no log records a multicast";
   }
   const missing = index.withoutJournal();

@@ -18,7 +18,7 @@ import type { ProcessId } from "../../core/protocol/process.ts";
 import type { GroupView, GroupViews } from "../history/group_views.ts";
 import type { MessageIndex } from "../history/message_index.ts";
 import { holds, inconclusive, type Verdict, violatedBy } from "./verdict.ts";
-import { findUnsynchronized } from "./virtual_synchrony.ts";
+import { checkVirtualSynchrony } from "./virtual_synchrony.ts";
 
 /** Takes O(D) time for D deliveries. The property holds if the membership never changed. */
 export function checkViews(index: MessageIndex): Verdict {
@@ -27,7 +27,7 @@ export function checkViews(index: MessageIndex): Verdict {
   if (views === null) return holds("views");
   return findNonMember(views) ?? findNonMonotonic(index) ?? findSplit(views) ??
     findMinority(views) ??
-    findUnsynchronized(index, views) ?? holds("views");
+    checkVirtualSynchrony(index, views) ?? holds("views");
 }
 
 /** Finds a process that installed a view without being a member of it. */

@@ -9,25 +9,25 @@
  * later, or never. If it rejoins, those messages are not compared.
  */
 
-import type { GroupViews, Stay } from "../history/group_views.ts";
+import type { GroupViews, ViewSpan } from "../history/group_views.ts";
 import type { DeliveryLog, MessageIndex } from "../history/message_index.ts";
 import { type Verdict, violated } from "./verdict.ts";
 
 /** Returns a violation if processes delivered different messages before a view change, or null. */
-export function findUnsynchronized(index: MessageIndex, views: GroupViews): Verdict | null {
+export function checkVirtualSynchrony(index: MessageIndex, views: GroupViews): Verdict | null {
   return new SynchronyChecker(index, views).find();
 }
 
 /** The deliveries of one process in one view. */
 interface ViewDeliveries {
   readonly log: DeliveryLog;
-  readonly stay: Stay;
+  readonly stay: ViewSpan;
   readonly messages: Int32Array;
   /**
    * The messages that the process delivered in views that excluded it. It doesn't deliver them
    * again.
    */
-  readonly own: ReadonlySet<number>;
+  readonly nonUniform: ReadonlySet<number>;
 }
 
 class SynchronyChecker {
@@ -42,13 +42,14 @@ class SynchronyChecker {
     this.#index = index;
     this.#viewOf = new Uint32Array(index.size);
     const logs = index.logs.filter((log) => !log.damaged);
-    this.#parts = logs.flatMap((log) => splitByView(index, log, views.staysOf(log.process)));
+    this.#parts = logs.flatMap((log) => splitByView(index, log, views.spansOf(log.process)));
     for (const part of this.#parts) {
-      const { number, isFollowed } = part.stay;
+      const { number, continuesToNext } = part.stay;
       const other = this.#references.get(number);
       // Prefer a process that was never excluded.
-      const isBetter = other === undefined || (other.own.size > 0 && part.own.size === 0);
-      if (isFollowed && isBetter) this.#references.set(number, part);
+      const isBetter = other === undefined ||
+        (other.nonUniform.size > 0 && part.nonUniform.size === 0);
+      if (continuesToNext && isBetter) this.#references.set(number, part);
     }
   }
 
@@ -87,14 +88,14 @@ class SynchronyChecker {
 
   /** Compares a survivor of a view with the reference. */
   #findDifferent(part: ViewDeliveries): Verdict | null {
-    const { messages, stay: { number, isFollowed } } = part;
+    const { messages, stay: { number, continuesToNext } } = part;
     const reference = this.#references.get(number);
-    if (!isFollowed || reference === undefined || reference === part) return null;
-    const extra = messages.find((m) => this.#viewOf[m] !== number && !reference.own.has(m));
+    if (!continuesToNext || reference === undefined || reference === part) return null;
+    const extra = messages.find((m) => this.#viewOf[m] !== number && !reference.nonUniform.has(m));
     if (extra !== undefined) return this.#describe(part, reference, extra);
     if (reference.messages.length === messages.length) return null;
     const delivered = new Set(messages);
-    const missing = reference.messages.find((m) => !delivered.has(m) && !part.own.has(m));
+    const missing = reference.messages.find((m) => !delivered.has(m) && !part.nonUniform.has(m));
     return missing === undefined ? null : this.#describe(reference, part, missing);
   }
 
@@ -112,8 +113,8 @@ class SynchronyChecker {
 
   /** Checks the state that a process received when it joined or rejoined. */
   #findWrongState(part: ViewDeliveries): Verdict | null {
-    const { log, stay: { number, from, isFollowing }, own: nonUniform } = part;
-    if (isFollowing) return null;
+    const { log, stay: { number, from, continuesPrevious }, nonUniform } = part;
+    if (continuesPrevious) return null;
     const earlier: ViewDeliveries[] = [];
     for (let n = 1; n < number; n++) {
       const reference = this.#references.get(n);
@@ -127,7 +128,7 @@ class SynchronyChecker {
     for (const m of restored) {
       const view = this.#viewOf[m]!;
       if ((view > 0 && view < number) || nonUniform.has(m) || last === undefined) continue;
-      if (earlier.some((reference) => reference.own.has(m))) continue;
+      if (earlier.some((reference) => reference.nonUniform.has(m))) continue;
       const sentence = `process ${log.process} had ${this.#index.nameOf(m)} when it began view ` +
         `${number}, but process ${last.log.process} hadn't delivered it by then`;
       return this.#violated(part, last, m, sentence);
@@ -174,12 +175,12 @@ class SynchronyChecker {
 function splitByView(
   index: MessageIndex,
   log: DeliveryLog,
-  stays: readonly Stay[],
+  stays: readonly ViewSpan[],
 ): ViewDeliveries[] {
   const nonUniform = new Set<number>();
   return stays.map((stay) => {
     const messages = index.firstsBetween(log, stay.from, stay.to);
     if (stay.isLeftBehind && !index.isUniform) { for (const m of messages) nonUniform.add(m); }
-    return { log, stay, messages, own: nonUniform };
+    return { log, stay, messages, nonUniform };
   });
 }

@@ -2,7 +2,7 @@
  * The metrics of `mpcomm compare`.
  */
 
-import { each, gauge, type Metrics } from "../../core/host/metrics.ts";
+import { gauge, labeled, type Metrics } from "../../core/host/metrics.ts";
 
 export interface CompareStats {
   /** The number of eligible processes at the latest poll. */
@@ -18,7 +18,7 @@ export const COMPARE_METRICS: Metrics<CompareStats> = {
     ({ registered }) => registered,
   ),
   mpcomm_compare_running: gauge("1 during a run", ({ isRunning }) => Number(isRunning)),
-  mpcomm_compare_runs_total: each(
+  mpcomm_compare_runs_total: labeled(
     "outcome",
     "counter",
     "Runs by outcome: all promises kept, one violated, or failed and not fully checked",

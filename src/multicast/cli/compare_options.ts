@@ -12,7 +12,7 @@ import { defaulted, maybe, outputOptions, required } from "../../core/cli/option
 import { secretOption } from "../../core/cli/secret_option.ts";
 import { serviceOption } from "../../core/cli/service.ts";
 import { wholeNumber } from "../../core/cli/values/numbers.ts";
-import { names, wordList } from "../../core/cli/values/words.ts";
+import { keywordList, names } from "../../core/cli/values/words.ts";
 import { connectAddress } from "../../core/cli/values/address.ts";
 import { directory, file } from "../../core/cli/values/path.ts";
 import { orderList } from "../../core/cli/values/order.ts";
@@ -61,7 +61,7 @@ const logsOptions = object("Check logs", {
   ),
   check: maybe(
     "--check",
-    wordList({ metavar: "PROPERTY", noun: "property", known: PROMISED_PROPERTIES }),
+    keywordList({ metavar: "PROPERTY", noun: "property", known: PROMISED_PROPERTIES }),
     "The properties to check, instead of those that the order promises",
   ),
   report: maybe("--report", file(), "Write an HTML report with diagrams of the run"),

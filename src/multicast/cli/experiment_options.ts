@@ -9,14 +9,14 @@ import { byteSize, duration, interval } from "../../core/cli/values/quantities.t
 import { word } from "../../core/cli/values/words.ts";
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
 import { formatDuration } from "../../core/host/parse_quantity.ts";
-import { optionWords } from "../../core/host/shell_quote.ts";
+import { optionArgs } from "../../core/host/shell_quote.ts";
 
 const SECOND_MS = 1000;
 const HOUR_MS = 3600 * SECOND_MS;
 const MIB_BYTES = 1024 * 1024;
 
 /** The range of `--messages`. */
-export const MESSAGES = { min: 0, max: 10_000_000 };
+export const MESSAGE_COUNT_RANGE = { min: 0, max: 10_000_000 };
 
 const MAX_GROUP_SIZE = 200;
 
@@ -25,7 +25,7 @@ const LOG_MODES = ["full", "none"] as const;
 
 /** Returns the value parser of `--messages`. */
 export function messageCount() {
-  return wholeNumber("M", MESSAGES);
+  return wholeNumber("M", MESSAGE_COUNT_RANGE);
 }
 
 /** @throws {UsageError} if there are more senders than processes. */
@@ -60,7 +60,7 @@ export function experimentOptions() {
     ),
     outstanding: maybe(
       "--outstanding",
-      wholeNumber("N", { min: 1, max: MESSAGES.max }),
+      wholeNumber("N", { min: 1, max: MESSAGE_COUNT_RANGE.max }),
       "A process pauses while N of its own messages are in flight: not yet delivered locally or, " +
         "if it delivers them immediately, sent less than one round trip to the farthest process " +
         "ago. With 1, it sends one message at a time (default: as many as flow control allows)",
@@ -149,11 +149,11 @@ export function checkLive(
 }
 
 /** Formats the live options as command-line arguments. */
-export function liveWords({ live, liveListen, liveWaitMs }: LiveOptions): string[] {
+export function liveArgs({ live, liveListen, liveWaitMs }: LiveOptions): string[] {
   if (!live) return [];
   const address = liveListen && formatAddress(liveListen);
   return [
     "--live",
-    ...optionWords({ "--live-listen": address, "--live-wait": formatDuration(liveWaitMs) }),
+    ...optionArgs({ "--live-listen": address, "--live-wait": formatDuration(liveWaitMs) }),
   ];
 }

@@ -4,8 +4,8 @@ import { formatDuration } from "../../core/host/parse_quantity.ts";
 import type { CompareRunOptions } from "./compare_options.ts";
 import { formatInterval } from "../../core/cli/values/quantities.ts";
 import { formatOrderList } from "../../core/cli/values/order.ts";
-import { optionWords } from "../../core/host/shell_quote.ts";
-import { type FaultOptions, faultWords } from "./fault_options.ts";
+import { optionArgs } from "../../core/host/shell_quote.ts";
+import { type FaultOptions, formatFaultOptions } from "./fault_options.ts";
 
 /**
  * The options of a run that `compare` and `lab` share, with the numbers of processes and messages
@@ -31,11 +31,11 @@ export interface Experiment extends
  * Formats the options as command-line arguments. `--peers` is omitted if the number is null or
  * names are given.
  */
-export function experimentWords(
+export function experimentArgs(
   experiment: Omit<Experiment, "peers"> & { readonly peers: number | null },
 ): string[] {
   const { peers, names, order, interval, timeoutMs, log, faults } = experiment;
-  return optionWords({
+  return optionArgs({
     "--names": names?.join(","),
     "--peers": names === undefined ? peers ?? undefined : undefined,
     "--messages": experiment.messages,
@@ -48,7 +48,7 @@ export function experimentWords(
     "--warm-up": experiment.warmUp > 0 ? experiment.warmUp : undefined,
     "--seed": experiment.seed,
     "--log": log === "full" ? undefined : log,
-    ...(faults === undefined ? {} : faultWords(faults)),
+    ...(faults === undefined ? {} : formatFaultOptions(faults)),
   });
 }
 
@@ -65,7 +65,7 @@ const FAULT_LABELS: Readonly<Record<string, string>> = {
 export function experimentFacts(experiment: Experiment): (readonly [string, string])[] {
   const { peers, messages, order, interval, payloadBytes, log } = experiment;
   const { outstanding, senders, warmUp, seed, faults } = experiment;
-  const planned = faults === undefined ? {} : faultWords(faults);
+  const planned = faults === undefined ? {} : formatFaultOptions(faults);
   return [
     ["Processes", String(peers)],
     ["Messages per sender", String(messages)],

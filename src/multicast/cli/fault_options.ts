@@ -11,49 +11,49 @@ import {
   checkPlan,
   PLAN_OPTIONS,
   plannedCuts,
+  plannedIntervals,
   plannedMoments,
-  plannedSpells,
 } from "../../core/cli/values/fault_plan.ts";
 import { type DurationRange, formatDuration } from "../../core/host/parse_quantity.ts";
 import { duration } from "../../core/cli/values/quantities.ts";
 import type { FaultPlan, PlannedFault } from "../../core/protocol/fault_plan.ts";
 import type { Millis, Order } from "../../core/protocol/process.ts";
-import { isPlanned, PATIENCE_MS, plannedMs } from "../host/fault_player.ts";
+import { FAILURE_TIMEOUT_MS, isPlanned, plannedMs } from "../host/fault_player.ts";
 
 /** A fault plan and the failure detector's timeout. */
 export interface FaultOptions extends FaultPlan {
-  readonly patienceMs: Millis;
+  readonly failureTimeoutMs: Millis;
 }
 
 /** Returns the fault options. Each parser needs its own instances. */
 export function faultOptions() {
   return {
-    crashes: several(
+    crashes: faultListOption(
       PLAN_OPTIONS.crashes,
       plannedMoments(),
       "Kill a process, as with kill -9: 2@3s kills process 2 three seconds after the group has " +
         "formed. This and the next three options take lists, and may be repeated",
     ),
-    restarts: several(
+    restarts: faultListOption(
       PLAN_OPTIONS.restarts,
       plannedMoments(),
       "Restart a killed process, such as 2@6s. A lab restarts it for you; with compare alone, " +
         "restart it yourself under the same name",
     ),
-    stops: several(
+    stops: faultListOption(
       PLAN_OPTIONS.stops,
-      plannedSpells(),
+      plannedIntervals(),
       "Pause a process, as with SIGSTOP, such as 2@3s-5s",
     ),
-    cuts: several(
+    cuts: faultListOption(
       PLAN_OPTIONS.cuts,
       plannedCuts(),
       "Partition the network: with 0,1/2,3,4@2s-8s, 0 and 1 reach none of the others",
     ),
-    patienceMs: defaulted(
+    failureTimeoutMs: defaulted(
       renamed("--failure-timeout", "--patience"),
       duration({ minMs: 50, maxMs: 3_600_000 }),
-      PATIENCE_MS,
+      FAILURE_TIMEOUT_MS,
       "How long a process may be silent before the others remove it. If it is too short, a " +
         "process on a busy machine is removed; if it is too long, the group waits longer for a " +
         "machine that has vanished",
@@ -62,7 +62,7 @@ export function faultOptions() {
 }
 
 /** A repeatable option whose lists of faults are merged and sorted by time. */
-export function several<T extends PlannedFault>(
+export function faultListOption<T extends PlannedFault>(
   name: OptionName,
   value: ValueParser<"sync", readonly T[]>,
   description: string,
@@ -90,7 +90,7 @@ interface PlannedRun extends FaultOptions {
  * @throws {UsageError} naming the option.
  */
 export function checkFaults(run: PlannedRun, peers: number | undefined): void {
-  const option = firstPlanned(run);
+  const option = firstFaultOption(run);
   if (option === null) return;
   const { order, log, interval, messages, timeoutMs } = run;
   if (order?.includes("none")) {
@@ -104,7 +104,7 @@ export function checkFaults(run: PlannedRun, peers: number | undefined): void {
   if (messages === undefined && interval.maxMs === 0) {
     throw new UsageError(`${option}: with --interval 0ms, --messages is required`);
   }
-  const neededMs = plannedMs(run, run.patienceMs);
+  const neededMs = plannedMs(run, run.failureTimeoutMs);
   if (neededMs >= timeoutMs) {
     const over = formatDuration(timeoutMs);
     const needed = formatDuration(neededMs);
@@ -113,11 +113,11 @@ export function checkFaults(run: PlannedRun, peers: number | undefined): void {
         `more than ${needed}`,
     );
   }
-  if (peers !== undefined) refuseImpossible(run, peers);
+  if (peers !== undefined) checkPlanFits(run, peers);
 }
 
 /** @throws {UsageError} if a group of this size can't follow the plan. */
-export function refuseImpossible(plan: FaultPlan, peers: number): void {
+export function checkPlanFits(plan: FaultPlan, peers: number): void {
   try {
     checkPlan(plan, peers);
   } catch (error) {
@@ -138,7 +138,7 @@ export function refuseImpossible(plan: FaultPlan, peers: number): void {
 }
 
 /** Returns the first option that plans a fault, or null if there is no fault. */
-export function firstPlanned(plan: FaultPlan): string | null {
+export function firstFaultOption(plan: FaultPlan): string | null {
   const kinds = Object.keys(PLAN_OPTIONS) as (keyof FaultPlan)[];
   const kind = kinds.find((each) => plan[each].length > 0);
   return kind === undefined ? null : PLAN_OPTIONS[kind];
@@ -148,28 +148,30 @@ export function firstPlanned(plan: FaultPlan): string | null {
  * Returns the number of messages needed to outlast all planned faults, or null if there is no
  * fault.
  */
-export function messagesFor(run: FaultOptions & Pick<PlannedRun, "interval">): number | null {
+export function messagesToOutlast(run: FaultOptions & Pick<PlannedRun, "interval">): number | null {
   if (!isPlanned(run)) return null;
   const { minMs, maxMs } = run.interval;
-  return Math.ceil(plannedMs(run, run.patienceMs) / ((minMs + maxMs) / 2));
+  return Math.ceil(plannedMs(run, run.failureTimeoutMs) / ((minMs + maxMs) / 2));
 }
 
 /** Extracts the plan from a larger set of options. */
-export function planOf({ crashes, restarts, stops, cuts }: FaultPlan): FaultPlan {
+export function pickPlan({ crashes, restarts, stops, cuts }: FaultPlan): FaultPlan {
   return { crashes, restarts, stops, cuts };
 }
 
 /** Formats the fault options' values, by option name; undefined for those that are unset. */
-export function faultWords(
-  { crashes, restarts, stops, cuts, patienceMs }: FaultOptions,
+export function formatFaultOptions(
+  { crashes, restarts, stops, cuts, failureTimeoutMs }: FaultOptions,
 ): Readonly<Record<string, string | undefined>> {
   const format = <T>(value: ValueParser<"sync", readonly T[]>, faults: readonly T[]) =>
     faults.length === 0 ? undefined : value.format(faults);
   return {
     [PLAN_OPTIONS.crashes]: format(plannedMoments(), crashes),
     [PLAN_OPTIONS.restarts]: format(plannedMoments(), restarts),
-    [PLAN_OPTIONS.stops]: format(plannedSpells(), stops),
+    [PLAN_OPTIONS.stops]: format(plannedIntervals(), stops),
     [PLAN_OPTIONS.cuts]: format(plannedCuts(), cuts),
-    "--failure-timeout": patienceMs === PATIENCE_MS ? undefined : formatDuration(patienceMs),
+    "--failure-timeout": failureTimeoutMs === FAILURE_TIMEOUT_MS
+      ? undefined
+      : formatDuration(failureTimeoutMs),
   };
 }

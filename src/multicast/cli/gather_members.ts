@@ -6,7 +6,7 @@
 
 import { nameList } from "../../core/cli/quote.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import { pause } from "../../core/host/pause.ts";
 import { formatAddress } from "../../core/protocol/address.ts";
 import type { Millis } from "../../core/protocol/process.ts";
@@ -23,9 +23,9 @@ const POLL_MS: Millis = 150;
 const SETTLE_MS: Millis = 5000;
 
 /** Finds the registered processes that a comparison server should run. */
-export class Gathering {
+export class PeerWaiter {
   readonly #options: CompareRunOptions;
-  readonly #door: Door;
+  readonly #authenticator: Authenticator;
   readonly #terminal: Terminal;
   readonly #stop: AbortSignal;
   readonly #onMembers: (members: readonly Member[]) => void;
@@ -36,13 +36,13 @@ export class Gathering {
    */
   constructor(
     options: CompareRunOptions,
-    door: Door,
+    authenticator: Authenticator,
     terminal: Terminal,
     stop: AbortSignal,
     onMembers: (members: readonly Member[]) => void,
   ) {
     this.#options = options;
-    this.#door = door;
+    this.#authenticator = authenticator;
     this.#terminal = terminal;
     this.#stop = stop;
     this.#onMembers = onMembers;
@@ -77,7 +77,7 @@ export class Gathering {
         this.#reportExcluded(registered.filter((member) => !members.includes(member)));
         return members;
       }
-      if (isFirst) this.#terminal.say(describeWait(wanted));
+      if (isFirst) this.#terminal.print(describeWait(wanted));
       this.#terminal.progress(`${count}${wanted === undefined ? "" : ` of ${wanted}`} registered`);
       if (this.#stop.aborted) return null;
       if (now >= end) {
@@ -90,7 +90,9 @@ export class Gathering {
 
   /** Returns the members that are eligible now. */
   async now(): Promise<readonly Member[]> {
-    return this.#eligible(await listMembers(this.#options.manager, { door: this.#door }));
+    return this.#eligible(
+      await listMembers(this.#options.manager, { authenticator: this.#authenticator }),
+    );
   }
 
   #eligible(registered: readonly Member[]): readonly Member[] {
@@ -101,7 +103,10 @@ export class Gathering {
   /** Lists the registered members, or returns null if a signal arrives first. */
   async #list(): Promise<readonly Member[] | null> {
     try {
-      return await listMembers(this.#options.manager, { signal: this.#stop, door: this.#door });
+      return await listMembers(this.#options.manager, {
+        signal: this.#stop,
+        authenticator: this.#authenticator,
+      });
     } catch (error) {
       if (this.#stop.aborted) return null;
       throw error;
@@ -110,7 +115,7 @@ export class Gathering {
 
   #reportExcluded(others: readonly Member[]): void {
     if (others.length === 0) return;
-    this.#terminal.say(`Registered, but excluded: ${nameList(others.map(({ name }) => name))}`);
+    this.#terminal.print(`Registered, but excluded: ${nameList(others.map(({ name }) => name))}`);
   }
 
   #reportTimeout(members: readonly Member[]): void {

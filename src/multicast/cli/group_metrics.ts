@@ -1,10 +1,10 @@
 /** The metrics shared by all commands that join a group. */
 
 import { TRAFFIC_METRICS } from "../../core/cli/common_metrics.ts";
-import { counter, each, gauge, type Metrics } from "../../core/host/metrics.ts";
-import type { GroupFigures, GroupTraffic } from "../host/group_network.ts";
+import { counter, gauge, labeled, type Metrics } from "../../core/host/metrics.ts";
+import type { GroupStats, GroupTraffic } from "../host/group_network.ts";
 
-export const GROUP_METRICS: Metrics<GroupFigures & GroupTraffic> = {
+export const GROUP_METRICS: Metrics<GroupStats & GroupTraffic> = {
   ...TRAFFIC_METRICS,
   mpcomm_group_members: gauge(
     "Members of the view that the process is in, or 0",
@@ -31,7 +31,7 @@ export const GROUP_METRICS: Metrics<GroupFigures & GroupTraffic> = {
     "Messages, or segments of them, that it has retransmitted",
     ({ resent }) => resent,
   ),
-  mpcomm_group_round_trip_seconds: each(
+  mpcomm_group_round_trip_seconds: labeled(
     "to",
     "gauge",
     "The shortest round trip to each other member, in seconds",
@@ -40,7 +40,7 @@ export const GROUP_METRICS: Metrics<GroupFigures & GroupTraffic> = {
         roundTripMs === null ? [] : [[to.name, roundTripMs / 1000] as const]
       ),
   ),
-  mpcomm_group_lost_ratio: each(
+  mpcomm_group_lost_ratio: labeled(
     "to",
     "gauge",
     "The loss rate to each other member, from 0 to 1",

@@ -4,11 +4,11 @@ import { nameList } from "../../core/cli/quote.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { formatDuration } from "../../core/host/parse_quantity.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import type { RunNews, ViewChange } from "../host/run_news.ts";
+import type { GroupRunEvent, ViewChangeEvent } from "../host/run_news.ts";
 
 const MS_PER_S = 1000;
 
-type DepartureReason = ViewChange["left"][number]["why"];
+type DepartureReason = ViewChangeEvent["left"][number]["why"];
 
 /** The reasons for a departure, in singular and plural. */
 const DEPARTURE_REASONS: Readonly<
@@ -19,7 +19,7 @@ const DEPARTURE_REASONS: Readonly<
   silent: ["was silent", "were silent"],
 };
 
-export class GroupTeller {
+export class RunEventPrinter {
   readonly #order: string;
   readonly #names: string[];
   readonly #terminal: Terminal;
@@ -32,7 +32,7 @@ export class GroupTeller {
   }
 
   /** Prints an event that happened `atMs` after the group formed. */
-  tell(event: RunNews, atMs: Millis): void {
+  print(event: GroupRunEvent, atMs: Millis): void {
     if (event.type === "restart") this.#names[event.process] = this.#names[event.formerly]!;
     const { type, ...facts } = event;
     const name = "process" in event ? { name: this.#names[event.process] } : {};
@@ -45,11 +45,11 @@ export class GroupTeller {
     });
     const sentence = this.#describe(event);
     if (sentence === null) return;
-    this.#terminal.say(`${this.#order}, ${(atMs / MS_PER_S).toFixed(1)} s: ${sentence}`);
+    this.#terminal.print(`${this.#order}, ${(atMs / MS_PER_S).toFixed(1)} s: ${sentence}`);
   }
 
   /** Returns a sentence for the event, or null if another event covers it. */
-  #describe(event: RunNews): string | null {
+  #describe(event: GroupRunEvent): string | null {
     switch (event.type) {
       case "crash":
         return `${this.#name(event.process)} is killed`;
@@ -86,7 +86,7 @@ export class GroupTeller {
     }
   }
 
-  #describeView({ number, left, joined, pauseMs }: ViewChange): string {
+  #describeView({ number, left, joined, pauseMs }: ViewChangeEvent): string {
     const changes = (Object.keys(DEPARTURE_REASONS) as DepartureReason[]).flatMap((why) => {
       const processes = left.filter((each) => each.why === why).map(({ process }) => process);
       if (processes.length === 0) return [];

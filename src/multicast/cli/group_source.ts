@@ -8,8 +8,12 @@ import { loadMembers, MEMBERS_MAX } from "../../core/cli/members_file.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import type { Warn } from "../../core/cli/typed_files/typed_file.ts";
 import { nameList } from "../../core/cli/quote.ts";
-import { warnIfExposed, warnIfHidden, warnIfUnreachable } from "../../core/cli/warnings.ts";
-import type { Door } from "../../core/host/door.ts";
+import {
+  warnIfBoundToLoopback,
+  warnIfExposed,
+  warnIfUnreachable,
+} from "../../core/cli/warnings.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import type { GroupSource } from "../host/standing_host.ts";
 
@@ -47,7 +51,7 @@ export async function listedGroup(
 interface ListeningMember {
   readonly name: string;
   readonly group: GroupSource;
-  readonly door: Door;
+  readonly authenticator: Authenticator;
   /** The value of `--listen`. */
   readonly listen: Address | undefined;
 }
@@ -55,13 +59,13 @@ interface ListeningMember {
 /** Warns if outsiders can reach a member that listens on `host`, or if the other members can't. */
 export function warnAboutAddress(
   host: string,
-  { name, group, door, listen }: ListeningMember,
+  { name, group, authenticator, listen }: ListeningMember,
   terminal: Terminal,
 ): void {
-  warnIfExposed(host, door, terminal);
+  warnIfExposed(host, authenticator, terminal);
   if (group.kind === "static") {
     const self = group.members.find((member) => member.name === name)!;
-    if (group.advertise === undefined) warnIfHidden(host, self, group.members, terminal);
+    if (group.advertise === undefined) warnIfBoundToLoopback(host, self, group.members, terminal);
   } else if (listen !== undefined) {
     warnIfUnreachable(group.advertise?.host ?? host, group.manager, terminal);
   }

@@ -10,10 +10,10 @@ import type { Millis } from "../../core/protocol/process.ts";
 import { HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import {
-  heldBytes,
+  bandwidthDelayBytes,
   type PathMeasures,
   type PathOptions,
-  queueOf,
+  queueSizeBytes,
 } from "../simulator/path_options.ts";
 
 /** The minimum utilization, required while random loss is at most `MAX_LOSS_RATE`. */
@@ -65,7 +65,7 @@ const MAX_DROPPED = 0.01;
 const MAX_DUPLICATES = 0.02;
 
 /** Returns all violations in a path simulation. */
-export function judgePath(options: PathOptions, measures: PathMeasures): FoundViolation[] {
+export function checkPath(options: PathOptions, measures: PathMeasures): FoundViolation[] {
   const { delayMs, faults: { lossRate }, beside } = options;
   const {
     used,
@@ -76,7 +76,7 @@ export function judgePath(options: PathOptions, measures: PathMeasures): FoundVi
     recoveredMs,
     busy,
     dropped,
-    told: reported,
+    estimate: reported,
   } = measures;
   const roundTripMs = 2 * delayMs;
   const found: FoundViolation[] = [];
@@ -106,9 +106,9 @@ export function judgePath(options: PathOptions, measures: PathMeasures): FoundVi
       `half of the time, datagrams had to wait for ${median} or longer, not ${formatMs(limitMs)}`,
     );
   }
-  const bufferBdp = queueOf(options) / heldBytes(options);
+  const bufferBdp = queueSizeBytes(options) / bandwidthDelayBytes(options);
   const isFair = lossRate === 0 && bufferBdp >= 1 && bufferBdp <= MAX_BUFFER_BDP &&
-    options.lastsMs >= MIN_FAIRNESS_RUN_MS;
+    options.durationMs >= MIN_FAIRNESS_RUN_MS;
   if (beside === "group" || (isTcp && isFair)) {
     const share = rounded(used / (used + usedByOther));
     const other = isTcp ? "TCP connection" : "other group";

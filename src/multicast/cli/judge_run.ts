@@ -3,7 +3,7 @@
 import { nameList, printable } from "../../core/cli/quote.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { type RunPath, slowestOf } from "../../core/protocol/path_state.ts";
+import { findBottleneck, type RunPath } from "../../core/protocol/path_state.ts";
 import { plural } from "../../core/protocol/plural.ts";
 import { ORDERS } from "../../core/protocol/process.ts";
 import {
@@ -13,22 +13,22 @@ import {
   type RunEvent,
 } from "../../report/run_event.ts";
 import {
+  type CheckResult,
+  checkRun,
   firstBroken,
-  judge,
-  type Judgement,
   type LatencyOf,
   type Percentiles,
   promised,
 } from "../checkers/judge.ts";
-import type { DigestJudgement } from "../checkers/judge_digests.ts";
+import type { DigestCheckResult } from "../checkers/judge_digests.ts";
 import { allInconclusive, type Property, type Verdict, type Witness } from "../checkers/verdict.ts";
-import { explainInLogWords, inLogWords } from "../checkers/log_words.ts";
+import { verdictsWithLogNames, withLogNames } from "../checkers/log_words.ts";
 import { listKinds, type LoggedRun } from "../host/log_directory.ts";
 import { explainNameOnce } from "./message_names.ts";
 import { mostMulticast } from "../checkers/measures.ts";
 
 /** The result of checking a run, from its journals or from digests. */
-export type Judged = Judgement | DigestJudgement;
+export type RunResult = CheckResult | DigestCheckResult;
 
 /** The facts about a run other than its check results. */
 export interface RunDescription {
@@ -59,9 +59,9 @@ export interface RunDescription {
 
 /** Adds corrupted payloads to a result. The logs don't show them, but they violate integrity. */
 export function withCorruption(
-  judgement: Judged,
+  judgement: RunResult,
   corrupted: ReadonlyMap<number, number>,
-): Judged {
+): RunResult {
   if (corrupted.size === 0) return judgement;
   const sentence = [...corrupted].map(([process, count]) =>
     `process ${process} delivered ${
@@ -84,7 +84,7 @@ export function withCorruption(
 }
 
 /** Returns the JSON event of a run. */
-export function runEvent(description: RunDescription, judgement: Judged): RunEvent {
+export function runEvent(description: RunDescription, judgement: RunResult): RunEvent {
   const {
     verdicts,
     measures,
@@ -97,7 +97,7 @@ export function runEvent(description: RunDescription, judgement: Judged): RunEve
   const { order, traffic, measuresRate, isUnknown = false, ...rest } = description;
   const hasViews = views !== null || rest.demanded?.includes("views");
   const promises = promised(order);
-  const slowest = slowestOf(rest.paths ?? []);
+  const slowest = findBottleneck(rest.paths ?? []);
   // Every property holds trivially for an empty run.
   const hasStarted = !isUnknown && (measures.messages !== 0 || rest.messagesPerPeer === 0);
   return {
@@ -149,7 +149,7 @@ export function runEvent(description: RunDescription, judgement: Judged): RunEve
  */
 export function explainVerdicts(
   order: string,
-  judgement: Judged,
+  judgement: RunResult,
   terminal: Terminal,
   { title = order, demanded }: {
     readonly title?: string;
@@ -169,14 +169,14 @@ export function explainVerdicts(
         : demanded === undefined
         ? "although promised"
         : status;
-      terminal.say(`${title}: ${property} was violated (${not}): ${witness.sentence}.`);
+      terminal.print(`${title}: ${property} was violated (${not}): ${witness.sentence}.`);
       explainNameOnce(witness.sentence, terminal);
     } else if (outcome === "inconclusive" && isPromised && reason !== null) {
       inconclusive.set(reason, [...inconclusive.get(reason) ?? [], property]);
     }
   }
   for (const [reason, properties] of inconclusive) {
-    terminal.say(`${title}: ${nameList(properties)} can't be checked: ${reason}.`);
+    terminal.print(`${title}: ${nameList(properties)} can't be checked: ${reason}.`);
     explainNameOnce(reason, terminal);
   }
 }
@@ -185,7 +185,7 @@ export function explainVerdicts(
  * Returns the witness of the strongest violated property, for a run in which no promised one was
  * violated.
  */
-function firstWitness({ verdicts }: Judged): Witness | null {
+function firstWitness({ verdicts }: RunResult): Witness | null {
   for (const property of REPORTED_PROPERTIES.toReversed()) {
     if (verdicts[property].witness !== null) return verdicts[property].witness;
   }
@@ -200,9 +200,9 @@ function rounded(latency: Percentiles | null, parts: number): Percentiles | null
 }
 
 /** A run that was read from logs, with its check results. */
-export interface JudgedLog {
+export interface CheckedLog {
   readonly logged: LoggedRun;
-  readonly judgement: Judged;
+  readonly judgement: RunResult;
   /** The run's event, from the logs alone. */
   readonly event: RunEvent;
 }
@@ -212,13 +212,13 @@ export interface JudgedLog {
  *
  * @param demanded The properties to check, instead of those that the order promises.
  */
-export function judgeLogged(
+export function checkLoggedRun(
   logged: LoggedRun,
   demanded?: readonly PromisedProperty[],
-): JudgedLog {
+): CheckedLog {
   const { run, damaged, latencyOf, notes, unseen, logNames } = logged;
   const result = withCorruption(
-    judge(run, {
+    checkRun(run, {
       order: logged.order,
       latencyOf,
       damaged,
@@ -227,9 +227,9 @@ export function judgeLogged(
     }),
     new Map(notes.corrupted),
   );
-  const verdicts = isMeaningless(logged)
+  const verdicts = isUnusable(logged)
     ? allInconclusive("nothing can be checked")
-    : explainInLogWords(result.verdicts, logNames);
+    : verdictsWithLogNames(result.verdicts, logNames);
   const judgement = { ...result, verdicts };
   const event = loggedEvent(logged, judgement, {
     messagesPerPeer: mostMulticast(run),
@@ -243,27 +243,27 @@ export function judgeLogged(
  * Returns whether the logs contain nothing usable. mpcomm's own logs at least list the
  * participants.
  */
-export function isMeaningless({ nothing, notes }: LoggedRun): boolean {
-  return nothing !== null && notes.version === null;
+export function isUnusable({ uncheckable, notes }: LoggedRun): boolean {
+  return uncheckable !== null && notes.version === null;
 }
 
 /** Returns the JSON event of a run that was read from logs. */
 export function loggedEvent(
   logged: LoggedRun,
-  judgement: Judged,
+  judgement: RunResult,
   more: Pick<RunDescription, "messagesPerPeer" | "measuresRate"> & Partial<RunDescription>,
 ): RunEvent {
-  const { order, number, run, latencyOf, nothing, logNames, notes } = logged;
+  const { order, number, run, latencyOf, uncheckable, logNames, notes } = logged;
   const { clockJumpMs, overflowed, paths, busyRates } = notes;
   const facts = { clockJumpMs, overflowed, paths, busyRates };
   const description = { order, peers: run.processes, latencyOf, ...facts, ...more };
-  const event = runEvent({ ...description, isUnknown: nothing !== null }, judgement);
+  const event = runEvent({ ...description, isUnknown: uncheckable !== null }, judgement);
   const { witness } = event;
   // The JSON uses the logs' own process numbers, or else includes the names to look up.
   const isNumbered = logNames?.every((name) => /^\d+$/.test(name)) ?? true;
   return {
     ...event,
-    ...(isMeaningless(logged) ? { roundsOutOfOrder: null, lost: null, duplicated: null } : {}),
+    ...(isUnusable(logged) ? { roundsOutOfOrder: null, lost: null, duplicated: null } : {}),
     ...(number === null ? {} : { run: number }),
     ...(isNumbered ? {} : { names: logNames! }),
     witness: witness === null || logNames === null ? witness : {
@@ -271,7 +271,7 @@ export function loggedEvent(
       processes: witness.processes.map((process) =>
         isNumbered ? Number(logNames[process]) : process
       ),
-      messages: witness.messages.map((message) => inLogWords(message, logNames)),
+      messages: witness.messages.map((message) => withLogNames(message, logNames)),
     },
   };
 }
@@ -282,7 +282,7 @@ export function loggedEvent(
  * @param dir The folder that contains the runs.
  * @throws {UsageError} if no run has a known order.
  */
-export function ofKnownOrders(
+export function filterKnownOrders(
   runs: readonly LoggedRun[],
   dir: string,
   terminal: Terminal,
@@ -308,7 +308,7 @@ const MAX_SHOWN_PER_FILE = 3;
 const MAX_SHOWN = 10;
 
 /** Reports the lines and files that could not be read. */
-export function tellUnreadable(
+export function reportUnreadable(
   { problems, unreadable }: Pick<LoggedRun, "problems" | "unreadable">,
   terminal: Terminal,
 ): void {
@@ -327,29 +327,29 @@ export function tellUnreadable(
 }
 
 /** Reports the unreadable lines and the ignored events of a run's folder. */
-export function tellSkipped(logged: LoggedRun, terminal: Terminal): void {
-  tellUnreadable(logged, terminal);
-  const { ignored, nothing, directory } = logged;
+export function reportSkipped(logged: LoggedRun, terminal: Terminal): void {
+  reportUnreadable(logged, terminal);
+  const { ignored, uncheckable, directory } = logged;
   // If nothing can be checked, the reason already lists the ignored events.
-  if (ignored.size === 0 || nothing !== null) return;
-  terminal.say(
+  if (ignored.size === 0 || uncheckable !== null) return;
+  terminal.print(
     printable(`${directory}: events of other kinds are ignored: ${listKinds(ignored)}.`),
   );
 }
 
 /** If nothing in the run can be checked, prints the reason and returns true. */
-export function tellNothing(
-  { nothing, directory }: LoggedRun,
+export function reportUncheckable(
+  { uncheckable, directory }: LoggedRun,
   title: string,
   terminal: Terminal,
 ): boolean {
-  if (nothing === null) return false;
+  if (uncheckable === null) return false;
   terminal.event({
     event: "problem",
     file: directory,
     line: 0,
-    reason: `Nothing can be checked: ${nothing}`,
+    reason: `Nothing can be checked: ${uncheckable}`,
   });
-  terminal.error(`${title}: nothing can be checked: ${nothing}`);
+  terminal.error(`${title}: nothing can be checked: ${uncheckable}`);
   return true;
 }

@@ -6,23 +6,26 @@
 import { REPORTED_PROPERTIES } from "../../report/run_event.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { SimulationVerdict } from "../../simulation/cli/finished_run.ts";
-import { judge, promised } from "../checkers/judge.ts";
+import { checkRun, promised } from "../checkers/judge.ts";
 import { checkPace } from "../checkers/pace.ts";
 import { findPaxosViolation } from "../checkers/paxos.ts";
 import type { Property } from "../checkers/verdict.ts";
-import type { SimulationResult, Unfinished } from "../simulator/order_simulation_options.ts";
+import type {
+  OrderSimulationResult,
+  UnfinishedProcess,
+} from "../simulator/order_simulation_options.ts";
 
 /**
  * Checks a run against the demanded properties. Liveness, the Paxos invariants, the absence of
  * defects and Lamport's clock condition are always checked; every protocol with a Lamport clock
  * promises the last.
  */
-export function judgeSimulation(
+export function checkSimulation(
   order: string,
-  result: SimulationResult,
+  result: OrderSimulationResult,
   demanded: readonly Property[] = promised(order),
 ): SimulationVerdict {
-  const { verdicts } = judge(result.run, { order });
+  const { verdicts } = checkRun(result.run, { order });
   const violations: FoundViolation[] = [];
   const notDemanded: FoundViolation[] = [];
   for (const property of [...REPORTED_PROPERTIES, "views", "clock"] as const) {
@@ -47,11 +50,14 @@ export function judgeSimulation(
 }
 
 /** Returns all violations in a run of `order`. */
-export function findViolations(order: string, result: SimulationResult): readonly FoundViolation[] {
-  return judgeSimulation(order, result).violations;
+export function findViolations(
+  order: string,
+  result: OrderSimulationResult,
+): readonly FoundViolation[] {
+  return checkSimulation(order, result).violations;
 }
 
-function describe({ process, state, waitingFor }: Unfinished): string {
+function describe({ process, state, waitingFor }: UnfinishedProcess): string {
   const what = waitingFor.length === 0
     ? "isn't waiting for anybody"
     : `is waiting for process ${waitingFor.join(", ")}`;
@@ -59,7 +65,7 @@ function describe({ process, state, waitingFor }: Unfinished): string {
     `"${state}", and it ${what}`;
 }
 
-function alsoStuck(others: readonly Unfinished[]): string {
+function alsoStuck(others: readonly UnfinishedProcess[]): string {
   if (others.length === 0) return "";
   return `; nor did process ${others.map(({ process }) => process).join(", ")}`;
 }

@@ -15,15 +15,15 @@ import type { CampaignOptions } from "../../simulation/cli/campaign.ts";
 import { grouped } from "../../report/model/event_words.ts";
 import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
 import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
-import { runInSlices, Turns } from "../../simulation/cli/turns.ts";
+import { runInSlices, Yielder } from "../../simulation/cli/turns.ts";
 import {
-  countRuns,
+  bugFacts,
   describeOutcome,
-  mistakeFacts,
+  formatRunCounts,
 } from "../../simulation/cli/simulation_document.ts";
 import type { SimulationTally } from "../../simulation/cli/simulation_tally.ts";
-import { fewestWords } from "../../simulation/cli/spelling.ts";
-import { judge } from "../checkers/judge.ts";
+import { minimalArgs } from "../../simulation/cli/spelling.ts";
+import { checkRun } from "../checkers/judge.ts";
 import { checkPace } from "../checkers/pace.ts";
 import type { Property } from "../checkers/verdict.ts";
 import type { RunNotes } from "../host/log_directory.ts";
@@ -31,24 +31,24 @@ import { writeRun } from "../host/run_folder.ts";
 import { NetworkRecorder } from "../simulator/network_recorder.ts";
 import type {
   OrderCounts,
-  SimulationOptions,
-  SimulationResult,
+  OrderSimulationOptions,
+  OrderSimulationResult,
 } from "../simulator/order_simulation_options.ts";
 import { OrderSimulation } from "../simulator/order_simulation.ts";
 import { runEvent } from "./judge_run.ts";
 import { multicastReport, type ReportableRun, reportRun } from "./multicast_report.ts";
 
-type OrderRun = FinishedRun<SimulationOptions, SimulationResult>;
+type OrderRun = FinishedRun<OrderSimulationOptions, OrderSimulationResult>;
 
 /** The part of a campaign's plan that a saved run describes. */
 interface SavedPlan extends CampaignPlan<OrderRun> {
   readonly demanded: readonly Property[];
   readonly isChecked: boolean;
-  topologyOf(options: SimulationOptions): Topology | null;
+  topologyOf(options: OrderSimulationOptions): Topology | null;
 }
 
 /** A run to save, and its campaign. */
-export interface ShownSimulation {
+export interface SelectedRun {
   readonly run: OrderRun;
   readonly plan: SavedPlan;
   readonly tally: SimulationTally;
@@ -66,8 +66,8 @@ type SimulationTrace = NonNullable<ReportableRun["trace"]>;
  *
  * @throws {Error} naming the file, if it can't be written.
  */
-export async function keepSimulation(
-  selected: ShownSimulation,
+export async function saveSimulation(
+  selected: SelectedRun,
   { history, report }: Pick<CampaignOptions, "history" | "report">,
   terminal: Terminal,
 ): Promise<void> {
@@ -92,7 +92,7 @@ async function record(
   const neverAborted = new AbortController().signal;
   await runInSlices(
     simulation,
-    new Turns(neverAborted, () => terminal.progress(`Recording seed ${options.seed}`)),
+    new Yielder(neverAborted, () => terminal.progress(`Recording seed ${options.seed}`)),
   );
   terminal.progress("");
   assert(simulation.result().traceHash === result.traceHash, "a recorder changes nothing");
@@ -101,7 +101,7 @@ async function record(
 
 async function writeLogs(
   history: string,
-  selected: ShownSimulation,
+  selected: SelectedRun,
   trace: SimulationTrace,
   terminal: Terminal,
 ): Promise<void> {
@@ -117,12 +117,12 @@ async function writeLogs(
   } as const;
   const directory = await writeRun(history, order, run.journals.values(), facts, trace);
   terminal.event({ event: "history", directory, seed });
-  terminal.say(`Logs of seed ${seed}: ${directory}`);
+  terminal.print(`Logs of seed ${seed}: ${directory}`);
 }
 
 /** Returns the facts about a run other than its journals. */
 export function simulationNotes(
-  selected: ShownSimulation,
+  selected: SelectedRun,
 ): Omit<
   RunNotes,
   | ("senders" | "isUnpaced" | "clockJumpMs" | "overflowed" | "paths" | "busyRates")
@@ -148,13 +148,13 @@ export function simulationNotes(
 }
 
 /** Returns the minimum one-way delay between two processes. */
-function minDelayMs({ links, faults }: SimulationOptions, from: number, to: number): number {
+function minDelayMs({ links, faults }: OrderSimulationOptions, from: number, to: number): number {
   return faults.delayMinMs + (links === null ? 0 : leastDelayMs(links(from, to)));
 }
 
 /** Builds the report that will be written to `file`. */
 async function orderDocument(
-  selected: ShownSimulation,
+  selected: SelectedRun,
   trace: SimulationTrace,
   file: string,
 ): Promise<ReportData> {
@@ -169,17 +169,17 @@ async function orderDocument(
     facts: notes.facts,
   });
   const title = `${report.title}, seed ${selected.run.options.seed}`;
-  return { ...report, title, story: [...campaignSummary(selected, order), ...report.story] };
+  return { ...report, title, summary: [...campaignSummary(selected, order), ...report.summary] };
 }
 
 function reportableRun(
-  { run: { options, result }, plan }: ShownSimulation,
+  { run: { options, result }, plan }: SelectedRun,
   { names, regions, delaysMs }: Pick<RunNotes, "names" | "regions" | "delaysMs">,
   trace: SimulationTrace,
 ): ReportableRun {
   const { order, processes, messages } = options;
   const { run, datagrams, bytes } = result;
-  const judgement = judge(run, { order });
+  const judgement = checkRun(run, { order });
   const demanded = PROMISED_PROPERTIES.filter((property) => plan.demanded.includes(property));
   const event = runEvent({
     order,
@@ -198,7 +198,7 @@ function reportableRun(
  */
 function withSimulatedVerdicts(
   order: OrderReport,
-  { run: { verdict, result }, plan }: ShownSimulation,
+  { run: { verdict, result }, plan }: SelectedRun,
 ): OrderReport {
   const found = (property: string): ReportedVerdict => {
     const violation = verdict.violations.find((each) => each.property === property);
@@ -233,7 +233,7 @@ function liveness(
 
 /** Summarizes how the run was found, and whether it kept the demanded properties. */
 function campaignSummary(
-  { run, plan, tally, isShrunk }: ShownSimulation,
+  { run, plan, tally, isShrunk }: SelectedRun,
   { verdicts }: OrderReport,
 ): string[] {
   const isInconclusive = verdicts.some((verdict) =>
@@ -250,18 +250,18 @@ function campaignSummary(
   ];
 }
 
-function runFacts({ run: { options, result }, plan, tally }: ShownSimulation): RunNotes["facts"] {
+function runFacts({ run: { options, result }, plan, tally }: SelectedRun): RunNotes["facts"] {
   const topology = plan.topologyOf(options);
   return [
     ["Processes", String(options.processes)],
     ["Messages per process", String(options.messages)],
     ["Order", options.order],
-    ...mistakeFacts(plan.bug),
+    ...bugFacts(plan.bug),
     ...(plan.isChecked ? [["Checked", plan.demanded.join(", ")]] as const : []),
-    ["Options", commandLine(fewestWords(plan.spelling, options))],
+    ["Options", commandLine(minimalArgs(plan.commandLine, options))],
     ...(topology === null ? [] : [["Topology", topology.name]] as const),
     ["Seed", String(options.seed)],
-    ["Runs", countRuns(tally)],
+    ["Runs", formatRunCounts(tally)],
     ...faultFacts(result.faults),
     ["Virtual time", formatTime(result.virtualMs)],
     ["Trace hash", result.traceHash],

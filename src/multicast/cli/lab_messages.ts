@@ -3,20 +3,20 @@
  * start, and the lab supplies facts for the server's report.
  */
 
-import { isRelayed, tellLab } from "../../core/cli/lab_relay.ts";
+import { isRelayed, sendToLab } from "../../core/cli/lab_relay.ts";
 
 /** The environment variable with the port for the start signal. */
-export const DOORBELL_VARIABLE = "MPCOMM_DOORBELL";
+export const START_PORT_VARIABLE = "MPCOMM_DOORBELL";
 
 /** Waits for the start signal, which is a connection to a local port. */
-export class Doorbell implements Disposable {
+export class StartSignalListener implements Disposable {
   readonly #listener: Deno.TcpListener;
   /** Resolves when the signal arrives or the port is closed. */
-  readonly rung: Promise<void>;
+  readonly signaled: Promise<void>;
 
   constructor() {
     this.#listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-    this.rung = this.#accept();
+    this.signaled = this.#accept();
   }
 
   get port(): number {
@@ -41,9 +41,9 @@ export class Doorbell implements Disposable {
 }
 
 /** Sends the start signal to the lab that started this process, if there is one. */
-export async function letLabGoOn(): Promise<void> {
-  if (isRelayed()) return tellLab({ type: "ring" });
-  const port = Number(Deno.env.get(DOORBELL_VARIABLE));
+export async function sendStartSignal(): Promise<void> {
+  if (isRelayed()) return sendToLab({ type: "ring" });
+  const port = Number(Deno.env.get(START_PORT_VARIABLE));
   if (!(port > 0)) return;
   try {
     (await Deno.connect({ hostname: "127.0.0.1", port })).close();

@@ -1,12 +1,12 @@
 /** Publishes a running experiment to the live page. */
 
 import { isInBackground, labEnter } from "../../core/cli/terminal/standard_input.ts";
-import { isRelayed, tellLab } from "../../core/cli/lab_relay.ts";
+import { isRelayed, sendToLab } from "../../core/cli/lab_relay.ts";
 import { untilAborted } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { htmlLive, htmlReport } from "../../report/html_report.ts";
 import { isLoopback } from "../../core/protocol/address.ts";
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import type { LiveMember, LiveMessage } from "../../report/live_message.ts";
 import type { ReportData } from "../../report/report_data.ts";
 import type { RunEvent } from "../../report/run_event.ts";
@@ -14,7 +14,7 @@ import type { RunProgress } from "../host/comparison.ts";
 import { LiveServer } from "../host/live_server.ts";
 import type { RunViewer, SeenEvents } from "../host/peer_link.ts";
 import type { LiveOptions } from "./experiment_options.ts";
-import { tellViewers, warnIfExposed } from "../../core/cli/warnings.ts";
+import { printViewerHint, warnIfExposed } from "../../core/cli/warnings.ts";
 
 /** The maximum number of events per run on the live page. The report has more. */
 const MAX_EVENTS = 20_000;
@@ -36,7 +36,7 @@ export interface FollowedRun {
   readonly log: boolean;
 }
 
-export class LiveShow {
+export class LivePage {
   readonly #server: LiveServer;
   readonly #terminal: Terminal;
   readonly #waitMs: number;
@@ -59,22 +59,24 @@ export class LiveShow {
    */
   static async open(
     { liveListen, liveWaitMs }: LiveOptions,
-    door: Door,
+    authenticator: Authenticator,
     terminal: Terminal,
-  ): Promise<LiveShow> {
+  ): Promise<LivePage> {
     const address = liveListen ?? { host: "127.0.0.1", port: 0 };
-    const server = await LiveServer.open(address, htmlLive(), { isClosed: door.seal !== null });
-    if (liveListen !== undefined) warnIfExposed(liveListen.host, door, terminal);
-    if (door.seal !== null && !isLoopback(address.host)) {
+    const server = await LiveServer.open(address, htmlLive(), {
+      requiresToken: authenticator.seal !== null,
+    });
+    if (liveListen !== undefined) warnIfExposed(liveListen.host, authenticator, terminal);
+    if (authenticator.seal !== null && !isLoopback(address.host)) {
       terminal.warn(
         "the live page isn't encrypted: others on the network can read its link, and open it",
       );
     }
-    if (isRelayed()) tellLab({ type: "live" });
+    if (isRelayed()) sendToLab({ type: "live" });
     terminal.event({ event: "live", url: server.url });
     terminal.result(`Watch at ${server.url}`);
-    if (!isRelayed()) tellViewers(server.address, new URL(server.url).pathname, terminal);
-    return new LiveShow(server, terminal, liveWaitMs);
+    if (!isRelayed()) printViewerHint(server.address, new URL(server.url).pathname, terminal);
+    return new LivePage(server, terminal, liveWaitMs);
   }
 
   private constructor(server: LiveServer, terminal: Terminal, waitMs: number) {
@@ -90,12 +92,12 @@ export class LiveShow {
   async waitForViewer(stop: AbortSignal): Promise<void> {
     if (this.#hasWaited || this.#waitMs === 0 || this.#server.feed.readers > 0) return;
     this.#hasWaited = true;
-    const isInteractive = this.#terminal.typed && !await isInBackground();
+    const isInteractive = this.#terminal.isStdinTerminal && !await isInBackground();
     const over = new AbortController();
     const timeout = AbortSignal.timeout(this.#waitMs);
     const end = AbortSignal.any([stop, timeout, over.signal]);
     const enter = labEnter() ?? (isInteractive ? untilEnter(this.#terminal, end) : null);
-    this.#terminal.say(
+    this.#terminal.print(
       enter === null
         ? "Starting when somebody opens the page"
         : "Starting when somebody opens the page or presses Enter",
@@ -107,12 +109,12 @@ export class LiveShow {
     ]);
     over.abort();
     if (timeout.aborted && !stop.aborted) {
-      this.#terminal.say("Nobody has opened the page: starting anyway");
+      this.#terminal.print("Nobody has opened the page: starting anyway");
     }
   }
 
   /** Publishes the start of an experiment. */
-  begin(experiment: {
+  startExperiment(experiment: {
     readonly orders: readonly string[];
     readonly wanted: number | null;
     readonly messagesPerPeer: number;
@@ -205,8 +207,8 @@ export class LiveShow {
   }
 
   /** Keeps the page available until the signal, if a user is attending the terminal. */
-  async stay(stop: AbortSignal): Promise<void> {
-    if (!this.#terminal.attended || stop.aborted) return;
+  async keepServing(stop: AbortSignal): Promise<void> {
+    if (!this.#terminal.isStderrTerminal || stop.aborted) return;
     this.#terminal.request(`The report stays available at ${this.#server.url} until Ctrl-C`);
     await untilAborted(stop);
   }

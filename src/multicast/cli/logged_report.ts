@@ -7,9 +7,9 @@ import type { RunEvent } from "../../report/run_event.ts";
 import { mostMulticast } from "../checkers/measures.ts";
 import { readTrace, type RunNotes, TRACE_FILE } from "../host/log_directory.ts";
 import { reportedLinks } from "../report/latency_report.ts";
-import { isMeaningless, type JudgedLog, loggedEvent } from "./judge_run.ts";
+import { type CheckedLog, isUnusable, loggedEvent } from "./judge_run.ts";
 import { multicastReport, reportRun } from "./multicast_report.ts";
-import { commandLine, optionWords } from "../../core/host/shell_quote.ts";
+import { commandLine, optionArgs } from "../../core/host/shell_quote.ts";
 
 /** The log folder, its order, and the path of the report. */
 export interface LogSource {
@@ -25,7 +25,7 @@ export interface LogSource {
  * @param onUnreadable Called if a `network.json` can't be read and is omitted from the report.
  */
 export async function loggedReport(
-  runs: readonly JudgedLog[],
+  runs: readonly CheckedLog[],
   terminal: Terminal,
   source: LogSource,
   onUnreadable: () => void = () => {},
@@ -33,7 +33,7 @@ export async function loggedReport(
   const orders: OrderReport[] = [];
   const origins: (string | null)[] = [];
   for (const checked of runs) {
-    const { directory, run, damaged, latencyOf, notes, nothing, logNames } = checked.logged;
+    const { directory, run, damaged, latencyOf, notes, uncheckable, logNames } = checked.logged;
     const trace = await readTrace(directory, run.processes).catch((error: Error) => {
       terminal.event({
         event: "problem",
@@ -52,14 +52,14 @@ export async function loggedReport(
         event: fullEvent(checked),
         judgement: checked.judgement,
         // Unusable logs don't show which processes finished either.
-        ...(isMeaningless(checked.logged)
+        ...(isUnusable(checked.logged)
           ? { run: { ...run, incomplete: new Set() }, damaged: new Set() }
           : { run, damaged }),
         names: notes.names,
         logNames,
         regions: notes.regions,
         problems: [
-          ...isMeaningless(checked.logged) ? [`nothing can be checked: ${nothing}`] : [],
+          ...isUnusable(checked.logged) ? [`nothing can be checked: ${uncheckable}`] : [],
           ...notes.problems,
         ],
         delays,
@@ -76,7 +76,7 @@ export async function loggedReport(
 }
 
 /** Returns the run's event, completed with the notes in `run.json`. */
-function fullEvent({ logged, judgement, event }: JudgedLog): RunEvent {
+function fullEvent({ logged, judgement, event }: CheckedLog): RunEvent {
   const { messagesPerPeer, senders, datagrams, bytes, isUnpaced } = logged.notes;
   return loggedEvent(logged, judgement, {
     messagesPerPeer: messagesPerPeer ?? mostMulticast(logged.run),
@@ -92,7 +92,7 @@ const REPORT_OPTION = / --report ([\w@%+=:,./-]+|('[^']*'|\\')+)/g;
 
 /** Returns the provenance. It names the original command if that produces exactly these runs. */
 function loggedProvenance(
-  runs: readonly JudgedLog[],
+  runs: readonly CheckedLog[],
   { dir, order, out }: LogSource,
 ): Provenance {
   const allNotes = runs.map(({ logged }) => logged.notes);
@@ -106,12 +106,12 @@ function loggedProvenance(
   if (isReproducible) return { version, command, facts };
   const origins = [command, ...others].flatMap((each) => each ?? [])
     .map((each) => ["The logs were made by", each.replaceAll(REPORT_OPTION, "")] as const);
-  const args = ["mpcomm", "report", dir, ...optionWords({ "--order": order, "--out": out })];
+  const args = ["mpcomm", "report", dir, ...optionArgs({ "--order": order, "--out": out })];
   return { version, command: commandLine(args), facts: [...facts, ...origins] };
 }
 
 /** Returns whether the command produces runs of exactly these orders. */
-function producesExactly(command: string, runs: readonly JudgedLog[]): boolean {
+function producesExactly(command: string, runs: readonly CheckedLog[]): boolean {
   const orders = runs.map(({ logged }) => logged.order);
   if (runs.some(({ logged }) => logged.metadata.order !== logged.order)) return false;
   const made = / --order ([\w,-]+)/.exec(command)?.[1];

@@ -5,13 +5,13 @@
  */
 
 import { SERVER_METRICS } from "../../core/cli/common_metrics.ts";
-import { each, gauge, type Metrics } from "../../core/host/metrics.ts";
-import { type ManagerFigures } from "../host/manager_server.ts";
+import { gauge, labeled, type Metrics } from "../../core/host/metrics.ts";
+import { type ManagerStats } from "../host/manager_server.ts";
 
-export const MANAGER_METRICS: Metrics<ManagerFigures> = {
+export const MANAGER_METRICS: Metrics<ManagerStats> = {
   ...SERVER_METRICS,
   mpcomm_manager_members: gauge("Registered processes", ({ members }) => members),
-  mpcomm_manager_changes_total: each(
+  mpcomm_manager_changes_total: labeled(
     "change",
     "counter",
     "Processes that joined, left, expired because they were silent, or were replaced",

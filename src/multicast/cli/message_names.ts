@@ -27,7 +27,9 @@ export function explainName(...texts: readonly string[]): string | null {
  * it, because it isn't part of the results.
  */
 export function explainNameOnce(text: string, terminal: Terminal): void {
-  const explained = explainedOn.has(terminal) || !terminal.attended ? null : explainName(text);
+  const explained = explainedOn.has(terminal) || !terminal.isStderrTerminal
+    ? null
+    : explainName(text);
   if (explained === null) return;
   explainedOn.add(terminal);
   terminal.notice(`(${explained}.)`);

@@ -1,8 +1,8 @@
 /** Builds a report from the checked runs of ordered multicast. */
 
-import { tellClockJump, tellOverflow } from "../../report/run_table.ts";
-import { milliseconds } from "../../report/model/event_words.ts";
-import { capital, counted, describeSize } from "../../report/model/formats.ts";
+import { describeClockJump, describeOverflow } from "../../report/run_table.ts";
+import { formatMillis } from "../../report/model/event_words.ts";
+import { capitalize, counted, describeSize } from "../../report/model/formats.ts";
 import { describeCosts } from "../../report/model/change_words.ts";
 import {
   type OrderReport,
@@ -14,14 +14,14 @@ import {
   type ReportedVerdict,
 } from "../../report/report_data.ts";
 import { REPORTED_PROPERTIES, type RunEvent, runTitle } from "../../report/run_event.ts";
-import { tellLimit } from "../../report/path_words.ts";
-import { tellViews } from "../../report/view_words.ts";
+import { describeBottleneck } from "../../report/path_words.ts";
+import { describeViews } from "../../report/view_words.ts";
 import { promised } from "../checkers/judge.ts";
 import type { Witness } from "../checkers/verdict.ts";
 import { orderReport, type OrderSource } from "../report/order_report.ts";
 import { withCommonFloor } from "../report/latency_report.ts";
-import { tellRuns } from "../report/run_story.ts";
-import type { Judged } from "./judge_run.ts";
+import { summarizeRuns } from "../report/run_story.ts";
+import type { RunResult } from "./judge_run.ts";
 import { explainName } from "./message_names.ts";
 import { nameList } from "../../core/cli/quote.ts";
 
@@ -38,7 +38,7 @@ export const CUT_SHORT = "interrupted before its end, so much of it may be missi
 
 /** A run with its check results and everything else that a report shows about it. */
 export interface ReportableRun extends Omit<OrderSource, "verdicts"> {
-  readonly judgement: Judged;
+  readonly judgement: RunResult;
 }
 
 /**
@@ -70,15 +70,15 @@ export function multicastReport(
   return {
     format: REPORT_FORMAT,
     title: commonTitle(orders, isPlanned),
-    made: { ...made, facts: [...made.facts, ...facts] },
-    story: [
-      ...tellRuns(events, new Set(cutShort.map(({ event }) => event))),
+    provenance: { ...made, facts: [...made.facts, ...facts] },
+    summary: [
+      ...summarizeRuns(events, new Set(cutShort.map(({ event }) => event))),
       ...orders.flatMap((order) => [
         ...describeProblems(order),
         ...describeViewChanges(order),
         ...describeUnfinished(order),
-        ...tellLimit(order.event),
-        ...tellOverflow(order.event),
+        ...describeBottleneck(order.event),
+        ...describeOverflow(order.event),
         ...describeClockErrors(order),
       ]),
       ...describeMissingLogs(orders),
@@ -107,14 +107,14 @@ function describeProblems({ event, problems = [] }: OrderReport): string[] {
 /** Describes the view changes and their cost. */
 function describeViewChanges({ event, views = [] }: OrderReport): string[] {
   const costs = describeCosts(views);
-  return tellViews(event).map((summary) =>
-    costs === null ? summary : `${summary} ${capital(costs)}.`
+  return describeViews(event).map((summary) =>
+    costs === null ? summary : `${summary} ${capitalize(costs)}.`
   );
 }
 
 /** Warns about impossible timestamps. */
 function describeClockErrors({ event, latency }: OrderReport): string[] {
-  if (event.clockJumpMs !== undefined) return tellClockJump(event);
+  if (event.clockJumpMs !== undefined) return describeClockJump(event);
   const starts = [
     latency?.last,
     latency?.own,
@@ -157,7 +157,8 @@ function commonTitle(orders: readonly OrderReport[], isPlanned: boolean): string
  */
 function describeRun({ event, processes }: OrderReport, isPlanned: boolean): string {
   // A restarted process counts once.
-  const peers = processes.filter(({ formerly }) => formerly === undefined).length;
+  const peers =
+    processes.filter(({ previousIncarnation }) => previousIncarnation === undefined).length;
   const { messagesPerPeer, senders = peers, messages: all } = event;
   if (!isPlanned && all !== null && all !== messagesPerPeer * senders) {
     return `${counted(peers, "process", "processes")}, ${counted(all, "message")} in all`;
@@ -169,7 +170,7 @@ function describeRun({ event, processes }: OrderReport, isPlanned: boolean): str
  * Returns the verdicts that a report shows: the standard properties, `views` if the membership
  * changed, and Lamport's clock condition if it is violated, which is a bug.
  */
-function reportedVerdicts(event: RunEvent, { verdicts }: Judged): ReportedVerdict[] {
+function reportedVerdicts(event: RunEvent, { verdicts }: RunResult): ReportedVerdict[] {
   const promises: readonly string[] = promised(event.order);
   const demanded: readonly string[] | undefined = event.demanded;
   const reported = REPORTED_PROPERTIES.map((property) => ({
@@ -258,7 +259,7 @@ function describeCrash({ process, at }: TracedFault, { log, processes }: OrderRe
   const name = processes[process!]?.name ?? `process ${process}`;
   const after = at - (log?.startAt ?? 0);
   return after > 0
-    ? `${name} crashed after ${milliseconds(after)}`
+    ? `${name} crashed after ${formatMillis(after)}`
     : `${name} crashed at the start`;
 }
 

@@ -5,52 +5,52 @@ import { inputError } from "../../core/cli/exit_codes.ts";
 import type { Warn } from "../../core/cli/typed_files/typed_file.ts";
 import { loadTopology } from "../../core/cli/topology_file.ts";
 import { createTopology, regionOf, type Topology } from "../../core/host/links/topology.ts";
-import type { Landmark } from "../../core/protocol/landmark.ts";
+import type { CoveragePoint } from "../../core/protocol/landmark.ts";
 import type { Order } from "../../core/protocol/process.ts";
 import { counted } from "../../report/model/formats.ts";
 import { REPORTED_PROPERTIES } from "../../report/run_event.ts";
 import type {
   CampaignPlan,
   KeptRun,
+  RunCommandLine,
   RunSource,
-  Spelling,
 } from "../../simulation/cli/campaign_plan.ts";
 import { datagramRows } from "../../simulation/cli/campaign_printer.ts";
 import type { FinishedRun } from "../../simulation/cli/finished_run.ts";
 import { replayCommand } from "../../simulation/cli/replay_command.ts";
 import { serveRuns } from "../../simulation/cli/run_server.ts";
-import { faultPeriodOf } from "../../simulation/simulator/faults.ts";
+import { defaultFaultPeriodMs } from "../../simulation/simulator/faults.ts";
 import type { SimulationTally } from "../../simulation/cli/simulation_tally.ts";
-import { fewestWords } from "../../simulation/cli/spelling.ts";
+import { minimalArgs } from "../../simulation/cli/spelling.ts";
 import type { SavedTopology } from "../../simulation/host/trace_file.ts";
 import { promised } from "../checkers/judge.ts";
 import type { Property } from "../checkers/verdict.ts";
 import { ORDER_COSTS } from "../simulator/order_costs.ts";
-import { landmarksOf } from "../protocol/landmarks.ts";
+import { requiredCoverage } from "../protocol/landmarks.ts";
 import { type Bug, ORDER_BUGS } from "../simulator/order_bugs.ts";
 import {
   noOrderCounts,
   type OrderCounts,
-  type SimulationOptions,
-  type SimulationResult,
+  type OrderSimulationOptions,
+  type OrderSimulationResult,
   withoutLimits,
 } from "../simulator/order_simulation_options.ts";
-import { planEnd } from "../simulator/order_faults.ts";
+import { planEndMs } from "../simulator/order_faults.ts";
 import { OrderSimulation } from "../simulator/order_simulation.ts";
-import { drawSwarmRun } from "../simulator/order_swarm.ts";
+import { drawOrderRun } from "../simulator/order_swarm.ts";
 import { explainNameOnce } from "./message_names.ts";
-import { judgeSimulation } from "./judge_simulation.ts";
-import { keepSimulation } from "./keep_simulation.ts";
+import { checkSimulation } from "./judge_simulation.ts";
+import { saveSimulation } from "./keep_simulation.ts";
 import {
   checkPlans,
-  messagesFor,
+  defaultMessageCount,
   ORDER_KNOBS,
   ORDER_SIZES,
-  plainRun,
+  plainOrderRun,
   type SimulateOrderOptions,
 } from "./order_knobs.ts";
 
-export type OrderRun = FinishedRun<SimulationOptions, SimulationResult>;
+export type OrderRun = FinishedRun<OrderSimulationOptions, OrderSimulationResult>;
 
 /** The data from which a worker thread recreates the plan. */
 interface PlanData {
@@ -63,7 +63,7 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
   readonly #topology: Topology | null;
   readonly protocol = "order";
   readonly order: Order;
-  readonly worlds: string;
+  readonly subject: string;
   readonly bug: Bug | null;
   readonly isSwarm: boolean;
   readonly isDefault: boolean;
@@ -73,9 +73,9 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
   /** Whether the user chose these properties with `--check`. */
   readonly isChecked: boolean;
   readonly costs = ORDER_COSTS;
-  readonly noCounts = noOrderCounts();
-  readonly landmarks: readonly Landmark[];
-  readonly eventfulOptions = "--swarm or --loss 10%";
+  readonly zeroCounts = noOrderCounts();
+  readonly coveragePoints: readonly CoveragePoint[];
+  readonly suggestedFaultOptions = "--swarm or --loss 10%";
   readonly explain = explainNameOnce;
 
   private constructor(options: SimulateOrderOptions, topology: Topology | null) {
@@ -83,9 +83,9 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
     this.#topology = topology;
     this.bug = ORDER_BUGS.get(options.bug ?? "") ?? null;
     this.order = options.order ?? this.bug?.order ?? "lamport";
-    this.worlds = this.order;
-    this.landmarks = landmarksOf(this.order);
-    this.isDefault = topology === null && !ORDER_KNOBS.isAnyTurned(options);
+    this.subject = this.order;
+    this.coveragePoints = requiredCoverage(this.order);
+    this.isDefault = topology === null && !ORDER_KNOBS.isAnySet(options);
     this.isSwarm = options.swarm || this.isDefault;
     this.isChecked = options.check !== undefined;
     this.demanded = options.check ?? promised(this.order);
@@ -106,14 +106,14 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
     const { topology } = options;
     return saved === null
       ? new OrderPlan(options, topology === undefined ? null : await readTopology(topology, warn))
-      : OrderPlan.again({ options, topology: saved });
+      : OrderPlan.fromData({ options, topology: saved });
   }
 
-  readonly spelling: Spelling<OrderRun> = {
+  readonly commandLine: RunCommandLine<OrderRun> = {
     knobs: ORDER_KNOBS,
     sizes: ORDER_SIZES,
     check: checkPlans,
-    others: (run) => {
+    otherOptions: (run) => {
       const topology = this.topologyOf(run);
       const { check } = this.#options;
       return {
@@ -126,14 +126,14 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
       `${counted(processes, "process", "processes")}, ${counted(messages, "message")} each`,
     topology: () => savedTopology(this.#topology),
     plan: (overrides) => {
-      const unset = { ...ORDER_KNOBS.none(), topology: undefined, swarm: false };
+      const unset = { ...ORDER_KNOBS.unsetAll(), topology: undefined, swarm: false };
       const topology = overrides.topology === undefined ? null : this.#topology;
       return new OrderPlan({ ...this.#options, ...unset, ...overrides }, topology);
     },
   };
 
   /** Recreates a plan from its data. */
-  static again({ options, topology }: PlanData): OrderPlan {
+  static fromData({ options, topology }: PlanData): OrderPlan {
     return new OrderPlan(
       options,
       topology === null ? null : createTopology(topology.name, topology.links),
@@ -145,9 +145,9 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
     return { module: import.meta.url, data };
   }
 
-  run(seed: number): SimulationOptions {
+  run(seed: number): OrderSimulationOptions {
     const base = this.isSwarm ? this.#drawnRun(seed) : this.#plainRun(seed);
-    const overrides = ORDER_KNOBS.turn({ ...base, links: this.#links() }, this.#options);
+    const overrides = ORDER_KNOBS.apply({ ...base, links: this.#links() }, this.#options);
     const withBug = this.bug === null ? overrides : {
       ...overrides,
       makeGroup: this.bug.makeGroup,
@@ -155,47 +155,49 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
     };
     if (this.isSwarm) return withBug;
     const run = this.#options["--messages"] === undefined
-      ? { ...withBug, messages: messagesFor(withBug) }
+      ? { ...withBug, messages: defaultMessageCount(withBug) }
       : withBug;
     if (this.#options["--fault-period"] !== undefined) return run;
-    return { ...run, faultPeriodMs: Math.max(faultPeriodOf(run), planEnd(run)) };
+    return { ...run, faultPeriodMs: Math.max(defaultFaultPeriodMs(run), planEndMs(run)) };
   }
 
   get settings(): string[] {
     return [
       ...this.#checkArgs,
       ...(this.isSwarm ? ["--swarm"] : []),
-      ...ORDER_KNOBS.formatTurned(this.#options),
+      ...ORDER_KNOBS.toArgs(this.#options),
       ...(this.#topology === null ? [] : ["--topology", this.#topology.name]),
     ];
   }
 
   /** Returns the explicit command line of a run, without `--swarm`. */
-  spellOut(run: SimulationOptions): string {
-    const args = fewestWords(this.spelling, run);
+  explicitCommand(run: OrderSimulationOptions): string {
+    const args = minimalArgs(this.commandLine, run);
     return replayCommand(this, run.seed, [...this.#checkArgs, ...args]);
   }
 
   /** Returns the topology of a run; null if it has none, or if shrinking removed it. */
-  topologyOf({ links }: Pick<SimulationOptions, "links">): Topology | null {
+  topologyOf({ links }: Pick<OrderSimulationOptions, "links">): Topology | null {
     return links === null ? null : this.#topology;
   }
 
-  simulate(run: SimulationOptions): OrderSimulation {
+  simulate(run: OrderSimulationOptions): OrderSimulation {
     return new OrderSimulation(run);
   }
 
-  judge({ order }: SimulationOptions, result: SimulationResult) {
-    return judgeSimulation(order, result, this.demanded);
+  check({ order }: OrderSimulationOptions, result: OrderSimulationResult) {
+    return checkSimulation(order, result, this.demanded);
   }
 
-  async keep(kept: KeptRun<OrderRun>, terminal: Terminal): Promise<void> {
+  async writeArtifacts(kept: KeptRun<OrderRun>, terminal: Terminal): Promise<void> {
     const { run, plan, campaign: { tally }, isShrunk } = kept;
     const { seed, draws } = run.options;
     // A saved run has recorded random numbers, which only `--replay` can reproduce.
-    const command = draws === undefined ? this.spellOut(run.options) : replayCommand(plan, seed);
+    const command = draws === undefined
+      ? this.explicitCommand(run.options)
+      : replayCommand(plan, seed);
     const shown = { run, plan: this, tally, isShrunk, command };
-    await keepSimulation(shown, this.#options, terminal);
+    await saveSimulation(shown, this.#options, terminal);
   }
 
   rows(faults: OrderCounts): [string, number][] {
@@ -220,7 +222,7 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
     return { demanded: this.demanded, notPromised: Object.fromEntries(notPromised) };
   }
 
-  isUneventful(faults: OrderCounts): boolean {
+  hadNoFaults(faults: OrderCounts): boolean {
     return Object.values(faults).every((count) => count === 0);
   }
 
@@ -242,21 +244,21 @@ export class OrderPlan implements CampaignPlan<OrderRun> {
    * A swarm draws limits that fit the load that it draws. They may be too tight if options change
    * the load.
    */
-  #drawnRun(seed: number): SimulationOptions {
+  #drawnRun(seed: number): OrderSimulationOptions {
     const { "--payload": payload, "--datagram": datagram, "--peers": peers } = this.#options;
-    const drawn = drawSwarmRun(seed, this.order);
+    const drawn = drawOrderRun(seed, this.order);
     if (payload === undefined && datagram === undefined && peers === undefined) return drawn;
     return withoutLimits(drawn);
   }
 
   /** With a topology, links have only the topology's delays. */
-  #plainRun(seed: number): SimulationOptions {
-    const run = plainRun(seed, this.order);
+  #plainRun(seed: number): OrderSimulationOptions {
+    const run = plainOrderRun(seed, this.order);
     if (this.#topology === null) return run;
     return { ...run, faults: { ...run.faults, delayMinMs: 0, delayMeanMs: 0 } };
   }
 
-  #links(): SimulationOptions["links"] {
+  #links(): OrderSimulationOptions["links"] {
     const topology = this.#topology;
     if (topology === null) return null;
     return (from, to) => topology.link(regionOf(topology, from), regionOf(topology, to));
@@ -278,4 +280,4 @@ function savedTopology(topology: Topology | null): SavedTopology | null {
   return { name, links };
 }
 
-serveRuns((data: PlanData) => OrderPlan.again(data));
+serveRuns((data: PlanData) => OrderPlan.fromData(data));

@@ -13,24 +13,29 @@ import { checkPlan } from "../../core/cli/values/fault_plan.ts";
 import { order } from "../../core/cli/values/order.ts";
 import { directory, file } from "../../core/cli/values/path.ts";
 import { topology } from "../../core/cli/values/topology.ts";
-import { wordList } from "../../core/cli/values/words.ts";
+import { keywordList } from "../../core/cli/values/words.ts";
 import type { PlannedFault } from "../../core/protocol/fault_plan.ts";
 import { type Order, ORDERS } from "../../core/protocol/process.ts";
 import { PROMISED_PROPERTIES } from "../../report/run_event.ts";
 import { campaignOptions } from "../../simulation/cli/campaign_options.ts";
-import { createParser, knobOptions, KnobSet, type Turned } from "../../simulation/cli/knobs.ts";
+import {
+  createParser,
+  knobOptions,
+  KnobSet,
+  type OptionValues,
+} from "../../simulation/cli/knobs.ts";
 import { NO_FAULTS } from "../../simulation/simulator/faults.ts";
 import { type Knob, settingDefaults } from "../../simulation/simulator/knob.ts";
 import { ORDER_BUGS } from "../simulator/order_bugs.ts";
-import { planEnd } from "../simulator/order_faults.ts";
+import { planEndMs } from "../simulator/order_faults.ts";
 import {
   NO_PLANS,
   ORDER_FAULT_KNOBS,
   ORDER_LOAD_KNOBS,
+  type OrderSimulationOptions,
   PLAN_KNOBS,
-  type SimulationOptions,
 } from "../simulator/order_simulation_options.ts";
-import { several } from "./fault_options.ts";
+import { faultListOption } from "./fault_options.ts";
 
 const { bug, shrink, save, replay, report: _, ...otherCampaignOptions } = campaignOptions(
   ORDER_BUGS,
@@ -41,7 +46,7 @@ const campaign = object("Campaign", {
   ...otherCampaignOptions,
   check: maybe(
     "--check",
-    wordList({ metavar: "PROPERTY", noun: "property", known: PROMISED_PROPERTIES }),
+    keywordList({ metavar: "PROPERTY", noun: "property", known: PROMISED_PROPERTIES }),
     "The properties to check, in place of those that the order promises",
   ),
   bug,
@@ -63,7 +68,10 @@ const campaign = object("Campaign", {
 
 /** Returns the parser for a knob of planned faults, whose option may be repeated. */
 function repeatable<T extends PlannedFault>({ flag, kind, help }: Knob<readonly T[]>) {
-  return map(several(flag, createParser(kind), help), (all) => all.length === 0 ? undefined : all);
+  return map(
+    faultListOption(flag, createParser(kind), help),
+    (all) => all.length === 0 ? undefined : all,
+  );
 }
 
 export const parser = merge(
@@ -87,13 +95,13 @@ export const parser = merge(
 
 export type SimulateOrderOptions = InferValue<typeof parser>;
 
-export const ORDER_KNOBS = new KnobSet<SimulationOptions>(ORDER_LOAD_KNOBS, ORDER_FAULT_KNOBS);
+export const ORDER_KNOBS = new KnobSet<OrderSimulationOptions>(ORDER_LOAD_KNOBS, ORDER_FAULT_KNOBS);
 
 /** The knobs that determine the size of a run, with the smallest value that shrinking tries. */
 export const ORDER_SIZES = { "--peers": 1, "--messages": 1, "--payload": 0 };
 
 /** Returns the run in which every knob has its default. */
-export function plainRun(seed: number, order: Order): SimulationOptions {
+export function plainOrderRun(seed: number, order: Order): OrderSimulationOptions {
   return {
     seed,
     order,
@@ -108,11 +116,11 @@ export function plainRun(seed: number, order: Order): SimulationOptions {
  * Returns the default number of messages per process: enough to keep multicasting until all planned
  * faults are over.
  */
-export function messagesFor(run: SimulationOptions): number {
-  const { messages, intervalMinMs, intervalMaxMs, patienceMs } = run;
-  const endMs = planEnd(run);
+export function defaultMessageCount(run: OrderSimulationOptions): number {
+  const { messages, intervalMinMs, intervalMaxMs, patienceMs: failureTimeoutMs } = run;
+  const endMs = planEndMs(run);
   if (endMs === 0 || intervalMaxMs === 0) return messages;
-  const durationMs = endMs + (patienceMs ?? 0);
+  const durationMs = endMs + (failureTimeoutMs ?? 0);
   return Math.max(messages, Math.ceil(durationMs / ((intervalMinMs + intervalMaxMs) / 2)));
 }
 
@@ -121,8 +129,8 @@ export function messagesFor(run: SimulationOptions): number {
  *
  * @throws {UsageError} naming the option, if they aren't.
  */
-export function checkPlans(options: Turned): void {
-  const run = ORDER_KNOBS.turn(plainRun(0, "lamport"), options);
+export function checkPlans(options: OptionValues): void {
+  const run = ORDER_KNOBS.apply(plainOrderRun(0, "lamport"), options);
   const { crashPlan, restartPlan, stopPlan, cutPlan } = { ...NO_PLANS, ...run };
   const plan = { crashes: crashPlan, restarts: restartPlan, stops: stopPlan, cuts: cutPlan };
   try {

@@ -11,22 +11,22 @@ import { formatBitRate } from "../../core/cli/values/bit_rate.ts";
 import { PATH_BUGS } from "../simulator/path_bugs.ts";
 import { PATH_COSTS } from "../simulator/path_measures.ts";
 import {
+  defaultDurationMs,
   noPathCounts,
   type PathCounts,
   type PathOptions,
   type PathResult,
   type PathSecond,
-  usualMs,
 } from "../simulator/path_options.ts";
 import { PathSimulation } from "../simulator/path_simulation.ts";
 import { drawPath } from "../simulator/path_swarm.ts";
-import { judgePath } from "./judge_path.ts";
+import { checkPath } from "./judge_path.ts";
 import { ALL_PATH_KNOBS, PATH_SIZES, plainPath, type SimulatePathOptions } from "./path_knobs.ts";
 
 export type PathRun = FinishedRun<PathOptions, PathResult>;
 
 /** Returns the plan for these command-line options. */
-export function planPaths(options: SimulatePathOptions): CampaignPlan<PathRun> {
+export function planPathCampaign(options: SimulatePathOptions): CampaignPlan<PathRun> {
   const { order = "lamport" } = options;
   if (order === "none") {
     throw new UsageError(
@@ -35,55 +35,55 @@ export function planPaths(options: SimulatePathOptions): CampaignPlan<PathRun> {
     );
   }
   const bug = PATH_BUGS.get(options.bug ?? "") ?? null;
-  const isDefault = !ALL_PATH_KNOBS.isAnyTurned(options);
+  const isDefault = !ALL_PATH_KNOBS.isAnySet(options);
   const isSwarm = options.swarm || isDefault;
   return {
     protocol: "path",
     order,
-    worlds: `paths under ${order}`,
+    subject: `paths under ${order}`,
     bug,
     isSwarm,
     isDefault,
-    settings: [...(isSwarm ? ["--swarm"] : []), ...ALL_PATH_KNOBS.formatTurned(options)],
-    spelling: {
+    settings: [...(isSwarm ? ["--swarm"] : []), ...ALL_PATH_KNOBS.toArgs(options)],
+    commandLine: {
       knobs: ALL_PATH_KNOBS,
       sizes: PATH_SIZES,
       shrinkingEvents: 10_000_000,
-      others: (run) => ({ order: run.order }),
+      otherOptions: (run) => ({ order: run.order }),
       describe: ({ bytesPerSecond, delayMs }) =>
         `${formatBitRate(bytesPerSecond)}, ${2 * delayMs} ms round trip`,
       plan: (overrides) =>
-        planPaths({ ...options, ...ALL_PATH_KNOBS.none(), swarm: false, ...overrides }),
+        planPathCampaign({ ...options, ...ALL_PATH_KNOBS.unsetAll(), swarm: false, ...overrides }),
     },
     costs: PATH_COSTS,
     source: { module: import.meta.url, data: options },
     run(seed) {
       const base = isSwarm ? drawPath(seed, order) : plainPath(seed, order);
-      const run = ALL_PATH_KNOBS.turn(base, options);
+      const run = ALL_PATH_KNOBS.apply(base, options);
       return {
         ...run,
-        ...(options["--time"] === undefined ? { lastsMs: usualMs(run.beside) } : {}),
+        ...(options["--time"] === undefined ? { durationMs: defaultDurationMs(run.beside) } : {}),
         ...(bug === null ? {} : { makeProcess: bug.makeProcess }),
       };
     },
     simulate: (run) => new PathSimulation(run),
-    judge: (run, { measures }) => ({ violations: judgePath(run, measures), notDemanded: [] }),
-    keep({ run: { result } }, terminal) {
+    check: (run, { measures }) => ({ violations: checkPath(run, measures), notDemanded: [] }),
+    writeArtifacts({ run: { result } }, terminal) {
       if (options.seconds) printSeconds(result.seconds, terminal);
       return Promise.resolve();
     },
-    landmarks: [],
-    noCounts: noPathCounts(),
+    coveragePoints: [],
+    zeroCounts: noPathCounts(),
     rows,
-    isUneventful: () => false,
-    eventfulOptions: "--swarm",
+    hadNoFaults: () => false,
+    suggestedFaultOptions: "--swarm",
     ...(options.seconds
       ? {}
       : { hintIfFailed: "Repeat it with --seconds to see it second by second." }),
   };
 }
 
-serveRuns(planPaths);
+serveRuns(planPathCampaign);
 
 /** Prints the utilization and the queueing delay of each second. */
 function printSeconds(seconds: readonly PathSecond[], terminal: Terminal): void {

@@ -4,13 +4,13 @@
  * @module
  */
 
-import { each, type Metrics } from "../../core/host/metrics.ts";
-import { type PeerFigures } from "../host/peer_host.ts";
+import { labeled, type Metrics } from "../../core/host/metrics.ts";
+import { type PeerStats } from "../host/peer_host.ts";
 import { GROUP_METRICS } from "./group_metrics.ts";
 
-export const PEER_METRICS: Metrics<PeerFigures> = {
+export const PEER_METRICS: Metrics<PeerStats> = {
   ...GROUP_METRICS,
-  mpcomm_peer_runs_total: each(
+  mpcomm_peer_runs_total: labeled(
     "end",
     "counter",
     "Runs by how they ended: complete, or incomplete because they were cut short",

@@ -5,7 +5,7 @@ import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import type { Order } from "../../core/protocol/process.ts";
 import { makeOutputFolder } from "../../report/cli/write_report.ts";
-import { checkRoom } from "../host/run_folder.ts";
+import { checkRunFolder } from "../host/run_folder.ts";
 
 /**
  * Rejects an output file that is part of a run, or would be read as one.
@@ -18,7 +18,7 @@ export async function protectLogs(
   option: string,
   folders: readonly string[],
 ): Promise<void> {
-  const [folder, name] = splitPath(await placeOf(file));
+  const [folder, name] = splitPath(await resolvePath(file));
   if (!isRunFile(name)) return;
   for (const input of folders) {
     if (await Deno.realPath(input) !== folder) continue;
@@ -40,14 +40,14 @@ export async function prepareFolder(
 ): Promise<void> {
   await makeOutputFolder(folder, option, terminal);
   try {
-    await checkRoom(folder, orders);
+    await checkRunFolder(folder, orders);
   } catch (error) {
     throw inputError(error, option);
   }
 }
 
 /** Returns a file's path without symbolic links, even if the file doesn't exist yet. */
-export async function placeOf(file: string): Promise<string> {
+export async function resolvePath(file: string): Promise<string> {
   try {
     return await Deno.realPath(file);
   } catch {

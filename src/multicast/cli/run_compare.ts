@@ -3,7 +3,7 @@
  * Without `--messages`, it prompts for one round after another.
  */
 
-import { openDoor } from "../../core/cli/secret_option.ts";
+import { createAuthenticator } from "../../core/cli/secret_option.ts";
 import { serve } from "../../core/cli/service.ts";
 import {
   EXIT_FAILURE,
@@ -12,37 +12,37 @@ import {
   UsageError,
 } from "../../core/cli/exit_codes.ts";
 import { isRelayed } from "../../core/cli/lab_relay.ts";
-import { refuseUnwritableFile } from "../../report/cli/write_report.ts";
+import { checkOutputFile } from "../../report/cli/write_report.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import { stopAtEndOfInput } from "../../core/cli/terminal/standard_input.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { parseWholeNumber } from "../../core/cli/values/numbers.ts";
-import { nonsense, warnIfApart } from "../../core/cli/warnings.ts";
-import type { Door } from "../../core/host/door.ts";
+import { describeMalformed, warnAboutLoopbackMembers } from "../../core/cli/warnings.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import { NO_PLAN } from "../../core/protocol/fault_plan.ts";
 import type { Order } from "../../core/protocol/process.ts";
 import type { RunEvent } from "../../report/run_event.ts";
 import { describeSize } from "../../report/model/formats.ts";
 import { formatRuns } from "../../report/run_table.ts";
-import { firstBroken, judge, promised } from "../checkers/judge.ts";
-import { judgeDigests } from "../checkers/judge_digests.ts";
+import { checkRun, firstBroken, promised } from "../checkers/judge.ts";
+import { checkDigests } from "../checkers/judge_digests.ts";
 import { type ComparedRun, Comparison, type RunProgress } from "../host/comparison.ts";
-import { outdatedOf } from "../host/group_run.ts";
+import { findOutdated } from "../host/group_run.ts";
 import { listMembers } from "../host/manager_client.ts";
-import { tellRuns } from "../report/run_story.ts";
+import { summarizeRuns } from "../report/run_story.ts";
 import { COMPARE_METRICS, type CompareStats } from "./compare_metrics.ts";
 import type { CompareRunOptions } from "./compare_options.ts";
-import { MESSAGES } from "./experiment_options.ts";
-import { firstPlanned, planOf, refuseImpossible } from "./fault_options.ts";
-import { Gathering } from "./gather_members.ts";
-import { GroupTeller } from "./group_news.ts";
-import { explainVerdicts, type Judged, runEvent, withCorruption } from "./judge_run.ts";
-import { letLabGoOn } from "./lab_messages.ts";
-import type { LiveShow } from "./live_show.ts";
+import { MESSAGE_COUNT_RANGE } from "./experiment_options.ts";
+import { checkPlanFits, firstFaultOption, pickPlan } from "./fault_options.ts";
+import { PeerWaiter } from "./gather_members.ts";
+import { RunEventPrinter } from "./group_news.ts";
+import { explainVerdicts, runEvent, type RunResult, withCorruption } from "./judge_run.ts";
+import { sendStartSignal } from "./lab_messages.ts";
+import type { LivePage } from "./live_show.ts";
 import { CUT_SHORT } from "./multicast_report.ts";
 import { prepareFolder } from "./protect_logs.ts";
 import { ProgressLine } from "./progress_line.ts";
-import { placesOf, type RoundPlaces, SavedRuns, tellProblem } from "./saved_runs.ts";
+import { describeProblem, type OutputPaths, roundPaths, SavedRuns } from "./saved_runs.ts";
 
 /** The failure reason of an experiment that the user stopped before it had results. */
 const INTERRUPTED = "it was interrupted";
@@ -52,19 +52,19 @@ export async function runCompare(options: CompareRunOptions, terminal: Terminal)
   using signals = catchSignals({ terminal });
   if (!isRelayed()) { // When relayed, the lab has checked the output paths on its own machine.
     if (options.out !== undefined) await prepareFolder(options.out, options.order, terminal);
-    if (options.report !== undefined) await refuseUnwritableFile(options.report);
+    if (options.report !== undefined) await checkOutputFile(options.report);
   }
   // If the lab has been killed, the results are no longer needed.
   void stopAtEndOfInput(() => signals.interrupt()).then(() => void terminal.exit(EXIT_FAILURE));
-  const door = await openDoor(options, terminal);
-  const live = options.live ? await openLivePage(options, door, terminal) : null;
-  const server = new ComparisonServer(options, door, terminal, signals.stop, live);
-  serve(terminal, door, COMPARE_METRICS, () => server.figures);
+  const authenticator = await createAuthenticator(options, terminal);
+  const live = options.live ? await openLivePage(options, authenticator, terminal) : null;
+  const server = new ComparisonServer(options, authenticator, terminal, signals.stop, live);
+  serve(terminal, authenticator, COMPARE_METRICS, () => server.stats);
   try {
-    if (options.messages === undefined) return signals.exitCode(await server.runAsAsked());
+    if (options.messages === undefined) return signals.exitCode(await server.runInteractively());
     const code = signals.exitCode(await server.runOnce(options.messages, { isLast: true }));
     // A signal after the end only closes the page.
-    await live?.stay(signals.stop);
+    await live?.keepServing(signals.stop);
     return code;
   } catch (error) {
     live?.failure((error as Error).message);
@@ -77,11 +77,11 @@ export async function runCompare(options: CompareRunOptions, terminal: Terminal)
 /** Imports the live page lazily, because it is large. */
 async function openLivePage(
   options: CompareRunOptions,
-  door: Door,
+  authenticator: Authenticator,
   terminal: Terminal,
-): Promise<LiveShow> {
-  const { LiveShow } = await import("./live_show.ts");
-  return await LiveShow.open(options, door, terminal);
+): Promise<LivePage> {
+  const { LivePage: LiveShow } = await import("./live_show.ts");
+  return await LiveShow.open(options, authenticator, terminal);
 }
 
 /** The outcome label for a run's exit code. */
@@ -92,11 +92,11 @@ const OUTCOMES: Readonly<Record<number, keyof CompareStats["runs"]>> = {
 
 class ComparisonServer {
   readonly #options: CompareRunOptions;
-  readonly #door: Door;
+  readonly #authenticator: Authenticator;
   readonly #terminal: Terminal;
   readonly #stop: AbortSignal;
-  readonly #live: LiveShow | null;
-  readonly #peerWaiter: Gathering;
+  readonly #live: LivePage | null;
+  readonly #peerWaiter: PeerWaiter;
   #registered = 0;
   #isRunning = false;
   readonly #runs = { kept: 0, violated: 0, failed: 0 };
@@ -105,19 +105,19 @@ class ComparisonServer {
 
   constructor(
     options: CompareRunOptions,
-    door: Door,
+    authenticator: Authenticator,
     terminal: Terminal,
     stop: AbortSignal,
-    live: LiveShow | null,
+    live: LivePage | null,
   ) {
     this.#options = options;
-    this.#door = door;
+    this.#authenticator = authenticator;
     this.#terminal = terminal;
     this.#stop = stop;
     this.#live = live;
-    this.#peerWaiter = new Gathering(
+    this.#peerWaiter = new PeerWaiter(
       options,
-      door,
+      authenticator,
       terminal,
       stop,
       (members) => {
@@ -127,7 +127,7 @@ class ComparisonServer {
     );
   }
 
-  get figures(): CompareStats {
+  get stats(): CompareStats {
     return { registered: this.#registered, isRunning: this.#isRunning, runs: this.#runs };
   }
 
@@ -135,14 +135,14 @@ class ComparisonServer {
    * Prompts for a number of messages and runs a round, repeatedly. The answer 0 also stops the
    * peers; the end of input leaves them running.
    */
-  async runAsAsked(): Promise<number> {
+  async runInteractively(): Promise<number> {
     let code = 0;
     while (!this.#stop.aborted) {
       const answer = await this.#terminal.ask("Messages per peer (0 to quit):", this.#stop);
       if (answer === null) break;
       let messages: number;
       try {
-        messages = parseWholeNumber(answer.trim(), MESSAGES);
+        messages = parseWholeNumber(answer.trim(), MESSAGE_COUNT_RANGE);
       } catch (error) {
         this.#terminal.error((error as Error).message);
         continue;
@@ -164,14 +164,14 @@ class ComparisonServer {
 
   /** Waits for the processes and runs each order. `isLast` means that no other runs follow. */
   async runOnce(messages: number, { isLast }: { readonly isLast: boolean }): Promise<number> {
-    this.#live?.begin({
+    this.#live?.startExperiment({
       orders: this.#options.order,
       wanted: this.#peerWaiter.wanted ?? null,
       messagesPerPeer: messages,
       senders: this.#options.senders ?? null,
     });
     await this.#live?.waitForViewer(this.#stop);
-    await letLabGoOn();
+    await sendStartSignal();
     const members = await this.#peerWaiter.wait();
     if (members === null) {
       const isInterrupted = this.#stop.aborted;
@@ -179,12 +179,18 @@ class ComparisonServer {
       return EXIT_FAILURE;
     }
     const { names, seed = crypto.getRandomValues(new Uint32Array(1))[0]! } = this.#options;
-    const paths = await placesOf(this.#options, this.#rounds + 1);
+    const paths = await roundPaths(this.#options, this.#rounds + 1);
     const wanted = this.#peerWaiter.wanted ?? members.length;
-    const comparison = await Comparison.connect(members, wanted, this.#stop, names, this.#door);
+    const comparison = await Comparison.connect(
+      members,
+      wanted,
+      this.#stop,
+      names,
+      this.#authenticator,
+    );
     await this.#checkFaultPlan(comparison);
     this.#announce(comparison.size, messages, seed);
-    await warnIfApart(comparison.members, this.#options.manager, this.#terminal);
+    await warnAboutLoopbackMembers(comparison.members, this.#options.manager, this.#terminal);
     const saved = this.#savedRuns(comparison, messages, seed, paths);
     const events: RunEvent[] = [];
     let code = 0;
@@ -202,13 +208,13 @@ class ComparisonServer {
         const isCutShort = this.#stop.aborted && compared.run.incomplete.size > 0;
         if (isCutShort) interruption = "Interrupted: the last run was cut short";
         try {
-          await saved.keep({ order, compared, judgement, event, isCutShort });
+          await saved.add({ order, compared, judgement, event, isCutShort });
         } catch (error) { // Report the results even if the logs can't be saved.
           this.#terminal.error(`${order}: ${(error as Error).message}`);
           code = EXIT_FAILURE;
         }
         events.push(event);
-        const problems = compared.problems.map(tellProblem);
+        const problems = compared.problems.map(describeProblem);
         this.#live?.verdict(event, [...isCutShort ? [CUT_SHORT] : [], ...problems]);
         const outcome = runExitCode(order, compared, judgement);
         this.#runs[OUTCOMES[outcome] ?? "failed"]++;
@@ -219,7 +225,7 @@ class ComparisonServer {
     }
     if (messages === 0 || events.some((event) => event.messages !== 0)) this.#rounds++;
     await this.#printResults(events, saved, isLast, interruption);
-    if (paths.out !== this.#options.out) this.#terminal.say(`Logs: ${paths.out}`);
+    if (paths.out !== this.#options.out) this.#terminal.print(`Logs: ${paths.out}`);
     return code;
   }
 
@@ -231,24 +237,24 @@ class ComparisonServer {
     interruption: string | null,
   ): Promise<void> {
     if (events.length === 0) {
-      if (interruption !== null) this.#terminal.say(interruption);
+      if (interruption !== null) this.#terminal.print(interruption);
       this.#live?.failure(INTERRUPTED);
       return;
     }
     this.#terminal.result(formatRuns(events, this.#terminal, this.#terminal.tableWidth));
-    if (interruption !== null) this.#terminal.say(interruption);
-    else for (const sentence of tellRuns(events)) this.#terminal.say(sentence);
+    if (interruption !== null) this.#terminal.print(interruption);
+    else for (const sentence of summarizeRuns(events)) this.#terminal.print(sentence);
     this.#live?.report(saved.data(), isLast);
     await saved.finish(this.#terminal);
   }
 
   /** @throws {UsageError} if the processes can't carry out the fault plan. */
   async #checkFaultPlan(comparison: Comparison): Promise<void> {
-    const option = firstPlanned(this.#options);
+    const option = firstFaultOption(this.#options);
     if (option === null) return;
     try {
-      refuseImpossible(this.#options, comparison.size);
-      const outdated = outdatedOf(comparison.members);
+      checkPlanFits(this.#options, comparison.size);
+      const outdated = findOutdated(comparison.members);
       if (outdated === null) return;
       throw new UsageError(`${option}: ${describeOutdated(outdated)}`);
     } catch (error) {
@@ -261,7 +267,7 @@ class ComparisonServer {
     comparison: Comparison,
     messages: number,
     seed: number,
-    paths: RoundPlaces,
+    paths: OutputPaths,
   ): SavedRuns {
     return new SavedRuns({
       ...paths,
@@ -279,7 +285,7 @@ class ComparisonServer {
 
   /** Prints the size of the experiment. */
   #announce(size: number, messages: number, seed: number): void {
-    this.#terminal.say(`${describeSize(size, messages, this.#countSenders(size))}, seed ${seed}`);
+    this.#terminal.print(`${describeSize(size, messages, this.#countSenders(size))}, seed ${seed}`);
     if (size === 1 && this.#peerWaiter.wanted === undefined) {
       this.#terminal.warn(
         "only one process takes part, which proves nothing: it has no others to disagree with. " +
@@ -308,7 +314,7 @@ class ComparisonServer {
       const title = `${order}, warm-up ${run} of ${warmUp}`;
       const { problems } = await this.#run(comparison, order, messages, seed, title);
       if (problems.length === 0 || this.#stop.aborted) continue;
-      for (const problem of problems) this.#terminal.warn(`${title}: ${tellProblem(problem)}`);
+      for (const problem of problems) this.#terminal.warn(`${title}: ${describeProblem(problem)}`);
       return;
     }
   }
@@ -321,7 +327,7 @@ class ComparisonServer {
     /** The title of a warm-up run; null for a measured run. */
     warmUp: string | null = null,
   ): Promise<ComparedRun> {
-    const { interval, payloadBytes, outstanding = null, log, timeoutMs, patienceMs } =
+    const { interval, payloadBytes, outstanding = null, log, timeoutMs, failureTimeoutMs } =
       this.#options;
     const senders = this.#countSenders(comparison.size);
     const spec = {
@@ -335,15 +341,15 @@ class ComparisonServer {
       seed,
       log: log === "full",
       timeoutMs,
-      patienceMs,
-      plan: warmUp === null ? planOf(this.#options) : NO_PLAN,
+      failureTimeoutMs,
+      plan: warmUp === null ? pickPlan(this.#options) : NO_PLAN,
     };
     const progress = new ProgressLine(warmUp ?? order, comparison.size, senders * messages);
     const onProgress = (state: RunProgress) => {
       this.#terminal.progress(progress.describe(state));
       this.#live?.progress(state);
     };
-    const printer = new GroupTeller(
+    const printer = new RunEventPrinter(
       order,
       comparison.members.map(({ name }) => name),
       this.#terminal,
@@ -359,10 +365,13 @@ class ComparisonServer {
       return await comparison.run(spec, {
         signal: this.#stop,
         onProgress,
-        ...(warmUp === null ? { onNews: (event, atMs) => printer.tell(event, atMs) } : {}),
+        ...(warmUp === null ? { onEvent: (event, atMs) => printer.print(event, atMs) } : {}),
         viewer,
         registered: () =>
-          listMembers(this.#options.manager, { signal: this.#stop, door: this.#door }),
+          listMembers(this.#options.manager, {
+            signal: this.#stop,
+            authenticator: this.#authenticator,
+          }),
       });
     } finally {
       this.#isRunning = false;
@@ -372,7 +381,7 @@ class ComparisonServer {
 
   /** Warns if a run failed because an outdated peer doesn't support view changes. */
   #warnIfOutdated({ problems }: ComparedRun, order: Order, { members }: Comparison): void {
-    const outdated = outdatedOf(members);
+    const outdated = findOutdated(members);
     if (outdated === null || order === "none" || this.#options.log === "none") return;
     if (problems.some(({ culprit }) => culprit)) {
       this.#terminal.warn(`${order}: ${describeOutdated(outdated)}`);
@@ -384,7 +393,7 @@ class ComparisonServer {
     compared: ComparedRun,
     order: Order,
     messages: number,
-  ): { judgement: Judged; event: RunEvent } {
+  ): { judgement: RunResult; event: RunEvent } {
     const { run, digests, latencyOf, traffic, malformed, corrupted, problems } = compared;
     const { clockJumpMs, overflowed, paths, busyRates } = compared;
     const senders = this.#countSenders(run.processes);
@@ -408,17 +417,17 @@ class ComparisonServer {
     for (const problem of problems) {
       const { process, name, reason, culprit } = problem;
       this.#terminal.event({ event: "problem", order, process, name, reason });
-      const text = `${order}: ${tellProblem(problem)}`;
+      const text = `${order}: ${describeProblem(problem)}`;
       if (culprit) this.#terminal.error(text);
       else this.#terminal.warn(text);
     }
     if (malformed > 0) {
-      this.#terminal.warn(`${order}: ${nonsense(malformed)}`);
+      this.#terminal.warn(`${order}: ${describeMalformed(malformed)}`);
     }
     if ((digests ?? run.journals).size === 0) {
-      this.#terminal.say(`${order}: nothing can be checked: no process handed over its log.`);
+      this.#terminal.print(`${order}: nothing can be checked: no process handed over its log.`);
     } else if (event.messages === 0 && messages > 0) {
-      this.#terminal.say(
+      this.#terminal.print(
         `${order}: nothing can be checked: the run ended before anything was multicast.`,
       );
     } else explainVerdicts(order, judgement, this.#terminal);
@@ -432,10 +441,10 @@ class ComparisonServer {
       members.length,
       this.#stop,
       [],
-      this.#door,
+      this.#authenticator,
     );
     await comparison.quit();
-    this.#terminal.say(`Stopped ${members.length} processes`);
+    this.#terminal.print(`Stopped ${members.length} processes`);
   }
 }
 
@@ -445,12 +454,12 @@ function describeOutdated(outdated: string): string {
 }
 
 /** Checks a run by its digests if it has them, and otherwise by its journals. */
-function checkCompared(order: Order, { run, digests, latencyOf, ended }: ComparedRun): Judged {
-  if (digests !== null) return judgeDigests({ ...run, digests });
-  return judge(run, { order, latencyOf, ended });
+function checkCompared(order: Order, { run, digests, latencyOf, ended }: ComparedRun): RunResult {
+  if (digests !== null) return checkDigests({ ...run, digests });
+  return checkRun(run, { order, latencyOf, ended });
 }
 
-function runExitCode(order: Order, { run, problems }: ComparedRun, judgement: Judged): number {
+function runExitCode(order: Order, { run, problems }: ComparedRun, judgement: RunResult): number {
   if (firstBroken(promised(order), judgement) !== null) return EXIT_VIOLATED;
   // A planned crash isn't a failure, but at least one process has to finish.
   const noneFinished = run.incomplete.size === run.processes;

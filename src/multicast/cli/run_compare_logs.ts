@@ -9,15 +9,15 @@ import type { Property } from "../checkers/verdict.ts";
 import type { CompareLogsOptions } from "./compare_options.ts";
 import { protectLogs } from "./protect_logs.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { refuseUnwritableFile, writeReport } from "../../report/cli/write_report.ts";
+import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
 import {
+  type CheckedLog,
+  checkLoggedRun,
   explainVerdicts,
-  type Judged,
-  type JudgedLog,
-  judgeLogged,
-  ofKnownOrders,
-  tellNothing,
-  tellSkipped,
+  filterKnownOrders,
+  reportSkipped,
+  reportUncheckable,
+  type RunResult,
 } from "./judge_run.ts";
 
 /** Checks the logs in a folder, and returns the exit code. */
@@ -26,29 +26,29 @@ export async function runCompareLogs(
   terminal: Terminal,
 ): Promise<number> {
   const { report, check } = options;
-  if (report !== undefined) await refuseUnwritableFile(report);
+  if (report !== undefined) await checkOutputFile(report);
   const read = await readAll(options);
   if (report !== undefined) {
     await protectLogs(report, "--report", read.map(({ directory }) => directory));
   }
-  const runs = ofKnownOrders(read, options.logs, terminal);
-  const checked: JudgedLog[] = [];
+  const runs = filterKnownOrders(read, options.logs, terminal);
+  const checked: CheckedLog[] = [];
   let code = 0;
   for (const logged of runs) {
-    tellSkipped(logged, terminal);
-    const log = judgeLogged(logged, check);
+    reportSkipped(logged, terminal);
+    const log = checkLoggedRun(logged, check);
     checked.push(log);
     const { judgement, event } = log;
     terminal.event({ ...event });
     const title = runTitle(event);
-    if (tellNothing(logged, title, terminal)) code = Math.max(code, EXIT_FAILURE);
+    if (reportUncheckable(logged, title, terminal)) code = Math.max(code, EXIT_FAILURE);
     else {
       explainVerdicts(logged.order, judgement, terminal, { title, demanded: check });
       code = Math.max(code, runExitCode(check ?? promised(logged.order), judgement));
     }
   }
   if (code === EXIT_FAILURE && check === undefined && checked.some(hasOnlyDeliveries)) {
-    terminal.say(
+    terminal.print(
       "These logs have only deliveries. Use --check agreement,fifo,total to check what they show.",
     );
   }
@@ -65,11 +65,11 @@ export async function runCompareLogs(
   return code;
 }
 
-function hasOnlyDeliveries({ logged, event }: JudgedLog): boolean {
-  return logged.nothing === null && event.rounds > 0 && event.messagesPerPeer === 0;
+function hasOnlyDeliveries({ logged, event }: CheckedLog): boolean {
+  return logged.uncheckable === null && event.rounds > 0 && event.messagesPerPeer === 0;
 }
 
-function runExitCode(demanded: readonly Property[], judgement: Judged): number {
+function runExitCode(demanded: readonly Property[], judgement: RunResult): number {
   if (firstBroken(demanded, judgement) !== null) return EXIT_VIOLATED;
   const isInconclusive = demanded.some((property) =>
     judgement.verdicts[property].outcome === "inconclusive"

@@ -9,10 +9,10 @@ import {
 import type { OutputOptions } from "../../core/cli/options.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { plural } from "../../core/protocol/plural.ts";
-import { judgeLinearizability, type LinearizabilityVerdict } from "../checkers/linearizability.ts";
+import { checkLinearizability, type LinearizabilityVerdict } from "../checkers/linearizability.ts";
 import type { Outcome } from "../checkers/verdict.ts";
 import { type Operation, type OperationReader, readOperations } from "../host/operation_files.ts";
-import { tellUnreadable } from "./judge_run.ts";
+import { reportUnreadable } from "./judge_run.ts";
 
 export interface JudgeOptions extends OutputOptions {
   readonly files: readonly string[];
@@ -29,9 +29,9 @@ export async function runJudge({ files }: JudgeOptions, terminal: Terminal): Pro
   const history = await read(files, terminal);
   const { operations, cutLines } = history;
   terminal.progress(`Checking ${plural(operations.length, "operation")}`);
-  const verdict = judgeLinearizability(operations);
+  const verdict = checkLinearizability(operations);
   terminal.progress("");
-  tellUnreadable(history, terminal);
+  reportUnreadable(history, terminal);
   const doubt = findDoubt(history, verdict);
   const outcome = doubt === null ? verdict.outcome : "inconclusive";
   const facts = {
@@ -54,7 +54,7 @@ export async function runJudge({ files }: JudgeOptions, terminal: Terminal): Pro
       operations: violation.operations.map(toLogged),
     })),
   });
-  terminal.say(
+  terminal.print(
     `${plural(facts.operations, "operation")} by ${plural(facts.clients, "client")} on ` +
       `${plural(facts.keys, "key")}: ${
         facts.unanswered.toLocaleString("en-US")

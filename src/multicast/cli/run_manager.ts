@@ -6,7 +6,7 @@
 
 import { inputError } from "../../core/cli/exit_codes.ts";
 import type { OutputOptions } from "../../core/cli/options.ts";
-import { openDoor, type SecretOptions } from "../../core/cli/secret_option.ts";
+import { createAuthenticator, type SecretOptions } from "../../core/cli/secret_option.ts";
 import { serve, type ServiceOptions } from "../../core/cli/service.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import { stopAtEndOfInput } from "../../core/cli/terminal/standard_input.ts";
@@ -22,9 +22,9 @@ import {
 import { defaultStatePath, ManagerStateFile, StateFileError } from "../host/manager_state_file.ts";
 import {
   advertisedField,
-  tellReach,
+  printReachability,
+  warnAboutMalformed,
   warnIfExposed,
-  warnOfMalformed,
 } from "../../core/cli/warnings.ts";
 import { MANAGER_METRICS } from "./manager_metrics.ts";
 
@@ -44,15 +44,15 @@ const DEFAULT_PORT = 5678;
 /** Runs the manager until a signal stops it, and returns the exit code. */
 export async function runManager(options: ManagerOptions, terminal: Terminal): Promise<number> {
   using signals = catchSignals({ terminal });
-  const door = await openDoor(options, terminal);
-  const host = door.seal === null ? "127.0.0.1" : "0.0.0.0";
+  const authenticator = await createAuthenticator(options, terminal);
+  const host = authenticator.seal === null ? "127.0.0.1" : "0.0.0.0";
   const wanted = options.listen ?? { host, port: DEFAULT_PORT };
   const manager = await listen(wanted, {
-    door,
+    authenticator,
     store: await stateFile(wanted, options, terminal),
     onChange: ({ type, member: { name, udp } }) => {
       terminal.event({ event: "member", change: type, name, address: formatAddress(udp) });
-      terminal.say(`${name} (${formatAddress(udp)}) ${CHANGES[type]}`);
+      terminal.print(`${name} (${formatAddress(udp)}) ${CHANGES[type]}`);
     },
   });
   try {
@@ -62,22 +62,22 @@ export async function runManager(options: ManagerOptions, terminal: Terminal): P
       address,
       ...advertisedField(manager.address, options.advertise),
     });
-    terminal.say(`Group manager at ${address}; Ctrl-C stops it`);
-    const { lost } = manager.figures;
+    terminal.print(`Group manager at ${address}; Ctrl-C stops it`);
+    const { lost } = manager.stats;
     if (lost > 0) {
-      terminal.say(
+      terminal.print(
         `Members of groups of programs that may still be alive: ${lost}; mpcomm manager list ` +
           "shows them",
       );
     }
-    tellReach(manager.address, terminal, options.advertise);
-    warnIfExposed(manager.address.host, door, terminal);
-    serve(terminal, door, MANAGER_METRICS, () => manager.figures);
+    printReachability(manager.address, terminal, options.advertise);
+    warnIfExposed(manager.address.host, authenticator, terminal);
+    serve(terminal, authenticator, MANAGER_METRICS, () => manager.stats);
     await Promise.race([signals.untilStopped(), stopAtEndOfInput()]);
   } finally {
     await manager.close();
   }
-  warnOfMalformed(manager.counters.malformed, terminal);
+  warnAboutMalformed(manager.counters.malformed, terminal);
   return signals.exitCode(0);
 }
 
@@ -110,7 +110,10 @@ async function listen(address: Address, options: ManagerServerOptions): Promise<
     if (!((error as Error).cause instanceof Deno.errors.AddrInUse)) throw error;
     const { host, port } = address;
     const existing = { host: isUnspecified(host) ? "127.0.0.1" : host, port };
-    const isManager = await listMembers(existing, { timeoutMs: 1000, door: options.door })
+    const isManager = await listMembers(existing, {
+      timeoutMs: 1000,
+      authenticator: options.authenticator,
+    })
       .then(() => true, () => false);
     if (!isManager) throw error;
     throw new Error(
@@ -134,8 +137,8 @@ export async function runManagerList(
   options: ManagerListOptions,
   terminal: Terminal,
 ): Promise<number> {
-  const door = await openDoor(options, terminal);
-  const members = await listMembers(options.manager, { door });
+  const authenticator = await createAuthenticator(options, terminal);
+  const members = await listMembers(options.manager, { authenticator });
   for (const { name, udp, control, region, ageMs } of members) {
     terminal.event({
       event: "member",
@@ -161,7 +164,7 @@ export async function runManagerList(
     ));
   }
   // Print these on stderr, because scripts count the lines of the list.
-  for (const { name, udp } of await listLostInGroups(options.manager, { door })) {
+  for (const { name, udp } of await listLostInGroups(options.manager, { authenticator })) {
     terminal.warn(`${name} (${formatAddress(udp)}) is silent, but may still be alive`);
   }
   return 0;

@@ -5,7 +5,7 @@
  */
 
 import type { OutputOptions } from "../../core/cli/options.ts";
-import { openDoor, type SecretOptions } from "../../core/cli/secret_option.ts";
+import { createAuthenticator, type SecretOptions } from "../../core/cli/secret_option.ts";
 import { serve, type ServiceOptions } from "../../core/cli/service.ts";
 import { nameList } from "../../core/cli/quote.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
@@ -17,9 +17,13 @@ import { type Address, advertisedAddress, formatAddress } from "../../core/proto
 import { loadTopology } from "../../core/cli/topology_file.ts";
 import { knownRegion, type Topology } from "../../core/host/links/topology.ts";
 import { JournalFile } from "../host/journal_file.ts";
-import { Registration, type RegistrationState, usualAddress } from "../host/manager_client.ts";
+import {
+  defaultListenAddress,
+  Registration,
+  type RegistrationState,
+} from "../host/manager_client.ts";
 import { type PeerEvent, PeerHost } from "../host/peer_host.ts";
-import { warnIfExposed, warnIfUnreachable, warnOfMalformed } from "../../core/cli/warnings.ts";
+import { warnAboutMalformed, warnIfExposed, warnIfUnreachable } from "../../core/cli/warnings.ts";
 import { PEER_METRICS } from "./peer_metrics.ts";
 
 export interface PeerOptions extends SecretOptions, ServiceOptions, OutputOptions {
@@ -38,18 +42,18 @@ export interface PeerOptions extends SecretOptions, ServiceOptions, OutputOption
 export async function runPeer(options: PeerOptions, terminal: Terminal): Promise<number> {
   using signals = catchSignals({ terminal });
   const topology = await readTopology(options, terminal);
-  const door = await openDoor(options, terminal);
+  const authenticator = await createAuthenticator(options, terminal);
   const log = await openLog(options, terminal);
   const replaced = Promise.withResolvers<void>();
   let code = 0;
-  const listen = options.listen ?? await usualAddress(options.manager, { door });
+  const listen = options.listen ?? await defaultListenAddress(options.manager, { authenticator });
   const peer = await PeerHost.open({
     listen,
     controlPort: options.controlPort ?? listen.port,
     topology,
     region: options.region ?? null,
     link: options.link ?? null,
-    door,
+    authenticator,
     onEvent: (event) => {
       if (log !== null) recordRun(event, log, terminal);
       report(event, terminal);
@@ -63,7 +67,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
       options.manager,
       { name, udp, control, region: options.region ?? null, lasting: true },
       {
-        door,
+        authenticator,
         onState: (state) => {
           reportRegistration(state, terminal);
           if (state.type === "replaced") replaced.resolve();
@@ -79,13 +83,13 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
         control: formatAddress(peer.control),
         name,
       });
-      terminal.say(
+      terminal.print(
         `${name} receives at ${formatAddress(peer.udp)} (UDP) and waits for a comparison server ` +
           `at ${formatAddress(peer.control)} (TCP)`,
       );
-      warnIfExposed(peer.udp.host, door, terminal);
+      warnIfExposed(peer.udp.host, authenticator, terminal);
       if (options.listen !== undefined) warnIfUnreachable(udp.host, options.manager, terminal);
-      serve(terminal, door, PEER_METRICS, () => peer.figures);
+      serve(terminal, authenticator, PEER_METRICS, () => peer.stats);
       const replacement = replaced.promise.then(() => peer.untilIdle()).then(() => code = 1);
       await Promise.race([signals.untilStopped(), stopAtEndOfInput(), peer.quit, replacement]);
     } finally {
@@ -95,7 +99,7 @@ export async function runPeer(options: PeerOptions, terminal: Terminal): Promise
     await peer.close();
     await log?.close();
   }
-  warnOfMalformed(peer.malformedConnections, terminal);
+  warnAboutMalformed(peer.malformedConnections, terminal);
   return log?.hasFailed ? 1 : signals.exitCode(code);
 }
 
@@ -151,7 +155,7 @@ function report(event: PeerEvent, terminal: Terminal): void {
       const { order, process, size, joins } = event;
       terminal.event({ event: "started", order, process, peers: size });
       const group = joins ? "which is asking to join" : `in a group of ${size}`;
-      terminal.say(`Running order ${order} as process ${process}, ${group}`);
+      terminal.print(`Running order ${order} as process ${process}, ${group}`);
       return;
     }
     case "progress": {
@@ -163,25 +167,25 @@ function report(event: PeerEvent, terminal: Terminal): void {
       const { complete } = event;
       terminal.progress("");
       terminal.event({ event: "ended", complete });
-      terminal.say(complete ? describeCompletion(event.order) : "The run was cut short");
+      terminal.print(complete ? describeCompletion(event.order) : "The run was cut short");
       return;
     }
     case "view": {
       const { number, members, left } = event;
       terminal.event({ event: "view", number, members, left });
       const gone = left.map(({ name, why }) => ` without ${name}, ${DEPARTURES[why]}`);
-      terminal.say(`The group continues${gone.join(" and")}: ${members.join(", ")}`);
+      terminal.print(`The group continues${gone.join(" and")}: ${members.join(", ")}`);
       return;
     }
     case "halted": {
       const { without } = event;
       terminal.event({ event: "halted", without });
-      if (without.length > 0) terminal.say(`Too few are left without ${without.join(", ")}`);
+      if (without.length > 0) terminal.print(`Too few are left without ${without.join(", ")}`);
       return;
     }
     case "outside":
       terminal.event({ event: "outside" });
-      terminal.say("The group has removed this process, which is trying to rejoin");
+      terminal.print("The group has removed this process, which is trying to rejoin");
       return;
     case "refused":
       terminal.warn(`refused to take part in a run: ${event.reason}`);

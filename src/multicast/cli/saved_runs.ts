@@ -1,13 +1,13 @@
 /** Saves the logs and the report of an experiment. */
 
 import { makeTemporaryFolder } from "../../core/host/files.ts";
-import { handOverFolder, isRelayed } from "../../core/cli/lab_relay.ts";
+import { isRelayed, sendFolderToLab } from "../../core/cli/lab_relay.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { BUILD } from "../../core/cli/version.ts";
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
-import { commandLine, optionWords } from "../../core/host/shell_quote.ts";
+import { commandLine, optionArgs } from "../../core/host/shell_quote.ts";
 import type { Order } from "../../core/protocol/process.ts";
-import { refuseUnwritableFile, writeReport } from "../../report/cli/write_report.ts";
+import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
 import type { OrderReport, ReportData } from "../../report/report_data.ts";
 import type { RunEvent } from "../../report/run_event.ts";
 import type { ComparedRun } from "../host/comparison.ts";
@@ -21,20 +21,20 @@ import {
   writeRun,
 } from "../host/run_folder.ts";
 import { reportedLinks } from "../report/latency_report.ts";
-import { type Experiment, experimentFacts, experimentWords } from "./experiment_words.ts";
-import type { Judged } from "./judge_run.ts";
+import { type Experiment, experimentArgs, experimentFacts } from "./experiment_words.ts";
+import type { RunResult } from "./judge_run.ts";
 import { readLabProvenance } from "./lab_messages.ts";
 import { CUT_SHORT, multicastReport, reportRun } from "./multicast_report.ts";
 
 /** The output paths of a round. */
-export interface RoundPlaces {
+export interface OutputPaths {
   /** The folder for logs, if any. */
   readonly out: string | undefined;
   /** The path of the report, if any. */
   readonly report: string | undefined;
 }
 
-export interface SavedRunsOptions extends RoundPlaces {
+export interface SavedRunsOptions extends OutputPaths {
   readonly experiment: Experiment;
   readonly manager: Address;
   /** Whether to build a report even without a path for it. */
@@ -42,10 +42,10 @@ export interface SavedRunsOptions extends RoundPlaces {
 }
 
 /** A run and its check results. */
-export interface KeptRun {
+export interface CheckedRun {
   readonly order: Order;
   readonly compared: ComparedRun;
-  readonly judgement: Judged;
+  readonly judgement: RunResult;
   readonly event: RunEvent;
   /** Whether the user interrupted the run. */
   readonly isCutShort?: boolean;
@@ -57,7 +57,10 @@ export interface KeptRun {
  *
  * @throws {UsageError} if a later report can't be written.
  */
-export async function placesOf({ out, report }: RoundPlaces, round: number): Promise<RoundPlaces> {
+export async function roundPaths(
+  { out, report }: OutputPaths,
+  round: number,
+): Promise<OutputPaths> {
   if (round === 1) return { out, report };
   return {
     out: out && roundFolder(out, round),
@@ -69,7 +72,7 @@ async function roundReportPath(first: string, round: number): Promise<string> {
   const info = await Deno.stat(first).catch(() => null);
   if (info !== null && !info.isFile) return first; // All reports go to the same pipe or device.
   const file = first.replace(/(?<=[^/])(\.[^./]*)?$/, `-${round}$1`);
-  await refuseUnwritableFile(file);
+  await checkOutputFile(file);
   return file;
 }
 
@@ -84,7 +87,7 @@ export class SavedRuns {
   }
 
   /** Writes the logs of a run if requested, and builds its section of the report. */
-  async keep(checked: KeptRun): Promise<void> {
+  async add(checked: CheckedRun): Promise<void> {
     const { order, compared, isCutShort = false } = checked;
     const { out, report, isShown = false } = this.#options;
     const { run, latencyOf, trace } = compared;
@@ -98,7 +101,7 @@ export class SavedRuns {
   }
 
   async #addToReport(
-    { compared, judgement, event }: KeptRun,
+    { compared, judgement, event }: CheckedRun,
     problems: readonly string[],
   ): Promise<void> {
     const { run, names, latencyOf, regions, delays, trace } = compared;
@@ -173,8 +176,8 @@ export class SavedRuns {
       "compare",
       "--manager",
       formatAddress(manager),
-      ...experimentWords(experiment),
-      ...optionWords({ "--report": report }),
+      ...experimentArgs(experiment),
+      ...optionArgs({ "--report": report }),
     ]);
   }
 
@@ -198,7 +201,7 @@ async function writeLogs(
   if (!isRelayed()) return void await writeRun(out, order, journals, facts, trace);
   const folder = makeTemporaryFolder();
   try {
-    await handOverFolder(await writeRun(folder, order, journals, facts, trace), order, FACTS_FILE);
+    await sendFolderToLab(await writeRun(folder, order, journals, facts, trace), order, FACTS_FILE);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
@@ -206,10 +209,10 @@ async function writeLogs(
 
 /** Describes the problems of the processes that blocked the others. */
 function describeCulprits({ problems }: ComparedRun): string[] {
-  return problems.filter(({ culprit }) => culprit).map(tellProblem);
+  return problems.filter(({ culprit }) => culprit).map(describeProblem);
 }
 
-export function tellProblem({ process, name, reason }: Problem): string {
+export function describeProblem({ process, name, reason }: Problem): string {
   return `process ${process} (${name}) ${reason}`;
 }
 

@@ -2,7 +2,7 @@
 
 import type { Command } from "../../core/cli/command.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
-import { campaignNotes, explainOrRun } from "../../simulation/cli/campaign_options.ts";
+import { campaignNotes, runSimulateCommand } from "../../simulation/cli/campaign_options.ts";
 import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { ORDER_BUGS } from "../simulator/order_bugs.ts";
 import { checkPlans, parser, type SimulateOrderOptions } from "./order_knobs.ts";
@@ -39,14 +39,21 @@ export const command: Command<SimulateOrderOptions> = {
     checkPlans(options);
   },
   async run(options, terminal) {
-    return await explainOrRun(command, ORDER_BUGS, options, terminal, async (options, topology) => {
-      const { OrderPlan } = await import("./order_campaign.ts");
-      const plan = await OrderPlan.from(options, topology, (text) => terminal.warn(text));
-      if (options.history !== undefined) {
-        const { prepareFolder } = await import("./protect_logs.ts");
-        await prepareFolder(options.history, [plan.order], terminal, "--history");
-      }
-      return plan;
-    }, ["--failure-timeout=none"]);
+    return await runSimulateCommand(
+      command,
+      ORDER_BUGS,
+      options,
+      terminal,
+      async (options, topology) => {
+        const { OrderPlan } = await import("./order_campaign.ts");
+        const plan = await OrderPlan.from(options, topology, (text) => terminal.warn(text));
+        if (options.history !== undefined) {
+          const { prepareFolder } = await import("./protect_logs.ts");
+          await prepareFolder(options.history, [plan.order], terminal, "--history");
+        }
+        return plan;
+      },
+      ["--failure-timeout=none"],
+    );
   },
 };

@@ -1,7 +1,7 @@
 /** `mpcomm simulate path`: simulates congestion control on a bottleneck path. */
 
 import type { Command } from "../../core/cli/command.ts";
-import { explainOrRun } from "../../simulation/cli/campaign_options.ts";
+import { runSimulateCommand } from "../../simulation/cli/campaign_options.ts";
 import { PATH_BUGS } from "../simulator/path_bugs.ts";
 import { parser, type SimulatePathOptions } from "./path_knobs.ts";
 
@@ -18,9 +18,9 @@ export const command: Command<SimulatePathOptions> = {
     "simulate path --swarm --runs 50": "many paths",
   },
   async run(options, terminal) {
-    return await explainOrRun(command, PATH_BUGS, options, terminal, async (options) => {
-      const { planPaths } = await import("./path_campaign.ts");
-      return planPaths(options);
+    return await runSimulateCommand(command, PATH_BUGS, options, terminal, async (options) => {
+      const { planPathCampaign } = await import("./path_campaign.ts");
+      return planPathCampaign(options);
     });
   },
 };

@@ -16,8 +16,8 @@ import {
 import { parseRunFacts, type RunFacts } from "../../core/history/run.ts";
 import { renumberView } from "../../core/history/view_lines.ts";
 import { MAX_LOGGED_PROCESSES, ORDERS, type ProcessId } from "../../core/protocol/process.ts";
-import { countOthers, hidesMessages, listKinds, UNDERSTOOD } from "./event_kinds.ts";
-import type { LogFolder, LoggedRun, OwnLog, RunLogs } from "./log_folder.ts";
+import { countUnknownEvents, listKinds, mayHideMessages, SUPPORTED_KINDS } from "./event_kinds.ts";
+import type { LogFolder, LoggedRun, ProcessLog, RunLogs } from "./log_folder.ts";
 import { type GroupNumbers, numberProcesses } from "./process_numbers.ts";
 import { readRunNotes } from "./run_notes.ts";
 
@@ -61,9 +61,10 @@ export function assembleRun(
     : new Set(Array(processes).keys());
   // If no messages were meant to be multicast, none are missing.
   const isEmptyByDesign = notes.messagesPerPeer === 0 || (mark !== null && incomplete.size === 0);
-  const nothing = own.doubt ?? (isEmptyByDesign ? null : findUncheckable(folder, mark, journals));
+  const uncheckable = own.doubt ??
+    (isEmptyByDesign ? null : findUncheckable(folder, mark, journals));
   // If nothing can be checked, the reason already names the skipped events.
-  const skipped = nothing === null ? read.leftOut : [];
+  const skipped = uncheckable === null ? read.skipped : [];
   return {
     order: mark?.order ?? folder.order ?? recordedOrder(metadata) ?? DEFAULT_ORDER,
     number: null,
@@ -78,7 +79,7 @@ export function assembleRun(
     logNames,
     damaged,
     unseen,
-    nothing,
+    uncheckable,
     latencyOf,
     metadata,
     notes: { ...notes, names: processNames(group, logs, notes.names) },
@@ -97,7 +98,7 @@ interface ReadLogs {
   /** Logs with fewer events than were written. */
   readonly missing: Problem[];
   /** The events and logs that were skipped as unrecognized. */
-  readonly leftOut: Problem[];
+  readonly skipped: Problem[];
   /** A sentence about anything else that may be missing, or null. */
   unseen: string | null;
 }
@@ -114,7 +115,7 @@ function readLogs(
     damaged: new Set(),
     cut: new Set(facts.cut),
     missing: [],
-    leftOut: [],
+    skipped: [],
     unseen: null,
   };
   const hasMulticasts = logs.some(({ journal }) => has(journal, MULTICAST));
@@ -130,11 +131,11 @@ function readLogs(
       read.missing.push({ file, line: 0, reason });
     }
     const known = { multicasts: has(journal, MULTICAST), deliveries: has(journal, DELIVER) };
-    if (hidesMessages(others, known, hasMulticasts)) {
+    if (mayHideMessages(others, known, hasMulticasts)) {
       read.damaged.add(process);
       read.unseen ??= `${file} has events of unknown kinds`;
-      const reason = `Events called ${listKinds(others)} are skipped: ${UNDERSTOOD}`;
-      read.leftOut.push({ file, line: 0, reason });
+      const reason = `Events called ${listKinds(others)} are skipped: ${SUPPORTED_KINDS}`;
+      read.skipped.push({ file, line: 0, reason });
     }
     // An empty log proves that nothing happened only if `run.json` or a run mark confirms it.
     const isUnconfirmed = journal.length === 0 && mark === null && (written !== 0 || hasHoles);
@@ -142,7 +143,7 @@ function readLogs(
   }
   for (const { file, unreadable } of strays) {
     if (unreadable === 0) {
-      read.leftOut.push({ file, line: 0, reason: "No event says which process wrote this log" });
+      read.skipped.push({ file, line: 0, reason: "No event says which process wrote this log" });
     }
     read.unseen ??= `${file} has no events`;
   }
@@ -172,7 +173,7 @@ function recordedOrder({ order }: RunFacts["metadata"]): string | undefined {
   return ORDERS.find((known) => known === order);
 }
 
-function refuseTooManyViews(logs: readonly OwnLog[], directory: string): void {
+function refuseTooManyViews(logs: readonly ProcessLog[], directory: string): void {
   const numbers = new Set(logs.flatMap(({ journal }) => journal.views.map(({ number }) => number)));
   if (numbers.size <= MAX_VIEWS) return;
   throw new Error(
@@ -182,7 +183,7 @@ function refuseTooManyViews(logs: readonly OwnLog[], directory: string): void {
   );
 }
 
-function refuseDuplicateLogs(logs: readonly OwnLog[]): void {
+function refuseDuplicateLogs(logs: readonly ProcessLog[]): void {
   const files = new Map<ProcessKey, string>();
   for (const { log: { file }, owner } of logs) {
     const other = files.get(owner);
@@ -202,7 +203,7 @@ function refuseDuplicateLogs(logs: readonly OwnLog[]): void {
  */
 function readGroup(
   keys: ProcessKeys,
-  logs: readonly OwnLog[],
+  logs: readonly ProcessLog[],
   peers: number | null,
   runFile: LogFolder["facts"],
   problems: Problem[],
@@ -210,7 +211,7 @@ function readGroup(
   const owners = new Set(logs.map(({ owner }) => owner));
   const mentioned = new Set(owners);
   for (const { journal } of logs) {
-    for (const number of othersIn(journal)) mentioned.add(keys.keyOf(number));
+    for (const number of mentionedProcesses(journal)) mentioned.add(keys.keyOf(number));
   }
   if (mentioned.size > MAX_LOGGED_PROCESSES) throw tooManyProcesses();
   const marked = peers === null
@@ -244,7 +245,7 @@ function readGroup(
  * Returns the processes that a journal mentions: the senders of its messages and the members of its
  * views.
  */
-export function othersIn(journal: Journal): ReadonlySet<number> {
+export function mentionedProcesses(journal: Journal): ReadonlySet<number> {
   const { kind, sender } = journal.columns();
   const others = new Set<number>();
   for (let i = 0; i < kind.length; i++) if (kind[i] !== MULTICAST) others.add(sender[i]!);
@@ -279,7 +280,7 @@ function renumbered(
 /** Returns the names of the processes for a report. */
 function processNames(
   { processes, numbers, names }: GroupNumbers,
-  logs: readonly OwnLog[],
+  logs: readonly ProcessLog[],
   noted: readonly (string | null)[],
 ): readonly (string | null)[] {
   const own = new Map(logs.map(({ owner, name }) => [numbers.get(owner), name]));
@@ -310,13 +311,13 @@ function findUncheckable(
   journals: ReadonlyMap<ProcessId, Journal>,
 ): string | null {
   if (journals.values().some((journal) => has(journal, DELIVER))) return null;
-  const others = countOthers(logs);
-  if (others.size > 0) return `the events are called ${listKinds(others)}, but ${UNDERSTOOD}`;
+  const others = countUnknownEvents(logs);
+  if (others.size > 0) return `the events are called ${listKinds(others)}, but ${SUPPORTED_KINDS}`;
   if (journals.values().some((journal) => has(journal, MULTICAST))) return null;
   if (journals.values().some((journal) => journal.length > 0)) {
     return `the logs in ${directory} have neither multicasts nor deliveries`;
   }
   return logs.some(({ unreadable }) => unreadable > 0)
-    ? `no line in ${directory} is an event; ${UNDERSTOOD}`
+    ? `no line in ${directory} is an event; ${SUPPORTED_KINDS}`
     : `the logs in ${directory} have no events${mark === null ? "" : " of this run"}`;
 }

@@ -2,20 +2,20 @@
 
 import type { ProcessId } from "../../core/protocol/process.ts";
 import type { Member } from "../protocol/views/view.ts";
-import type { ViewMessage, ViewNews } from "../protocol/views/view_messages.ts";
+import type { ViewMessage, ViewMessageBody } from "../protocol/views/view_messages.ts";
 
 export type { Member, Successor } from "../protocol/views/view.ts";
 export type { Accepted } from "../protocol/views/view_messages.ts";
 
 const BALLOT_TYPES = ["freeze", "frozen", "propose", "accept", "outbid", "decided"] as const;
 
-export type BallotNews = Extract<ViewNews, { readonly type: typeof BALLOT_TYPES[number] }>;
+export type BallotBody = Extract<ViewMessageBody, { readonly type: typeof BALLOT_TYPES[number] }>;
 
-export type BallotMessage = ViewMessage & { readonly news: BallotNews };
+export type BallotMessage = ViewMessage & { readonly body: BallotBody };
 
 /** Returns whether a view message is a Paxos message. */
 export function isBallotMessage(message: ViewMessage): message is BallotMessage {
-  return (BALLOT_TYPES as readonly string[]).includes(message.news.type);
+  return (BALLOT_TYPES as readonly string[]).includes(message.body.type);
 }
 
 /** One step of a run. Processes are named by `id`. */

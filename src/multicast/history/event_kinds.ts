@@ -9,11 +9,13 @@ import { EVENT_KINDS } from "../../core/history/journal.ts";
 export const EXAMPLE = '{"event":"deliver","process":1,"sender":0,"seq":1}';
 
 /** Describes the expected format, for errors about logs without events. */
-export const EXPECTED = `each line has to be an event such as ${EXAMPLE}, or a row of a table ` +
+export const EXPECTED_FORMAT =
+  `each line has to be an event such as ${EXAMPLE}, or a row of a table ` +
   "that begins with process,sender,seq";
 
 /** Lists the supported kinds, for errors about logs with other kinds. */
-export const UNDERSTOOD = `only ${EVENT_KINDS.map((kind) => JSON.stringify(kind)).join(", ")} ` +
+export const SUPPORTED_KINDS =
+  `only ${EVENT_KINDS.map((kind) => JSON.stringify(kind)).join(", ")} ` +
   `are read, as in ${EXAMPLE}`;
 
 const MAX_KINDS_SHOWN = 5;
@@ -32,7 +34,7 @@ export interface KnownEvents {
  *
  * @param othersHaveMulticasts Whether the run's other logs record multicasts.
  */
-export function hidesMessages(
+export function mayHideMessages(
   others: KindCounts,
   own: KnownEvents,
   othersHaveMulticasts: boolean,
@@ -46,7 +48,7 @@ export function hidesMessages(
 }
 
 /** Sums the counts of unknown events over several logs. */
-export function countOthers(logs: readonly { readonly others: KindCounts }[]): KindCounts {
+export function countUnknownEvents(logs: readonly { readonly others: KindCounts }[]): KindCounts {
   const counts = new Map<string, number>();
   for (const { others } of logs) {
     for (const [kind, count] of others) counts.set(kind, (counts.get(kind) ?? 0) + count);

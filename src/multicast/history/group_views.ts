@@ -10,7 +10,7 @@ import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { Departure, ViewRecord } from "../../core/protocol/view_record.ts";
 import type { Journal } from "../../core/history/journal.ts";
 import type { Run } from "../../core/history/run.ts";
-import { waitsFor } from "../../core/history/view_waits.ts";
+import { measureViewWaits } from "../../core/history/view_waits.ts";
 
 /** A view, combined from its members' records. */
 export interface GroupView {
@@ -27,14 +27,14 @@ export interface GroupView {
 }
 
 /** The part of a process's journal that belongs to one view: the events in `[from, to)`. */
-export interface Stay {
+export interface ViewSpan {
   readonly number: number;
   readonly from: number;
   readonly to: number;
   /** Whether the process came from the previous view; otherwise it got a state transfer. */
-  readonly isFollowing: boolean;
+  readonly continuesPrevious: boolean;
   /** Whether the process moved on to the next view, and so has all messages of this one. */
-  readonly isFollowed: boolean;
+  readonly continuesToNext: boolean;
   /** Whether the group continued without the process. */
   readonly isLeftBehind: boolean;
 }
@@ -42,7 +42,7 @@ export interface Stay {
 export class GroupViews {
   /** Sorted by number. */
   readonly all: readonly GroupView[];
-  readonly #spans = new Map<ProcessId, readonly Stay[]>();
+  readonly #spans = new Map<ProcessId, readonly ViewSpan[]>();
   readonly #byNumber: ReadonlyMap<number, GroupView>;
   /** The number of the last view that each process is a member of. */
   readonly #lastViewOf = new Map<ProcessId, number>();
@@ -84,7 +84,7 @@ export class GroupViews {
   }
 
   /** Returns a process's span in each of its views, in order. */
-  staysOf(process: ProcessId): readonly Stay[] {
+  spansOf(process: ProcessId): readonly ViewSpan[] {
     return this.#spans.get(process) ?? [];
   }
 
@@ -109,8 +109,8 @@ export class GroupViews {
     let longestStallMs: Millis | null = null;
     let longestWaitMs: Millis | null = null;
     for (const [process, spans] of this.#spans) {
-      const waits = waitsFor(this.#journals.get(process)!);
-      for (const [i, { number, isFollowing: continuesPrevious }] of spans.entries()) {
+      const waits = measureViewWaits(this.#journals.get(process)!);
+      for (const [i, { number, continuesPrevious }] of spans.entries()) {
         if (!continuesPrevious) continue;
         const { since, at } = this.find(number)!.records.get(process)!;
         longestStallMs = Math.max(longestStallMs ?? 0, at - since);
@@ -135,7 +135,7 @@ export class GroupViews {
     return numbers.find((p) => (this.#lastViewOf.get(p) ?? 0) >= number) ?? null;
   }
 
-  #spansOf(process: ProcessId, records: readonly ViewRecord[], end: number): Stay[] {
+  #spansOf(process: ProcessId, records: readonly ViewRecord[], end: number): ViewSpan[] {
     const follows = records.map(({ number, restored }, i) =>
       number === records[i - 1]?.number! + 1 && restored === 0 &&
       !this.find(number)!.left.has(process)
@@ -147,8 +147,8 @@ export class GroupViews {
         number,
         from: after,
         to: next === undefined ? Math.max(after, end) : next.after - next.restored,
-        isFollowing: follows[i]!,
-        isFollowed: continuesToNext,
+        continuesPrevious: follows[i]!,
+        continuesToNext,
         isLeftBehind: !continuesToNext && number < this.all.at(-1)!.number,
       };
     });
@@ -161,7 +161,9 @@ export class GroupViews {
  */
 function endOfLastView(journal: Journal): number {
   let end = journal.length;
-  while (end > 0 && journal.kindAt(end - 1) === "deliver" && Number.isNaN(journal.atAt(end - 1))) {
+  while (
+    end > 0 && journal.kindAt(end - 1) === "deliver" && Number.isNaN(journal.wallTimeAt(end - 1))
+  ) {
     end--;
   }
   return end;

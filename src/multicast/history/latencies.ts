@@ -86,8 +86,8 @@ export function deliveredPerSecond(index: MessageIndex): number | null {
   if (logs.every(({ events }) => events.length === 0)) return null;
   let slowest: number | null = null;
   for (const { process, columns, events } of logs) {
-    const spans = index.views?.staysOf(process) ?? [];
-    const since = spans.findLast(({ isFollowing }) => !isFollowing)?.from ?? 0;
+    const spans = index.views?.spansOf(process) ?? [];
+    const since = spans.findLast(({ continuesPrevious }) => !continuesPrevious)?.from ?? 0;
     const own = since === 0 ? events : events.filter((event) => event >= since);
     const rate = events.length === 0 ? 0 : measureRate(columns.at, own);
     if (rate !== null && (slowest === null || rate < slowest)) slowest = rate;

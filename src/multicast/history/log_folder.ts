@@ -30,7 +30,7 @@ export interface LoggedRun {
   /** A sentence, without a full stop, about anything else that may be missing; or null. */
   readonly unseen: string | null;
   /** A sentence that explains why nothing can be checked; or null. */
-  readonly nothing: string | null;
+  readonly uncheckable: string | null;
   readonly latencyOf: LatencyOf;
   /** The remaining fields of `run.json`. */
   readonly metadata: Readonly<Record<string, unknown>>;
@@ -63,7 +63,7 @@ export interface LogFolder {
 }
 
 /** One process's log of one run. */
-export interface OwnLog {
+export interface ProcessLog {
   readonly log: LogFile;
   readonly owner: ProcessKey;
   /** The name that the process gives itself, if any. */
@@ -78,7 +78,7 @@ export interface OwnLog {
 export interface RunLogs {
   /** The run mark in the logs, if any. */
   readonly mark: RunMark | null;
-  readonly logs: readonly OwnLog[];
+  readonly logs: readonly ProcessLog[];
   /** Logs without events whose file names don't identify a process. */
   readonly strays: readonly LogFile[];
   /** Why these logs can't be separated from those of another run; null if they can. */

@@ -11,7 +11,7 @@ import type { LogFile } from "./log_folder.ts";
  *
  * @param known The process names that occur in the logs.
  */
-export function ownerFinder(known: ReadonlySet<ProcessKey>): (log: LogFile) => ProcessKey {
+export function createOwnerFinder(known: ReadonlySet<ProcessKey>): (log: LogFile) => ProcessKey {
   const names = new Set([...known].filter((key) => typeof key === "string"));
   const byNormalized = Map.groupBy(names, normalize);
   const nameLengths = new Set(names.values().map(({ length }) => length));

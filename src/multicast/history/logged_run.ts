@@ -9,17 +9,17 @@ import type { RunMark } from "../../core/history/parse_log.ts";
 import { type ProcessKey, toKey, tooManyProcesses } from "../../core/history/process_keys.ts";
 import { MAX_LOGGED_PROCESSES } from "../../core/protocol/process.ts";
 import { sumBy } from "../../core/protocol/sum.ts";
-import { assembleRun, othersIn } from "./assemble_run.ts";
-import { countOthers, EXPECTED } from "./event_kinds.ts";
-import { ownerFinder } from "./log_owner.ts";
-import type { LogFile, LogFolder, LoggedRun, OwnLog, RunLogs } from "./log_folder.ts";
+import { assembleRun, mentionedProcesses } from "./assemble_run.ts";
+import { countUnknownEvents, EXPECTED_FORMAT } from "./event_kinds.ts";
+import { createOwnerFinder } from "./log_owner.ts";
+import type { LogFile, LogFolder, LoggedRun, ProcessLog, RunLogs } from "./log_folder.ts";
 import { splitRuns } from "./repeated_runs.ts";
 
 /**
  * The maximum total number of processes in a folder's marked runs. One short line can declare a run
  * of thousands of processes, and each takes memory.
  */
-export const MAX_PROCESSES_OF_RUNS = 200_000;
+export const MAX_TOTAL_PROCESSES = 200_000;
 
 /**
  * Finds the runs in a folder's logs.
@@ -47,7 +47,7 @@ export function findRuns(folder: LogFolder): LoggedRun[] {
     ...run,
     problems: i === 0 ? [...problems, ...run.problems] : run.problems,
     unreadable: run.problems.length + (i === 0 ? unreadable : 0),
-    ignored: countOthers(i === 0 ? logs : []),
+    ignored: countUnknownEvents(i === 0 ? logs : []),
   }));
 }
 
@@ -59,7 +59,7 @@ function refuseUnattributable({ logs, directory, facts }: LogFolder): void {
   if (isUnrecognized && problem !== undefined && facts === null) {
     const { file, line, reason } = problem;
     throw new Error(
-      `No log in ${directory} can be read: ${file}:${line}: ${reason} (${EXPECTED})`,
+      `No log in ${directory} can be read: ${file}:${line}: ${reason} (${EXPECTED_FORMAT})`,
     );
   }
   const ambiguous = logs.find(isAmbiguous);
@@ -93,7 +93,7 @@ function repeatsDelivery(journal: Journal): boolean {
 
 /** Returns the runs that the logs mark explicitly, in order. */
 function separateMarked({ logs, keys, directory }: LogFolder): RunLogs[] {
-  const runs = new Map<string, { mark: RunMark; logs: OwnLog[] }>();
+  const runs = new Map<string, { mark: RunMark; logs: ProcessLog[] }>();
   const parts = logs.map((log) => log.parts.filter(({ mark }) => mark !== null));
   const unnamed = parts.filter((own) => own.some(({ mark }) => mark!.run === null));
   if (new Set(unnamed.map(({ length }) => length)).size > 1) {
@@ -122,9 +122,9 @@ function separateMarked({ logs, keys, directory }: LogFolder): RunLogs[] {
       }
     }
   }
-  if (sumBy(runs.values(), ({ mark }) => mark.peers) > MAX_PROCESSES_OF_RUNS) {
+  if (sumBy(runs.values(), ({ mark }) => mark.peers) > MAX_TOTAL_PROCESSES) {
     throw new Error(
-      `The runs in ${directory} have more than ${MAX_PROCESSES_OF_RUNS.toLocaleString("en-US")} ` +
+      `The runs in ${directory} have more than ${MAX_TOTAL_PROCESSES.toLocaleString("en-US")} ` +
         "processes together, which is the limit: put them in several folders",
     );
   }
@@ -141,17 +141,17 @@ function separateUnmarked({ logs, keys }: LogFolder): RunLogs[] {
   const known = new Set<ProcessKey>();
   for (const { log, journal } of parts) {
     if (!log.isAnonymous) known.add(keys.keyOf(journal.process));
-    for (const sender of othersIn(journal)) known.add(keys.keyOf(sender));
+    for (const sender of mentionedProcesses(journal)) known.add(keys.keyOf(sender));
   }
   if (known.size > MAX_LOGGED_PROCESSES) throw tooManyProcesses();
   refuseCaseVariants(known);
-  const findOwner = ownerFinder(known);
-  const own = parts.map((part): OwnLog => {
+  const findOwner = createOwnerFinder(known);
+  const own = parts.map((part): ProcessLog => {
     const { log, journal } = part;
     const owner = log.isAnonymous ? findOwner(log) : keys.keyOf(journal.process);
     return { ...part, owner, name: null };
   });
-  const empty: OwnLog[] = [];
+  const empty: ProcessLog[] = [];
   const strays: LogFile[] = [];
   for (const log of logs) {
     if (log.parts.length > 0) continue;

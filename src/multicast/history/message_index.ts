@@ -66,7 +66,7 @@ export class MessageIndex {
   /** Maps a message number to the sender's multicast event; -1 if no journal has one. */
   readonly multicastEvents: Int32Array;
   /** Whether any journal has a multicast event. Other programs' logs may have only deliveries. */
-  readonly multicastsNoted: boolean;
+  readonly hasMulticasts: boolean;
   readonly #numbers: MessageNumbers;
   readonly #senders: Uint32Array;
   readonly #seqs: Uint32Array;
@@ -104,7 +104,7 @@ export class MessageIndex {
     this.#senders = senders;
     this.#seqs = seqs;
     this.multicastEvents = findMulticasts(journals, this.#numbers);
-    this.multicastsNoted = this.multicastEvents.some((event) => event >= 0);
+    this.hasMulticasts = this.multicastEvents.some((event) => event >= 0);
   }
 
   senderOf(m: number): ProcessId {
@@ -168,7 +168,7 @@ export class MessageIndex {
    * journal, or the group has no such sender.
    */
   neverMulticast(m: number): boolean {
-    if (!this.multicastsNoted || this.multicastEvents[m]! >= 0) return false;
+    if (!this.hasMulticasts || this.multicastEvents[m]! >= 0) return false;
     const sender = this.senderOf(m);
     const log = this.#logOf.get(sender);
     return log === undefined ? sender >= this.run.processes : log.complete;
@@ -233,7 +233,7 @@ export class MessageIndex {
     const ahead = new Set<number>();
     if (this.isUniform || this.views === null) return ahead;
     const viewOf = this.#viewOf ??= this.#findViews(this.views);
-    for (const { number, from, to, isLeftBehind } of this.views.staysOf(log.process)) {
+    for (const { number, from, to, isLeftBehind } of this.views.spansOf(log.process)) {
       if (!isLeftBehind) continue;
       for (const m of this.firstsBetween(log, from, to)) if (viewOf[m]! > number) ahead.add(m);
     }
@@ -249,7 +249,7 @@ export class MessageIndex {
         for (const m of this.firstsBetween(log, from, to)) viewOf[m] = Math.min(viewOf[m]!, number);
       };
       let last = 0;
-      for (const { number, from, to, isLeftBehind } of views.staysOf(log.process)) {
+      for (const { number, from, to, isLeftBehind } of views.spansOf(log.process)) {
         note(last, from, number - 1); // These came by state transfer, from earlier views.
         if (!isLeftBehind) note(from, to, number);
         last = to;
@@ -286,8 +286,8 @@ function numberMessages(journals: readonly NumberedJournal[]): MessageNumbers {
   const numbers = new MessageNumbers();
   for (const { process, columns: { kind, sender, seq } } of journals) {
     for (let i = 0; i < kind.length; i++) {
-      if (kind[i] === DELIVER) numbers.survey(sender[i]!, seq[i]!);
-      else if (kind[i] === MULTICAST) numbers.survey(process, seq[i]!);
+      if (kind[i] === DELIVER) numbers.register(sender[i]!, seq[i]!);
+      else if (kind[i] === MULTICAST) numbers.register(process, seq[i]!);
     }
   }
   numbers.layOut();
@@ -431,7 +431,7 @@ function findSequence(
   deliveredBy: Uint32Array,
 ): Sequence {
   const { multicastEvents } = index;
-  const log = index.multicastsNoted ? index.logOf(sender) : undefined;
+  const log = index.hasMulticasts ? index.logOf(sender) : undefined;
   if (log?.damaged === false && areInSequence(messages, multicastEvents)) {
     return { messages, doubt: null }; // The common case.
   }

@@ -19,9 +19,9 @@
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import { MAX_PROCESSES } from "../../core/history/json_lines.ts";
 import {
+  isIntegerIn,
   isObject,
   isTime,
-  isWhole,
   type JsonObject,
   parseObject,
 } from "../../core/history/json_values.ts";
@@ -98,7 +98,7 @@ function shortFlight(flight: Flight): object {
 export function readNetworkTrace(text: string, processes: number = MAX_PROCESSES): NetworkTrace {
   const { healedAt = null, left = 0, faults = [], flights } = parseObject(text);
   if (healedAt !== null && !isTime(healedAt)) throw invalid("The trace", "healedAt", A_TIME);
-  if (!isWhole(left, 0, Number.MAX_SAFE_INTEGER)) throw invalid("The trace", "left", "a count");
+  if (!isIntegerIn(left, 0, Number.MAX_SAFE_INTEGER)) throw invalid("The trace", "left", "a count");
   const reader = new TraceReader(processes);
   return {
     flights: reader.list("flights", flights, MAX_FLIGHTS, reader.flight)
@@ -139,7 +139,7 @@ class TraceReader {
     for (const [name, value] of Object.entries({ from, to, sender })) {
       if (!this.#isProcess(value)) throw this.#invalidProcess(location, name);
     }
-    if (!isWhole(seq, 1, MAX_SEQ)) {
+    if (!isIntegerIn(seq, 1, MAX_SEQ)) {
       throw invalid(location, "seq", `a whole number from 1 to ${MAX_SEQ}`);
     }
     if (!isTime(sentAt)) throw invalid(location, "sentAt", A_TIME);
@@ -197,7 +197,7 @@ class TraceReader {
   }
 
   #isProcess(value: unknown): value is ProcessId {
-    return isWhole(value, 0, this.#processes - 1);
+    return isIntegerIn(value, 0, this.#processes - 1);
   }
 
   #invalidProcess(location: string, name: string): RangeError {

@@ -3,14 +3,14 @@
 import type { Millis } from "../../core/protocol/process.ts";
 
 /** A fault-free period, in which every datagram arrived and every process ran. */
-export interface Calm {
+export interface FaultFreePeriod {
   readonly from: Millis;
   readonly to: Millis;
 }
 
 export interface PaceBounds {
   /** In chronological order. */
-  readonly calms: readonly Calm[];
+  readonly calms: readonly FaultFreePeriod[];
   /** The maximum time from a multicast, or from the start of a fault-free period, to a delivery. */
   readonly longestMs: Millis;
   /**

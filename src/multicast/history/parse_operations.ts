@@ -14,8 +14,8 @@
 
 import { MAX_PROBLEMS, type Problem, readLines } from "../../core/history/json_lines.ts";
 import { findDuplicateKey } from "../../core/history/duplicate_key.ts";
-import { isWhole, type JsonObject } from "../../core/history/json_values.ts";
-import { parseCutRecord, parseRecord } from "../../core/history/line_fields.ts";
+import { isIntegerIn, type JsonObject } from "../../core/history/json_values.ts";
+import { parseRecord, parseTruncatedRecord } from "../../core/history/line_fields.ts";
 import { type Operation, OPERATION_KINDS, type OperationKind } from "./operation.ts";
 
 /** The limit for `add`, which keeps sums of millions of amounts exact. */
@@ -29,7 +29,7 @@ const MISNAMED_END =
   /^(?:end|finish|stop|done|complete?|return)(?:ed)?[_ -]?(?:at|time|ts|[mun]s)?$/i;
 
 /** A truncated last line: its writer was killed, or is still writing. */
-export interface CutLine {
+export interface TruncatedLine {
   readonly file: string;
   readonly line: number;
   /** Whether the missing part could explain an apparent violation. */
@@ -44,7 +44,7 @@ export class OperationReader {
   /** The total number of unreadable lines. */
   unreadable = 0;
   /** At most one for each file. */
-  readonly cutLines: CutLine[] = [];
+  readonly cutLines: TruncatedLine[] = [];
   /** Maps each request that has no response yet to its index in `operations`. */
   readonly #pending = new Map<string, number>();
   /**
@@ -121,7 +121,7 @@ export class OperationReader {
    * operation.
    */
   #readTruncated(text: string, file: string, line: number): boolean {
-    const fields = parseCutRecord(text);
+    const fields = parseTruncatedRecord(text);
     if (fields === null) return false;
     const { end: _end, result: _result, ...request } = fields;
     if (tryOperation({ ...ANY_OPERATION, ...request }) === null) return false;
@@ -179,7 +179,7 @@ function toOperation(fields: JsonObject): Operation {
   }
   const isAnswered = end !== null && !failed;
   if (op === "add") {
-    if (!isWhole(value, -MAX_AMOUNT, MAX_AMOUNT)) {
+    if (!isIntegerIn(value, -MAX_AMOUNT, MAX_AMOUNT)) {
       refuse("value", fields, `not a whole number up to ${MAX_AMOUNT}`);
     }
     if (result !== undefined) checkValue("result", fields);

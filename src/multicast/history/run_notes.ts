@@ -5,7 +5,7 @@
  * The file is untrusted. Invalid fields are treated as absent.
  */
 
-import { isObject, isTime, isWhole, type JsonObject } from "../../core/history/json_values.ts";
+import { isIntegerIn, isObject, isTime, type JsonObject } from "../../core/history/json_values.ts";
 import { PATH_LIMITS, type PathLimit, type RunPath } from "../../core/protocol/path_state.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 
@@ -85,7 +85,7 @@ export function readRunNotes(
 }
 
 function whole(value: unknown, max: number): number | null {
-  return isWhole(value, 0, max) ? value : null;
+  return isIntegerIn(value, 0, max) ? value : null;
 }
 
 /** Accepts a string without line breaks or other control characters. */
@@ -113,9 +113,9 @@ function paths(value: unknown, processes: number): RunPath[] {
   return list(value, MAX_PATHS).flatMap((path) => {
     if (!isObject(path)) return [];
     const { from, to, roundTripMs, bytesPerSecond, lostRate, datagramBytes, limitedBy } = path;
-    const isPath = isWhole(from, 0, processes - 1) && isWhole(to, 0, processes - 1) &&
+    const isPath = isIntegerIn(from, 0, processes - 1) && isIntegerIn(to, 0, processes - 1) &&
       (roundTripMs === null || isTime(roundTripMs)) && isTime(bytesPerSecond) && isRate(lostRate) &&
-      isWhole(datagramBytes, 0, Number.MAX_SAFE_INTEGER) && isLimit(limitedBy);
+      isIntegerIn(datagramBytes, 0, Number.MAX_SAFE_INTEGER) && isLimit(limitedBy);
     if (!isPath) return [];
     return [{ from, to, roundTripMs, bytesPerSecond, lostRate, datagramBytes, limitedBy }];
   });

@@ -2,7 +2,7 @@
 
 import {
   BUSY_RATE,
-  isHeldUp,
+  isThrottled,
   type PathLimit,
   roundPath,
   type RunPath,
@@ -37,7 +37,7 @@ export interface Receiver {
  * since both cause loss and delay. So the receiver is blamed if it was busy all the time, or its
  * buffer caused at least half of the loss.
  */
-export function limitOf(
+export function findBottleneck(
   limitedBy: PathLimit,
   { busyRate, droppedRate, lostRate }: Receiver,
 ): PathLimit {
@@ -53,12 +53,12 @@ const MAX_PATHS = 50 * 49;
 const MIN_RATE_SHARE = 1 / 100;
 
 /** Returns the paths that carried multicasts, bottlenecks first. */
-export function pathsOf(ends: readonly PathEnd[], processes: number): RunPath[] {
+export function combinePaths(ends: readonly PathEnd[], processes: number): RunPath[] {
   const receivers = new Map(ends.map((end) => [end.process, estimateReceiver(end, ends)]));
   const paths = ends.flatMap(({ process: from, paths = [] }) =>
     paths.filter(({ to }) => to !== from && to < processes).map((path): RunPath => {
       const receiver = receivers.get(path.to);
-      const limitedBy = receiver ? limitOf(path.limitedBy, receiver) : path.limitedBy;
+      const limitedBy = receiver ? findBottleneck(path.limitedBy, receiver) : path.limitedBy;
       return { from, ...roundPath(path), limitedBy };
     })
   );
@@ -67,7 +67,7 @@ export function pathsOf(ends: readonly PathEnd[], processes: number): RunPath[] 
     a,
     b,
   ) =>
-    Number(isHeldUp(b)) - Number(isHeldUp(a)) || a.bytesPerSecond - b.bytesPerSecond ||
+    Number(isThrottled(b)) - Number(isThrottled(a)) || a.bytesPerSecond - b.bytesPerSecond ||
     (b.roundTripMs ?? 0) - (a.roundTripMs ?? 0)
   ).slice(0, MAX_PATHS);
 }

@@ -8,7 +8,7 @@ import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import { sumBy } from "../../core/protocol/sum.ts";
 import { crashedIn, faultTrace } from "../history/fault_trace.ts";
 import type { LinkDelays } from "../history/run_notes.ts";
-import { pathsOf } from "../history/run_paths.ts";
+import { combinePaths } from "../history/run_paths.ts";
 import type { End } from "../wire/control_messages.ts";
 import type { GroupRun } from "./group_run.ts";
 import type { PeerLink, Problem } from "./peer_link.ts";
@@ -55,8 +55,8 @@ export function collectRun(group: GroupRun, log: boolean): ComparedRun {
   // A process that never took part has no clock to compare.
   const machines = new Set(links.flatMap(({ machine }) => machine === "" ? [] : [machine]));
   // A process that crashes as planned has handed over its whole journal first.
-  const cut = links.filter(({ end, hasJournal, hasToCrash }) =>
-    log && end === null && hasJournal && !hasToCrash
+  const cut = links.filter(({ end, hasJournal, isCrashPlanned }) =>
+    log && end === null && hasJournal && !isCrashPlanned
   );
   const replaced = new Set(returns.values());
   return {
@@ -85,7 +85,7 @@ export function collectRun(group: GroupRun, log: boolean): ComparedRun {
     malformed: sum((end) => end.malformed),
     clockJumpMs: Math.max(0, ...ends.map((end) => end.clockJumpMs ?? 0)),
     overflowed: sum(({ dropped = 0 }) => dropped),
-    paths: pathsOf(ends, links.length),
+    paths: combinePaths(ends, links.length),
     busyRates: links.map(({ end }) => end?.busyRate ?? null),
     corrupted: new Map(
       ends.filter(({ corrupted }) => corrupted > 0)
@@ -95,7 +95,7 @@ export function collectRun(group: GroupRun, log: boolean): ComparedRun {
     ended: crashedIn(faults.all),
     trace: faultTrace(faults.all),
     problems: links.filter(({ process }) => !replaced.has(process))
-      .flatMap((link) => link.problem(members, group.isLeftOut(link)) ?? []),
+      .flatMap((link) => link.problem(members, group.isExcluded(link)) ?? []),
   };
 }
 

@@ -5,7 +5,7 @@
  * a process that then stays silent is abandoned and reported.
  */
 
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import { pause } from "../../core/host/pause.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { MAX_GROUP_SIZE } from "../protocol/frame.ts";
@@ -13,7 +13,7 @@ import type { Member } from "../wire/manager_messages.ts";
 import { collectRun, type ComparedRun } from "./compared_run.ts";
 import { type Contact, contact } from "./contact.ts";
 import { GroupRun } from "./group_run.ts";
-import type { RunFollower, RunProgress, RunSpec } from "./run_spec.ts";
+import type { RunObserver, RunProgress, RunSpec } from "./run_spec.ts";
 
 export type { ComparedRun, RunProgress, RunSpec };
 
@@ -23,13 +23,13 @@ const POLL_MS: Millis = 150;
 /** The processes of a group, with a control connection to each. */
 export class Comparison {
   #contacts: readonly Contact[];
-  readonly #door: Door | undefined;
+  readonly #authenticator: Authenticator | undefined;
   /** The names of the processes that crashed as planned, and are expected back for the next run. */
   #expected: ReadonlySet<string> = new Set();
 
-  private constructor(contacts: readonly Contact[], door: Door | undefined) {
+  private constructor(contacts: readonly Contact[], authenticator: Authenticator | undefined) {
     this.#contacts = contacts;
-    this.#door = door;
+    this.#authenticator = authenticator;
   }
 
   /**
@@ -44,21 +44,23 @@ export class Comparison {
     wanted: number,
     signal: AbortSignal,
     names: readonly string[] = [],
-    door?: Door,
+    authenticator?: Authenticator,
   ): Promise<Comparison> {
     if (Math.min(members.length, wanted) > MAX_GROUP_SIZE) {
       throw new RangeError(
         `${members.length} processes are registered, and a group has at most ${MAX_GROUP_SIZE}`,
       );
     }
-    const contacts = await Promise.all(members.map((member) => contact(member, signal, door)));
+    const contacts = await Promise.all(
+      members.map((member) => contact(member, signal, authenticator)),
+    );
     const reachable = contacts.filter(({ connection }) => connection !== null);
     const others = contacts.filter(({ connection }) => connection === null);
     const chosen = [...reachable, ...others].slice(0, wanted);
     for (const { connection } of reachable.slice(wanted)) connection!.close();
     const rank = ({ member }: Contact) => names.indexOf(member.name);
     chosen.sort((a, b) => rank(a) - rank(b) || COLLATOR.compare(a.member.name, b.member.name));
-    return new Comparison(chosen, door);
+    return new Comparison(chosen, authenticator);
   }
 
   get size(): number {
@@ -71,12 +73,15 @@ export class Comparison {
   }
 
   /** Runs one order and collects the results. */
-  async run(spec: RunSpec, follow: RunFollower): Promise<ComparedRun> {
+  async run(spec: RunSpec, follow: RunObserver): Promise<ComparedRun> {
     await this.#reconnect(spec.timeoutMs, follow);
-    const run = new GroupRun(this.#contacts, spec, { ...follow, door: this.#door });
+    const run = new GroupRun(this.#contacts, spec, {
+      ...follow,
+      authenticator: this.#authenticator,
+    });
     await run.run();
     this.#contacts = run.contacts;
-    const crashed = run.links.filter(({ hasToCrash }) => hasToCrash);
+    const crashed = run.links.filter(({ isCrashPlanned }) => isCrashPlanned);
     this.#expected = new Set(crashed.map((link) => link.contact.member.name));
     return collectRun(run, spec.log);
   }
@@ -85,14 +90,14 @@ export class Comparison {
    * Reconnects to processes that were restarted since the last run. Waits only for those that
    * crashed as planned.
    */
-  async #reconnect(timeoutMs: Millis, { registered, signal }: RunFollower): Promise<void> {
+  async #reconnect(timeoutMs: Millis, { registered, signal }: RunObserver): Promise<void> {
     const end = performance.now() + timeoutMs;
     while (registered !== undefined && !signal.aborted && this.#contacts.some(isDisconnected)) {
       const members = await registered().catch(() => []);
       this.#contacts = await Promise.all(this.#contacts.map(async (old) => {
         const member = members.find(({ name }) => name === old.member.name);
         if (!isDisconnected(old) || member === undefined) return old;
-        const found = await contact(member, signal, this.#door);
+        const found = await contact(member, signal, this.#authenticator);
         return found.connection === null ? old : found;
       }));
       const isExpected = this.#contacts.some((each) =>
@@ -116,7 +121,7 @@ export class Comparison {
 }
 
 function isDisconnected({ connection }: Contact): boolean {
-  return connection !== null && connection.ending !== null;
+  return connection !== null && connection.closeReason !== null;
 }
 
 /** Names containing numbers sort naturally: p2 before p10. */

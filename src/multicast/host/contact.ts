@@ -1,6 +1,6 @@
 /** Opens control connections to the processes of a group. */
 
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import { connectTcp } from "../../core/host/tcp_client.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import type { Member } from "../wire/manager_messages.ts";
@@ -15,12 +15,12 @@ export interface Contact {
 export async function contact(
   member: Member,
   signal: AbortSignal,
-  door?: Door,
+  authenticator?: Authenticator,
 ): Promise<Contact> {
   try {
     const connection = await connectTcp(`process ${member.name}`, member.control, {
       signal,
-      door,
+      authenticator,
     });
     return { member, connection, failure: null };
   } catch (error) {

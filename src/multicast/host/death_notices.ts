@@ -3,12 +3,12 @@
  * its kernel proves, and the predecessor that it replaces.
  */
 
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import { formatAddress } from "../../core/protocol/address.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Contact } from "../protocol/standing/standing_news.ts";
 import type { MemberRequest } from "../wire/member_requests.ts";
-import { askMember, type MemberAnswer } from "./member_client.ts";
+import { askMember, type MemberResult } from "./member_client.ts";
 
 /** Short, because a late notice might apply to a new process with the same name and address. */
 const TIMEOUT_MS: Millis = 1000;
@@ -16,7 +16,7 @@ const TIMEOUT_MS: Millis = 1000;
 export interface DeathNoticesOptions {
   /** The hash of the group's title and settings. */
   readonly terms: number;
-  readonly door: Door | undefined;
+  readonly authenticator: Authenticator | undefined;
   /** Cancels all requests. */
   readonly signal: AbortSignal;
 }
@@ -25,7 +25,7 @@ export interface DeathNoticesOptions {
 export class DeathNotices {
   readonly #options: DeathNoticesOptions;
   /** The requests in flight, by type and address. */
-  readonly #pending = new Map<string, Promise<MemberAnswer>>();
+  readonly #pending = new Map<string, Promise<MemberResult>>();
 
   constructor(options: DeathNoticesOptions) {
     this.#options = options;
@@ -58,8 +58,12 @@ export class DeathNotices {
   #send({ host, port }: Contact, request: MemberRequest): void {
     const key = `${request.type} ${formatAddress({ host, port })}`;
     if (this.#pending.has(key)) return;
-    const { door, signal } = this.#options;
-    const answer = askMember({ host, port }, request, { door, signal, timeoutMs: TIMEOUT_MS })
+    const { authenticator, signal } = this.#options;
+    const answer = askMember({ host, port }, request, {
+      authenticator,
+      signal,
+      timeoutMs: TIMEOUT_MS,
+    })
       .finally(() => this.#pending.delete(key));
     this.#pending.set(key, answer);
   }

@@ -2,9 +2,9 @@
 
 import type { FaultPlan } from "../../core/protocol/fault_plan.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import { PATIENCE_MS } from "../protocol/views/member_watch.ts";
+import { FAILURE_TIMEOUT_MS } from "../protocol/views/member_watch.ts";
 
-export { PATIENCE_MS };
+export { FAILURE_TIMEOUT_MS };
 
 /** The faults that can be injected. Processes are identified by their original numbers. */
 export interface FaultTargets {
@@ -21,8 +21,8 @@ export interface FaultTargets {
 const SETTLE_MS: Millis = 1000;
 
 /** Returns the minimum duration of a run from when the group is ready; 0 without faults. */
-export function plannedMs(plan: FaultPlan, patienceMs: Millis): Millis {
-  return isPlanned(plan) ? planEndMs(plan) + patienceMs + SETTLE_MS : 0;
+export function plannedMs(plan: FaultPlan, failureTimeoutMs: Millis): Millis {
+  return isPlanned(plan) ? planEndMs(plan) + failureTimeoutMs + SETTLE_MS : 0;
 }
 
 /** Returns the time at which the last fault ends; 0 without faults. */
@@ -52,24 +52,24 @@ export class FaultPlayer {
   }
 
   /** The time since the plan started; -Infinity before that. */
-  get sinceBeginMs(): Millis {
+  get elapsedMs(): Millis {
     return performance.now() - this.#startedAt;
   }
 
   /** Whether the plan has started and isn't over. */
-  get isOn(): boolean {
-    return this.sinceBeginMs >= 0 && this.sinceBeginMs < planEndMs(this.#plan);
+  get isActive(): boolean {
+    return this.elapsedMs >= 0 && this.elapsedMs < planEndMs(this.#plan);
   }
 
   /** The current partitions, with their remaining durations. */
   get cuts(): { readonly parts: readonly (readonly ProcessId[])[]; readonly ms: Millis }[] {
-    const now = this.sinceBeginMs;
+    const now = this.elapsedMs;
     return this.#plan.cuts.filter(({ fromMs, untilMs }) => fromMs <= now && now < untilMs)
       .map(({ parts, untilMs }) => ({ parts, ms: untilMs - now }));
   }
 
   /** Starts the plan. Further calls have no effect. */
-  begin(): void {
+  start(): void {
     if (this.#startedAt < Infinity) return;
     this.#startedAt = performance.now();
     const { crashes, restarts, stops, cuts } = this.#plan;

@@ -17,16 +17,20 @@ import { Journal, type Recorder } from "../../core/history/journal.ts";
 import { MAX_GROUP_SIZE } from "../protocol/frame.ts";
 import { LOCAL_LIMITS } from "../protocol/limits.ts";
 import {
-  type GroupNews,
-  LastingGroup,
-  type LastingOutbox,
+  type ViewSyncEvent,
+  ViewSyncGroup,
+  type ViewSyncOutbox,
 } from "../protocol/views/lasting_group.ts";
-import { figuresOf, type GroupCounts, type GroupFigures } from "../protocol/views/group_figures.ts";
+import {
+  collectGroupStats,
+  type GroupCounts,
+  type GroupStats,
+} from "../protocol/views/group_figures.ts";
 import type { Member, MemberPath } from "../protocol/views/view.ts";
 import type { ViewMessage } from "../protocol/views/view_messages.ts";
 import { restoreDeliveries, saveDeliveries } from "./delivery_log.ts";
 import { GroupNetwork } from "./group_network.ts";
-import type { Lifelines } from "./lifelines.ts";
+import type { LivenessMonitor } from "./lifelines.ts";
 import { MemberLinks } from "./member_links.ts";
 
 /** The maximum number of multicasts in one turn of the event loop. */
@@ -72,9 +76,9 @@ export interface GroupHostOptions extends Load {
    */
   readonly stays?: boolean | undefined;
   /** Called on view changes and on loss of quorum. */
-  readonly onNews?: (event: GroupNews) => void;
+  readonly onEvent?: (event: ViewSyncEvent) => void;
   /** Detects the exit of other members. */
-  readonly lifelines?: Pick<Lifelines, "watch" | "rest">;
+  readonly liveness?: Pick<LivenessMonitor, "watch" | "unwatch">;
   /**
    * The datagram size between processes on one machine. Larger datagrams save system calls.
    *
@@ -92,7 +96,7 @@ export class GroupHost {
   readonly #socket: DatagramSocket;
   readonly #network: GroupNetwork;
   readonly #links: MemberLinks;
-  readonly #group: LastingGroup;
+  readonly #group: ViewSyncGroup;
   readonly #payloads: Payloads;
   readonly #workload: Workload;
   /** Whether the membership may change. */
@@ -122,7 +126,7 @@ export class GroupHost {
   /** The number of deliveries whose payload differs from what the sender multicast. */
   corrupted = 0;
   /** The unreachable members, while the group has no quorum; otherwise empty. */
-  haltedBy: readonly ProcessId[] = [];
+  blockedBy: readonly ProcessId[] = [];
 
   /** @throws {RangeError} if the group is larger than 200 processes. */
   constructor(options: GroupHostOptions, socket: DatagramSocket) {
@@ -131,8 +135,8 @@ export class GroupHost {
     if (size > MAX_GROUP_SIZE) {
       throw new RangeError(`A group has at most ${MAX_GROUP_SIZE} processes, not ${size}`);
     }
-    const pathBytes = socket.roomIn(PATH_DATAGRAM_BYTES);
-    const loopbackBytes = socket.roomIn(options.loopbackBytes ?? PATH_DATAGRAM_BYTES);
+    const pathBytes = socket.payloadCapacity(PATH_DATAGRAM_BYTES);
+    const loopbackBytes = socket.payloadCapacity(options.loopbackBytes ?? PATH_DATAGRAM_BYTES);
     const isLocal = members.every(({ host }) => isLoopback(host));
     const isOneMachine = isLocal && links === null;
     const maxDatagramBytes = isOneMachine ? loopbackBytes : pathBytes;
@@ -143,7 +147,7 @@ export class GroupHost {
       ? []
       : isLocal
       ? [loopbackBytes]
-      : largerDatagramBytes(members[self]!.host).map((bytes) => socket.roomIn(bytes));
+      : largerDatagramBytes(members[self]!.host).map((bytes) => socket.payloadCapacity(bytes));
     this.#options = options;
     this.#socket = socket;
     this.#sentBefore = { ...socket.counts };
@@ -165,23 +169,23 @@ export class GroupHost {
       order,
       maxDatagramBytes,
       send: (...datagram) => this.#links.send(...datagram),
-      hears: (from, message) => this.#accepts(from, message),
+      accepts: (from, message) => this.#accepts(from, message),
     });
     this.#payloads = new Payloads(payloadBytes);
     this.#workload = new Workload(options, workloadRandom(seed, self));
     if (order === "none" && options.outstanding !== null) this.#measureAt = -Infinity;
     // Reserve two events per message: each one is received and delivered everywhere.
-    this.journal = log ? Journal.withRoom(self, 2 * size * options.messages) : null;
+    this.journal = log ? Journal.withCapacity(self, 2 * size * options.messages) : null;
     this.digest = log ? null : new DeliveryDigest(self, size);
     this.#recorder = (this.journal ?? this.digest)!;
     const { fragmentBytes } = this.#network;
-    const patienceMs = this.#hasViewChanges ? options.patienceMs! : Infinity;
-    this.#group = new LastingGroup(
+    const failureTimeoutMs = this.#hasViewChanges ? options.patienceMs! : Infinity;
+    this.#group = new ViewSyncGroup(
       members[self]!,
       {
         order,
         fragmentBytes,
-        patienceMs,
+        failureTimeoutMs,
         datagramBytes: maxDatagramBytes,
         largerDatagrams,
         ...(isOneMachine ? { isLocal: true, limits: LOCAL_LIMITS } : {}),
@@ -189,14 +193,14 @@ export class GroupHost {
       this.#outbox(),
     );
     if (options.joins) this.#group.join(members, run);
-    else this.#group.found(run, members, this.#now);
+    else this.#group.create(run, members, this.#now);
     socket.scheduleTurn();
   }
 
   /** A read-only view of the protocol state. */
   get group(): Readonly<
     Pick<
-      LastingGroup,
+      ViewSyncGroup,
       "state" | "waitingFor" | "multicastCount" | "deliveredCount" | "retransmitted"
     >
   > {
@@ -204,13 +208,16 @@ export class GroupHost {
   }
 
   /** Returns the group's stats, including the counts from earlier runs. */
-  figures(before: GroupCounts): GroupFigures {
-    return figuresOf(this.#group, before);
+  stats(before: GroupCounts): GroupStats {
+    return collectGroupStats(this.#group, before);
   }
 
   /** The paths to the other members. */
   get paths(): MemberPath[] {
-    return this.#group.paths.map(({ to, path }) => ({ to, path: this.#network.sized(path) }));
+    return this.#group.paths.map(({ to, path }) => ({
+      to,
+      path: this.#network.withDatagramSize(path),
+    }));
   }
 
   /** Resolves when this process knows that every member has delivered everything. */
@@ -262,13 +269,13 @@ export class GroupHost {
 
   /** Called when the local kernel has proved that a member's process has exited. */
   end(member: Member): Promise<void> {
-    return this.#afterLinkDelay(member, () => this.#group.end(member));
+    return this.#afterLinkDelay(member, () => this.#group.markDead(member));
   }
 
   /** Delays a crash notification by the emulated link's latency, as a real network would. */
   async #afterLinkDelay(member: Member, notify: () => void): Promise<void> {
     const { signal } = this.#closing;
-    const delayMs = this.#links.newsDelayMs(member);
+    const delayMs = this.#links.exitDetectionMs(member);
     if (delayMs > 0) await pause(delayMs, signal);
     if (signal.aborted || !this.#hasViewChanges) return;
     notify();
@@ -278,7 +285,7 @@ export class GroupHost {
   /** Leaves the run. The journal or digest remains available. */
   close(): void {
     this.#closing.abort();
-    this.#options.lifelines?.rest();
+    this.#options.liveness?.unwatch();
     this.#links.close();
     this.#timer.stop();
   }
@@ -321,20 +328,20 @@ export class GroupHost {
   #accepts(from: Member, message: ViewMessage | null): boolean {
     if (this.#links.isCut(from)) return false;
     if (message === null) return true;
-    const isOver = this.#isComplete && message.news.type === "join";
+    const isOver = this.#isComplete && message.body.type === "join";
     return this.#hasViewChanges && message.group === this.#options.run && !isOver;
   }
 
   // --- the group
 
-  #outbox(): LastingOutbox {
+  #outbox(): ViewSyncOutbox {
     const network = this.#network;
     return {
       open: (...channel) => network.open(...channel),
       close: (run) => network.close(run),
-      tell: (to, message) => {
+      sendViewMessage: (to, message) => {
         // Older members don't support views.
-        if (this.#hasViewChanges) network.tell(to, message);
+        if (this.#hasViewChanges) network.sendViewMessage(to, message);
       },
       multicasted: (seq, time, sizeBytes) => {
         this.#recorder.multicast(seq, time, this.#at, sizeBytes);
@@ -343,7 +350,7 @@ export class GroupHost {
       deliver: (sender, seq, time, payload) => this.#deliver(sender, seq, time, payload),
       save: () => saveDeliveries(this.journal!),
       restore: (state) => this.#restore(state),
-      news: (event) => this.#handleEvent(event),
+      onEvent: (event) => this.#handleEvent(event),
     };
   }
 
@@ -368,12 +375,12 @@ export class GroupHost {
     for (let i = restoredOwn; i > 0; i--) this.#workload.delivered(this.#now, 0);
   }
 
-  #handleEvent(event: GroupNews): void {
+  #handleEvent(event: ViewSyncEvent): void {
     if (!this.#hasViewChanges) return;
-    if (event.type !== "view" || event.number > 1) this.#options.onNews?.(event);
-    if (event.type === "halted") this.haltedBy = event.from.map(({ id }) => id);
+    if (event.type !== "view" || event.number > 1) this.#options.onEvent?.(event);
+    if (event.type === "halted") this.blockedBy = event.from.map(({ id }) => id);
     if (event.type !== "view") return;
-    this.#options.lifelines?.watch(this.#options.run, this.#group.self, event.members);
+    this.#options.liveness?.watch(this.#options.run, this.#group.self, event.members);
     if (this.#isComplete) return; // The log is being handed over.
     this.journal!.view({
       after: this.journal!.length,
@@ -398,7 +405,7 @@ export class GroupHost {
     if (!group.ready) return false;
     this.#workload.begin(this.#now);
     if (this.#measureAt <= this.#now && this.#workload.left > 0) {
-      group.measure(this.#now);
+      group.measureRoundTrips(this.#now);
       this.#measureAt = this.#now + MEASURE_EVERY_MS;
     }
     let count = 0;

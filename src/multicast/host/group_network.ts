@@ -9,15 +9,15 @@ import type { Millis, Order, ProcessId } from "../../core/protocol/process.ts";
 import { PATH_DATAGRAM_BYTES } from "../../core/host/datagram_sizes.ts";
 import type { DatagramCounts } from "../../core/host/datagram_socket.ts";
 import { Frame, FrameKind, type FrameOutbox, highestSegmentKind } from "../protocol/frame.ts";
-import type { GroupFigures } from "../protocol/views/group_figures.ts";
-import type { LastingGroup, LastingOutbox } from "../protocol/views/lasting_group.ts";
+import type { GroupStats } from "../protocol/views/group_figures.ts";
+import type { ViewSyncGroup, ViewSyncOutbox } from "../protocol/views/lasting_group.ts";
 import type { Member } from "../protocol/views/view.ts";
 import type { ViewMessage } from "../protocol/views/view_messages.ts";
 import { DatagramReader } from "../wire/datagram_reader.ts";
 import { DatagramWriter, headerBytes } from "../wire/datagram_writer.ts";
 import { decodeViewMessage, encodeViewMessage, isViewDatagram } from "../wire/view_messages.ts";
 
-export type { GroupFigures };
+export type { GroupStats };
 
 export interface GroupNetworkOptions {
   readonly order: Order;
@@ -33,7 +33,7 @@ export interface GroupNetworkOptions {
    */
   readonly send: (to: Member, datagram: Uint8Array, isForAll?: boolean) => void;
   /** Filters incoming traffic; `message` is null for a frame. By default everything is accepted. */
-  readonly hears?: (from: Member, message: ViewMessage | null) => boolean;
+  readonly accepts?: (from: Member, message: ViewMessage | null) => boolean;
 }
 
 /** The traffic that a process has sent, and the datagrams that it couldn't decode. */
@@ -42,7 +42,7 @@ export interface GroupTraffic extends DatagramCounts {
 }
 
 /** The part of a group that receives traffic. */
-export type GroupPort = Pick<LastingGroup, "receive" | "receiveFrame">;
+export type GroupPort = Pick<ViewSyncGroup, "receive" | "receiveFrame">;
 
 /** The decoding state for the frames of one run number. */
 interface Channel {
@@ -52,7 +52,7 @@ interface Channel {
   readonly frame: Frame;
 }
 
-export class GroupNetwork implements Pick<LastingOutbox, "open" | "close" | "tell"> {
+export class GroupNetwork implements Pick<ViewSyncOutbox, "open" | "close" | "sendViewMessage"> {
   readonly #options: GroupNetworkOptions;
   readonly #maxDatagramBytes: number;
   /** Newest first, because nearly all frames belong to the newest channel. */
@@ -73,7 +73,7 @@ export class GroupNetwork implements Pick<LastingOutbox, "open" | "close" | "tel
   /**
    * Fills in a path's datagram size, which is the default unless probing has found a larger one.
    */
-  sized(path: PathState): PathState {
+  withDatagramSize(path: PathState): PathState {
     return { ...path, datagramBytes: Math.max(path.datagramBytes, this.#maxDatagramBytes) };
   }
 
@@ -112,7 +112,7 @@ export class GroupNetwork implements Pick<LastingOutbox, "open" | "close" | "tel
   }
 
   /** Sends a view message. */
-  tell(to: Member, message: ViewMessage): void {
+  sendViewMessage(to: Member, message: ViewMessage): void {
     this.#options.send(to, encodeViewMessage(message));
   }
 
@@ -137,6 +137,6 @@ export class GroupNetwork implements Pick<LastingOutbox, "open" | "close" | "tel
   }
 
   #accepts(from: Member, message: ViewMessage | null): boolean {
-    return this.#options.hears?.(from, message) ?? true;
+    return this.#options.accepts?.(from, message) ?? true;
   }
 }

@@ -10,7 +10,7 @@
 import type { TracedFault } from "../../core/history/network_trace.ts";
 import { pause } from "../../core/host/pause.ts";
 import { WallClock } from "../../core/host/wall_clock.ts";
-import { slowestOf } from "../../core/protocol/path_state.ts";
+import { findBottleneck } from "../../core/protocol/path_state.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { ViewRecord } from "../../core/protocol/view_record.ts";
 import { crashedIn, linksBetween } from "../history/fault_trace.ts";
@@ -21,8 +21,8 @@ import type { Member } from "../wire/manager_messages.ts";
 import { type Contact, contact } from "./contact.ts";
 import { FaultPlayer, isPlanned, plannedMs } from "./fault_player.ts";
 import { PeerLink } from "./peer_link.ts";
-import { type RunNews, ViewNews } from "./run_news.ts";
-import type { RunFollower, RunProgress, RunSpec } from "./run_spec.ts";
+import { type GroupRunEvent, ViewTracker } from "./run_news.ts";
+import type { RunObserver, RunProgress, RunSpec } from "./run_spec.ts";
 
 /** Once the remaining processes have finished, or can't finish, the others get this much longer. */
 const GRACE_MS: Millis = 2000;
@@ -46,7 +46,7 @@ const BATCH_MS: Millis = 400;
  * Returns whether a run of these members uses view changes. The order `none` has nothing to agree
  * on, and a digest can't be transferred to a joiner.
  */
-export function isLasting(
+export function hasViewChanges(
   members: readonly Member[],
   { order, log }: Pick<RunSpec, "order" | "log">,
 ): boolean {
@@ -54,7 +54,7 @@ export function isLasting(
 }
 
 /** Returns the name of a member (or the manager) that is too old for view changes, or null. */
-export function outdatedOf(members: readonly Member[]): string | null {
+export function findOutdated(members: readonly Member[]): string | null {
   const old = members.find(({ lasting }) => lasting !== true);
   if (old === undefined) return null;
   return old.lasting === false ? old.name : "the manager";
@@ -72,18 +72,18 @@ interface Slot {
   /** Whether the slot is open to a replacement, and whether that was planned. */
   open: "planned" | "unplanned" | null;
   /** When to report that the planned replacement is overdue. */
-  awaitedAt: Millis;
+  overdueAt: Millis;
 }
 
 export class GroupRun {
   readonly #spec: RunSpec;
-  readonly #observer: RunFollower;
+  readonly #observer: RunObserver;
   readonly #hasViewChanges: boolean;
   readonly #start: Omit<Start, "process" | "members" | "messages">;
   readonly #shownEvents: number;
   readonly #limits: { processes: number; maxEvents: number };
   readonly #player: FaultPlayer;
-  readonly #views: ViewNews;
+  readonly #views: ViewTracker;
   readonly #cut = new AbortController();
   readonly #over = Promise.withResolvers<void>();
   readonly #slots: readonly Slot[];
@@ -107,22 +107,22 @@ export class GroupRun {
   readonly returns = new Map<ProcessId, ProcessId>();
   readonly faults = new FaultRecorder();
 
-  constructor(contacts: readonly Contact[], spec: RunSpec, observer: RunFollower) {
-    const { timeoutMs: _, senders, messages, plan, patienceMs, ...load } = spec;
+  constructor(contacts: readonly Contact[], spec: RunSpec, observer: RunObserver) {
+    const { timeoutMs: _, senders, messages, plan, failureTimeoutMs, ...load } = spec;
     const processes = contacts.length;
     this.#spec = spec;
     this.#observer = observer;
     const members = contacts.map(({ member }) => member);
-    this.#hasViewChanges = isLasting(members, spec);
+    this.#hasViewChanges = hasViewChanges(members, spec);
     this.#stays = this.#hasViewChanges && isPlanned(plan);
     this.links = contacts.map((each, process) => new PeerLink(process, each));
     this.#slots = this.links.map((link, slot) => ({
       link,
       messages: slot < senders ? messages : 0,
       open: null,
-      awaitedAt: Infinity,
+      overdueAt: Infinity,
     }));
-    this.#views = new ViewNews([...this.links.keys()]);
+    this.#views = new ViewTracker([...this.links.keys()]);
     // Each message has one multicast or receive event, and one delivery.
     const maxEvents = 2 * Math.min(senders, processes) * messages + 16;
     this.#limits = { processes, maxEvents };
@@ -138,8 +138,8 @@ export class GroupRun {
       silenceMs: MAX_SILENCE_MS,
       run: newRun(),
       ...(this.#hasViewChanges
-        ? { patienceMs }
-        : load.order !== "none" && outdatedOf(members) === null
+        ? { patienceMs: failureTimeoutMs }
+        : load.order !== "none" && findOutdated(members) === null
         ? { probes: true }
         : {}),
     };
@@ -147,7 +147,7 @@ export class GroupRun {
       crash: (slot) => this.#crash(this.#slots[slot]!.link),
       restart: (slot) => {
         this.#slots[slot]!.open = "planned";
-        this.#slots[slot]!.awaitedAt = performance.now() + RESTART_OVERDUE_MS;
+        this.#slots[slot]!.overdueAt = performance.now() + RESTART_OVERDUE_MS;
       },
       stop: (slot, ms) => this.#stop(this.#slots[slot]!.link, ms),
       cut: (parts, ms) => {
@@ -169,7 +169,7 @@ export class GroupRun {
     const cut = () => this.#cut.abort();
     const timer = setTimeout(cut, this.#spec.timeoutMs);
     const heartbeat = setInterval(() => {
-      for (const link of this.links) link.sayAlive();
+      for (const link of this.links) link.sendHeartbeat();
     }, HEARTBEAT_MS);
     signal.addEventListener("abort", cut);
     if (signal.aborted) cut();
@@ -212,19 +212,19 @@ export class GroupRun {
   #update(): void {
     this.#observer.onProgress(this.#progress());
     if (!this.#cut.signal.aborted) { // After a cut, closed connections aren't crashes.
-      for (const { process, hasVanished, hasBegun, lastEventAt } of this.links) {
-        if (hasVanished && hasBegun) this.faults.crashed(process, lastEventAt);
+      for (const { process, hasVanished, hasStarted, lastEventAt } of this.links) {
+        if (hasVanished && hasStarted) this.faults.crashed(process, lastEventAt);
       }
     }
     if (this.#hasViewChanges) { for (const slot of this.#slots) this.#detectDeath(slot); }
-    if (this.links.every(({ isOn }) => !isOn)) {
+    if (this.links.every(({ isActive }) => !isActive)) {
       if (this.#hasViewChanges && this.links.every(({ hasVanished }) => hasVanished)) {
         this.#reportLost();
       }
       return this.#over.resolve();
     }
     const present = this.links.filter(({ isGone }) => !isGone);
-    if (present.every(({ isReady }) => isReady)) this.#player.begin();
+    if (present.every(({ isReady }) => isReady)) this.#player.start();
     if (this.#hasViewChanges) {
       this.#reportNoQuorum(present);
       if (this.#stays && this.#isSettled(present)) {
@@ -239,10 +239,10 @@ export class GroupRun {
     const awaited = new Map<ProcessId, number>();
     let multicast = 0;
     let delivered = 0;
-    for (const { progress, isOn } of this.links) {
+    for (const { progress, isActive } of this.links) {
       multicast += progress?.multicast ?? 0;
       delivered += progress?.delivered ?? 0;
-      if (!isOn) continue;
+      if (!isActive) continue;
       for (const p of progress?.waitingFor ?? []) awaited.set(p, (awaited.get(p) ?? 0) + 1);
     }
     const processes = this.links.map(({ progress }) => progress ?? { multicast: 0, delivered: 0 });
@@ -254,35 +254,37 @@ export class GroupRun {
     const now = performance.now();
     if (now < this.#nextSlowestAt) return this.#slowest;
     this.#nextSlowestAt = now + SLOWEST_INTERVAL_MS;
-    return this.#slowest = slowestOf(
+    return this.#slowest = findBottleneck(
       this.links.flatMap(({ process: from, progress }) =>
         (progress?.paths ?? []).map((path) => ({ from, ...path }))
       ),
     );
   }
 
-  #emit(event: RunNews): void {
-    this.#observer.onNews?.(event, Math.max(0, this.#player.sinceBeginMs));
+  #emit(event: GroupRunEvent): void {
+    this.#observer.onEvent?.(event, Math.max(0, this.#player.elapsedMs));
   }
 
   // --- ending the run
 
   /** Returns whether the group has recovered from all planned faults. */
   #isSettled(present: readonly PeerLink[]): boolean {
-    return this.#player.sinceBeginMs >= plannedMs(this.#spec.plan, this.#spec.patienceMs) &&
+    return this.#player.elapsedMs >= plannedMs(this.#spec.plan, this.#spec.failureTimeoutMs) &&
       this.#slots.every(({ open }) => open !== "planned") &&
-      present.every((link) => link.isReady && !this.isLeftOut(link) && link.haltedBy.length === 0);
+      present.every((link) =>
+        link.isReady && !this.isExcluded(link) && link.blockedBy.length === 0
+      );
   }
 
   /** Returns the grace period if no process can finish any more; otherwise null. */
   #gracePeriod(): Millis | null {
     if (!this.#hasViewChanges) return this.links.some(({ isGone }) => isGone) ? GRACE_MS : null;
     if (this.#isLost) return GRACE_MS;
-    if (this.#player.isOn || this.#slots.some(({ open }) => open === "planned")) return null;
-    const inside = this.links.filter((link) => link.isOn && !this.isLeftOut(link));
+    if (this.#player.isActive || this.#slots.some(({ open }) => open === "planned")) return null;
+    const inside = this.links.filter((link) => link.isActive && !this.isExcluded(link));
     // Finished processes don't admit joiners.
     if (inside.length === 0 && this.links.some(({ end }) => end?.complete)) return GRACE_MS;
-    return inside.every(({ haltedBy }) => haltedBy.length > 0) ? NO_QUORUM_GRACE_MS : null;
+    return inside.every(({ blockedBy }) => blockedBy.length > 0) ? NO_QUORUM_GRACE_MS : null;
   }
 
   /**
@@ -296,7 +298,7 @@ export class GroupRun {
   }
 
   /** Returns whether the process is outside the current view: excluded, or not yet admitted. */
-  isLeftOut({ process }: PeerLink): boolean {
+  isExcluded({ process }: PeerLink): boolean {
     return !this.#views.members.includes(process);
   }
 
@@ -318,15 +320,15 @@ export class GroupRun {
   #reportLost(): void {
     if (this.#hasReportedLoss) return;
     this.#hasReportedLoss = true;
-    const left = this.#views.members.filter((process) => this.links[process]!.isOn);
+    const left = this.#views.members.filter((process) => this.links[process]!.isActive);
     this.#emit({ type: "lost", processes: left });
   }
 
   // --- faults
 
   #crash(link: PeerLink): void {
-    if (!link.isOn) return;
-    link.hasToCrash = true;
+    if (!link.isActive) return;
+    link.isCrashPlanned = true;
     link.send({ type: "crash" });
     this.faults.killed(link.process);
     this.#emit({ type: "crash", process: link.process });
@@ -352,12 +354,12 @@ export class GroupRun {
   }
 
   #handleView(view: ViewRecord): void {
-    const event = this.#views.take(view);
+    const event = this.#views.apply(view);
     if (event === null) return;
     // The members may only have seen silence from a process that we know has exited.
     const left = event.left.map(({ process, why }) => {
-      const { hasVanished, hasToCrash } = this.links[process]!;
-      const hasEnded = why === "silent" && (hasVanished || hasToCrash);
+      const { hasVanished, isCrashPlanned } = this.links[process]!;
+      const hasEnded = why === "silent" && (hasVanished || isCrashPlanned);
       return { process, why: hasEnded ? "ended" as const : why };
     });
     this.#emit({ ...event, left });
@@ -365,13 +367,13 @@ export class GroupRun {
 
   /** Reports the processes that have no quorum. */
   #reportNoQuorum(present: readonly PeerLink[]): void {
-    const blocked = present.filter(({ isOn, haltedBy }) => isOn && haltedBy.length > 0);
+    const blocked = present.filter(({ isActive, blockedBy }) => isActive && blockedBy.length > 0);
     const text = blocked.map(({ process }) => process).join();
     if (text === this.#blocked) return;
     this.#blocked = text;
     clearTimeout(this.#blockedTimer);
     this.#blockedTimer = setTimeout(() => {
-      const without = new Set(blocked.flatMap(({ haltedBy }) => haltedBy));
+      const without = new Set(blocked.flatMap(({ blockedBy }) => blockedBy));
       const processes = blocked.map(({ process }) => process);
       this.#emit({ type: "halted", processes, without: [...without].sort((a, b) => a - b) });
     }, BATCH_MS);
@@ -381,9 +383,9 @@ export class GroupRun {
 
   #detectDeath(slot: Slot): void {
     const { link, open } = slot;
-    if (!link.hasVanished || link.hasToCrash || open !== null) return;
+    if (!link.hasVanished || link.isCrashPlanned || open !== null) return;
     slot.open = "unplanned";
-    this.#emit({ type: "gone", process: link.process, reason: link.trouble! });
+    this.#emit({ type: "gone", process: link.process, reason: link.failure! });
   }
 
   /** Admits restarted processes until the run is over. */
@@ -402,7 +404,7 @@ export class GroupRun {
           this.#reportOutdated(slot.link.process);
           continue;
         }
-        const found = await contact(member, signal, this.#observer.door);
+        const found = await contact(member, signal, this.#observer.authenticator);
         if (found.connection === null) continue; // This is still the dead process's registration.
         if (this.#mayJoin) this.#admit(slot, found);
         else found.connection.close();
@@ -411,8 +413,8 @@ export class GroupRun {
   }
 
   #reportOverdue(slot: Slot): void {
-    if (performance.now() < slot.awaitedAt) return;
-    slot.awaitedAt = Infinity;
+    if (performance.now() < slot.overdueAt) return;
+    slot.overdueAt = Infinity;
     this.#emit({ type: "awaited", process: slot.link.process });
   }
 
@@ -435,7 +437,7 @@ export class GroupRun {
     this.returns.set(link.process, before.process);
     slot.link = link;
     slot.open = null;
-    slot.awaitedAt = Infinity;
+    slot.overdueAt = Infinity;
     // The replacement multicasts the messages that its predecessor didn't.
     slot.messages = Math.max(0, slot.messages - before.multicastCount);
     this.#limits.processes++;

@@ -13,7 +13,7 @@ import {
   type Log,
   MAX_LOG_EVENTS,
   MAX_PAYLOAD_BYTES,
-  type ViewBegun,
+  type ViewInstalled,
 } from "../wire/control_messages.ts";
 
 /** The interval for streaming new events during the run. */
@@ -25,7 +25,7 @@ export interface LogReceiver {
    * Sends a message, and resolves to false if the connection ends first. The caller may modify the
    * message once this returns.
    */
-  send(message: Log | ViewBegun): Promise<boolean>;
+  send(message: Log | ViewInstalled): Promise<boolean>;
 }
 
 export class JournalTransfer {
@@ -44,7 +44,7 @@ export class JournalTransfer {
    * Streams new events periodically, until `events` have been sent or `stop` is called. Skips an
    * interval while the previous batch is still being sent.
    */
-  sendAlong(events: number): { stop(): void } {
+  stream(events: number): { stop(): void } {
     if (events === 0) return { stop() {} };
     let isSending = false;
     const timer = setInterval(async () => {
@@ -73,7 +73,7 @@ export class JournalTransfer {
   }
 
   /** Yields the unsent events and views, up to event number `until`. */
-  *#unsent(until = Infinity): Generator<Log | ViewBegun> {
+  *#unsent(until = Infinity): Generator<Log | ViewInstalled> {
     for (;;) {
       const view = this.#journal.views[this.#sentViews];
       const end = Math.min(until, view?.after ?? Infinity);
@@ -162,7 +162,7 @@ export function appendChunk(journal: Journal, chunk: Log, limits: JournalLimits)
  */
 export function appendView(
   journal: Journal,
-  { type: _, ...view }: ViewBegun,
+  { type: _, ...view }: ViewInstalled,
   { processes }: Pick<JournalLimits, "processes">,
 ): void {
   if (view.after !== journal.length) {

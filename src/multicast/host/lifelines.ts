@@ -19,7 +19,7 @@ import type { Address } from "../../core/protocol/address.ts";
 import { Backoff } from "../../core/protocol/backoff.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { type DatagramHandler, DatagramSocket } from "../../core/host/datagram_socket.ts";
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import { pause, waitAtMost } from "../../core/host/pause.ts";
 import {
   hasExited,
@@ -30,7 +30,7 @@ import {
 import { connectTcp } from "../../core/host/tcp_client.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import { TcpServer } from "../../core/host/tcp_server.ts";
-import { isSame, type Member } from "../protocol/views/view.ts";
+import { isSameMember, type Member } from "../protocol/views/view.ts";
 import {
   decodeHere,
   decodeWatch,
@@ -56,12 +56,12 @@ const MAX_RETRY_MS: Millis = 1000;
  */
 const PROOF_WAIT_MS: Millis = 100;
 
-export interface LifelinesOptions {
+export interface LivenessOptions {
   /** Called when a watched member has closed its connection, and its port refuses a new one. */
   readonly onSuspect: (member: Member) => void;
   /** Called when a watched member's kernel proves that its process has exited. */
   readonly onExit: (member: Member) => void;
-  readonly door?: Door | undefined;
+  readonly authenticator?: Authenticator | undefined;
   /**
    * The number of members to watch. Each costs a connection; unwatched members get no proof.
    *
@@ -77,8 +77,8 @@ export interface LifelinesOptions {
 }
 
 /** The incoming and outgoing liveness connections of one process. */
-export class Lifelines {
-  readonly #options: LifelinesOptions;
+export class LivenessMonitor {
+  readonly #options: LivenessOptions;
   /** Null if another program has the port. */
   #server: TcpServer | null = null;
   /** The incoming connections, each with the member that it wants to watch. */
@@ -86,7 +86,7 @@ export class Lifelines {
   #self: Omit<Watch, "type"> | null = null;
   #watched: readonly LivenessConnection[] = [];
 
-  constructor(options: LifelinesOptions) {
+  constructor(options: LivenessOptions) {
     this.#options = options;
   }
 
@@ -99,7 +99,7 @@ export class Lifelines {
    */
   async open(udp: Address, handler: DatagramHandler): Promise<DatagramSocket> {
     for (let attempt = 1;; attempt++) {
-      const socket = await DatagramSocket.open(udp, handler, this.#options.door);
+      const socket = await DatagramSocket.open(udp, handler, this.#options.authenticator);
       const isLastAttempt = udp.port !== 0 || attempt === MAX_PORTS;
       if (await this.listen(socket.address) || isLastAttempt) return socket;
       await socket.close();
@@ -117,7 +117,7 @@ export class Lifelines {
     try {
       this.#server = await TcpServer.listen(udp, serve, {
         firstDeadlineMs: REQUEST_TIMEOUT_MS,
-        door: this.#options.door,
+        authenticator: this.#options.authenticator,
       });
       return true;
     } catch {
@@ -133,14 +133,14 @@ export class Lifelines {
   watch(group: number, self: Member, members: readonly Member[]): void {
     this.#self = { group, id: self.id };
     for (const [connection, watch] of this.#watchers) this.#answer(connection, watch);
-    const at = members.findIndex((member) => isSame(member, self));
+    const at = members.findIndex((member) => isSameMember(member, self));
     const { watchedCount = 3 } = this.#options;
     const others = [...members.slice(at + 1), ...members.slice(0, Math.max(at, 0))];
     const next = others.slice(0, watchedCount);
     const before = this.#watched;
     this.#watched = next.map((member) =>
       before.find((connection) =>
-        connection.group === group && isSame(connection.member, member)
+        connection.group === group && isSameMember(connection.member, member)
       ) ??
         new LivenessConnection(group, member, this.#options)
     );
@@ -148,7 +148,7 @@ export class Lifelines {
   }
 
   /** Stops watching others, and stops identifying as a member. */
-  rest(): void {
+  unwatch(): void {
     this.#self = null;
     for (const connection of this.#watched) connection.close();
     this.#watched = [];
@@ -169,7 +169,7 @@ export class Lifelines {
   }
 
   async close(): Promise<void> {
-    this.rest();
+    this.unwatch();
     await this.#server?.close();
   }
 
@@ -197,7 +197,7 @@ export class Lifelines {
 
 /** The outgoing liveness connection to one member. */
 class LivenessConnection {
-  readonly #options: LifelinesOptions;
+  readonly #options: LivenessOptions;
   readonly #closing = new AbortController();
   /** The member's identity, if the local kernel has shown that process running. An equal scope isn't
    * enough: virtual machines restored from one snapshot have the same boot ID. */
@@ -210,7 +210,7 @@ class LivenessConnection {
   readonly group: number;
   readonly member: Member;
 
-  constructor(group: number, member: Member, options: LifelinesOptions) {
+  constructor(group: number, member: Member, options: LivenessOptions) {
     this.group = group;
     this.member = member;
     this.#options = options;
@@ -275,7 +275,10 @@ class LivenessConnection {
     const { group, member: { id, host, port } } = this;
     let connection: TcpConnection;
     try {
-      connection = await connectTcp("member", { host, port }, { signal, door: this.#options.door });
+      connection = await connectTcp("member", { host, port }, {
+        signal,
+        authenticator: this.#options.authenticator,
+      });
     } catch (error) {
       const { cause } = error as Error;
       return cause instanceof Deno.errors.ConnectionRefused ? "refused" : "unknown";
@@ -295,7 +298,7 @@ class LivenessConnection {
       const isLocal = identity !== undefined && processState(identity) === "running";
       this.#localIdentity = isLocal ? identity : null;
       while (await connection.receive() !== undefined);
-      return connection.isClosedThere ? "closed" : "broken";
+      return connection.isClosedByPeer ? "closed" : "broken";
     } catch {
       return "unknown";
     } finally {

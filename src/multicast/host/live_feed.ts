@@ -80,7 +80,7 @@ export class LiveFeed {
    */
   read(lastId: string | null): ReadableStream<Uint8Array<ArrayBuffer>> {
     const reader: Reader = {
-      place: this.#positionAfter(lastId),
+      position: this.#positionAfter(lastId),
       rest: new TextEncoder().encode(`retry: ${RETRY_MS}\n\n`),
       stall: undefined,
     };
@@ -118,8 +118,8 @@ export class LiveFeed {
    * send.
    */
   #fill(reader: Reader): boolean {
-    while (reader.rest.length === 0 && reader.place < this.#messages.length) {
-      reader.rest = this.#messages[reader.place++] ?? reader.rest;
+    while (reader.rest.length === 0 && reader.position < this.#messages.length) {
+      reader.rest = this.#messages[reader.position++] ?? reader.rest;
     }
     return reader.rest.length > 0;
   }
@@ -143,7 +143,7 @@ export class LiveFeed {
 
 interface Reader {
   /** The ID of the next message. */
-  place: number;
+  position: number;
   /** The unsent part of the current message. */
   rest: Uint8Array<ArrayBuffer>;
   stall: ReturnType<typeof setTimeout> | undefined;

@@ -19,7 +19,7 @@ export interface LiveServerOptions extends LiveFeedOptions {
    *
    * @default {false}
    */
-  readonly isClosed?: boolean;
+  readonly requiresToken?: boolean;
 }
 
 const TOKEN_BYTES = 16;
@@ -69,7 +69,7 @@ export class LiveServer {
     options: LiveServerOptions,
   ) {
     const token = crypto.getRandomValues(new Uint8Array(TOKEN_BYTES));
-    this.#path = options.isClosed
+    this.#path = options.requiresToken
       ? `/${token.toBase64({ alphabet: "base64url", omitPadding: true })}/`
       : "/";
     this.#host = host;

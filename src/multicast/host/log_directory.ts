@@ -177,11 +177,11 @@ async function findSkipped(
   const problems: Problem[] = [];
   let unseen: string | null = null;
   let known: ReadonlySet<string> | undefined;
-  const entries = await naming(directory, () => Array.fromAsync(Deno.readDir(directory)));
+  const entries = await withFileContext(directory, () => Array.fromAsync(Deno.readDir(directory)));
   for (const name of entries.map(({ name }) => name).sort()) {
     if (read.has(name)) continue;
     const file = `${directory}/${name}`;
-    const info = await naming(file, () => Deno.stat(file).catch(unlessTransient(null)));
+    const info = await withFileContext(file, () => Deno.stat(file).catch(unlessTransient(null)));
     if (isLog(name) && !info?.isDirectory) {
       problems.push({
         file,
@@ -204,7 +204,7 @@ async function findSkipped(
 /** Returns whether a regular file that isn't part of the run looks like a log. */
 async function isLogLike(directory: string, name: string): Promise<boolean> {
   const file = `${directory}/${name}`;
-  return !isRunFile(name) && await naming(file, () => looksLikeLog(file, name));
+  return !isRunFile(name) && await withFileContext(file, () => looksLikeLog(file, name));
 }
 
 /** Hashes the event sequence of each process in each of these logs. */
@@ -225,7 +225,7 @@ async function hashLogs(directory: string, names: Iterable<string>): Promise<Set
 }
 
 async function readLog(file: string, name: string, keys: ProcessKeys): Promise<ParsedLog> {
-  return await naming(file, async () => {
+  return await withFileContext(file, async () => {
     const { readable } = await Deno.open(file);
     return await parseLog(asUtf8(readable), file, keys, name);
   });
@@ -305,7 +305,7 @@ export async function list(
   directory: string,
   wanted: (info: Deno.FileInfo) => boolean,
 ): Promise<string[]> {
-  return await naming(directory, async () => {
+  return await withFileContext(directory, async () => {
     const names: string[] = [];
     for await (const { name } of Deno.readDir(directory)) {
       const info = await Deno.stat(`${directory}/${name}`).catch(unlessTransient(null));
@@ -319,7 +319,7 @@ export async function list(
 }
 
 /** Runs a file operation, and turns any failure into a one-line error that names the path. */
-export async function naming<T>(path: string, action: () => Promise<T>): Promise<T> {
+export async function withFileContext<T>(path: string, action: () => Promise<T>): Promise<T> {
   try {
     return await action();
   } catch (error) {

@@ -10,20 +10,25 @@ import {
   type Registrant,
   type Report,
 } from "../wire/manager_messages.ts";
-import { groupNameOf, type ReportedView } from "../protocol/group_record.ts";
+import { parseGroupName, type ReportedView } from "../protocol/group_record.ts";
 import type { ForgetOutcome, ForgetRequest } from "../protocol/registry.ts";
-import { findable, hiddenAdvice, isBeside, outwardHostOf } from "./whereabouts.ts";
-import { ClosedInHandshake, type Door, NotLetIn } from "../../core/host/door.ts";
+import {
+  findOutwardHost,
+  isLocalManager,
+  unreachableAdvice,
+  withReachableAddresses,
+} from "./whereabouts.ts";
+import { type Authenticator, ClosedInHandshake, RejectedError } from "../../core/host/door.ts";
 import { isOwnHost } from "../../core/host/own_addresses.ts";
 import { pause } from "../../core/host/pause.ts";
 import { connectTcp } from "../../core/host/tcp_client.ts";
-import { foundInstead } from "../../core/host/who_listens.ts";
+import { explainWrongServer } from "../../core/host/who_listens.ts";
 
 export type { Member };
 
 export interface RequestOptions {
   /** Authenticates and encrypts the connection, if the group has a secret. */
-  readonly door?: Door | undefined;
+  readonly authenticator?: Authenticator | undefined;
   /**
    * The timeout for connecting, and again for the reply.
    *
@@ -48,16 +53,16 @@ export async function askManager(
   request: ManagerRequest,
   options: RequestOptions = {},
 ): Promise<Exclude<ManagerReply, { type: "error" }>> {
-  const { timeoutMs = 5000, signal, door } = options;
+  const { timeoutMs = 5000, signal, authenticator } = options;
   const connection = await connectTcp("manager", manager, {
     timeoutMs,
     deadlineMs: timeoutMs,
     isServer: true,
-    door,
+    authenticator,
     ...(signal && { signal }),
   }).catch((error: Error) => {
     const { message, cause } = error;
-    throw cause instanceof NotLetIn && !(cause instanceof ClosedInHandshake)
+    throw cause instanceof RejectedError && !(cause instanceof ClosedInHandshake)
       ? error
       : new ManagerUnavailable(message, { cause });
   });
@@ -68,13 +73,15 @@ export async function askManager(
     void connection.send(request);
     const answer = await connection.receive();
     if (answer === undefined) {
-      throw new ManagerUnavailable(`${where} didn't answer (${connection.ending})`);
+      throw new ManagerUnavailable(`${where} didn't answer (${connection.closeReason})`);
     }
     const reply = decodeReply(answer, manager);
     if (reply.type === "error") throw new Error(`${where} refused: ${reply.reason}`);
     return reply;
   } catch (error) {
-    throw signal?.aborted ? error : await foundInstead("manager", manager, error as Error, door);
+    throw signal?.aborted
+      ? error
+      : await explainWrongServer("manager", manager, error as Error, authenticator);
   } finally {
     signal?.removeEventListener("abort", cancel);
     connection.close();
@@ -86,7 +93,7 @@ export interface Retry {
   /** Cancels the wait; its reason is thrown. */
   readonly signal: AbortSignal;
   /** Called for the first failure only. */
-  readonly onTrouble: (reason: string) => void;
+  readonly onWarning: (reason: string) => void;
 }
 
 /**
@@ -105,7 +112,7 @@ export async function retryWhileUnavailable<Result>(
     } catch (error) {
       retry?.signal.throwIfAborted();
       if (retry === undefined || !(error instanceof ManagerUnavailable)) throw error;
-      if (failures === 1) retry.onTrouble(`${error.message}; trying again`);
+      if (failures === 1) retry.onWarning(`${error.message}; trying again`);
       await pause(backoffMs(failures), retry.signal);
     }
   }
@@ -118,7 +125,7 @@ export interface MemberList {
    * Whether the list includes every process that can reach the manager. After a restart, the
    * processes need some time to register again.
    */
-  readonly knowsAll: boolean;
+  readonly isComplete: boolean;
   /** The processes that have stopped renewing, but may still be alive. */
   readonly lost: readonly LostMember[];
   /**
@@ -144,7 +151,7 @@ export async function readList(
   if (reply.type !== "members") throw unexpected(manager, reply);
   const { members, upMs = Infinity, lost = [], isTruncated = false, seenAt } = reply;
   const isComplete = upMs >= COMPLETE_AFTER_MS && !isTruncated;
-  return { members, knowsAll: isComplete, lost, isForGroup: reply.group !== undefined, seenAt };
+  return { members, isComplete, lost, isForGroup: reply.group !== undefined, seenAt };
 }
 
 /**
@@ -157,12 +164,12 @@ export async function listLostInGroups(
   options: RequestOptions = {},
 ): Promise<readonly LostMember[]> {
   const all = await readList(manager, options);
-  const groups = [...all.members, ...all.lost].flatMap(({ name }) => groupNameOf(name) ?? []);
+  const groups = [...all.members, ...all.lost].flatMap(({ name }) => parseGroupName(name) ?? []);
   const advertised: LostMember[] = [];
   for (const group of new Set(groups)) {
     // Only a group's own list has its superseded members.
     const { lost } = await readList(manager, { ...options, group });
-    advertised.push(...lost.filter(({ name }) => groupNameOf(name) === group));
+    advertised.push(...lost.filter(({ name }) => parseGroupName(name) === group));
   }
   return advertised;
 }
@@ -234,16 +241,18 @@ export async function listMembers(
  *
  * @throws {Error} with a one-line message that names the manager, if it is unreachable.
  */
-export async function usualAddress(
+export async function defaultListenAddress(
   manager: Address,
-  options: Pick<RequestOptions, "timeoutMs" | "door"> & { readonly retry?: Retry | undefined } = {},
+  options: Pick<RequestOptions, "timeoutMs" | "authenticator"> & {
+    readonly retry?: Retry | undefined;
+  } = {},
 ): Promise<Address> {
-  const { timeoutMs = 5000, door, retry } = options;
+  const { timeoutMs = 5000, authenticator, retry } = options;
   if (retry !== undefined) {
-    const ask = () => listMembers(manager, { timeoutMs, door, signal: retry.signal });
+    const ask = () => listMembers(manager, { timeoutMs, authenticator, signal: retry.signal });
     await retryWhileUnavailable(ask, retry);
   }
-  const isPublic = door?.seal && await outwardHostOf(manager, 4) !== null;
+  const isPublic = authenticator?.seal && await findOutwardHost(manager, 4) !== null;
   const here = { host: isPublic ? "0.0.0.0" : "127.0.0.1", port: 0 };
   if (isLoopback(manager.host)) return here;
   const connection = await connectTcp("manager", manager, { timeoutMs, isServer: true });
@@ -284,7 +293,7 @@ function backoffMs(failures: number): number {
   return Math.min(RETRY_MS * 2 ** (failures - 1), MAX_RETRY_MS) * (0.5 + Math.random() / 2);
 }
 
-export interface RegistrationOptions extends Pick<RequestOptions, "door"> {
+export interface RegistrationOptions extends Pick<RequestOptions, "authenticator"> {
   /**
    * The timeout for connecting to the manager, and again for its reply.
    *
@@ -348,7 +357,7 @@ export class Registration {
     registrant: Registrant,
     options: RegistrationOptions = {},
   ): Promise<Registration> {
-    const isManagerLocal = await isBeside(manager, options.timeoutMs);
+    const isManagerLocal = await isLocalManager(manager, options.timeoutMs);
     const registration = new Registration(manager, registrant, options, isManagerLocal);
     await registration.#register();
     registration.#renewing = registration.#renewLoop();
@@ -461,7 +470,9 @@ export class Registration {
   }
 
   async #register(): Promise<void> {
-    if (this.#isBeside) this.#advertised = await findable(this.#registrant, this.#manager);
+    if (this.#isBeside) {
+      this.#advertised = await withReachableAddresses(this.#registrant, this.#manager);
+    }
     const reply = await this.#ask({ type: "register", ...this.#advertised });
     if (reply.type !== "registered") throw unexpected(this.#manager, reply);
     this.#lease = { id: reply.lease, leaseMs: reply.leaseMs };
@@ -475,7 +486,7 @@ export class Registration {
   #warnIfHidden(reply: ManagerReply & { type: "registered" | "renewed" }): void {
     // If the manager is on another machine, the user has been warned already.
     if (this.#hasWarnedHidden || isLoopback(this.#advertised.udp.host) && !this.#isBeside) return;
-    const advice = hiddenAdvice(this.#advertised.udp, this.#manager, reply);
+    const advice = unreachableAdvice(this.#advertised.udp, this.#manager, reply);
     if (advice === null) return;
     this.#hasWarnedHidden = true;
     this.#options.onHidden?.(advice);
@@ -489,11 +500,11 @@ export class Registration {
 
   /** Sends a request, with this process's ID and view attached. */
   async #ask(request: Exclude<ManagerRequest, { type: "list" | "forget" }>) {
-    const { timeoutMs = 5000, door } = this.#options;
+    const { timeoutMs = 5000, authenticator } = this.#options;
     const { id } = this.#registrant;
     const view = this.#view;
     const report: Report = { ...(id === undefined ? {} : { id }), ...(view && { view }) };
-    const options = { timeoutMs, door, signal: this.#abort.signal };
+    const options = { timeoutMs, authenticator, signal: this.#abort.signal };
     const reply = await askManager(this.#manager, { ...request, ...report }, options);
     if (!this.#isInView && this.#view === view) this.#view = null;
     return reply;

@@ -4,8 +4,8 @@
  * @module
  */
 
-import type { Door } from "../../core/host/door.ts";
-import { groupNameOf, type StoredGroup } from "../protocol/group_record.ts";
+import type { Authenticator } from "../../core/host/door.ts";
+import { parseGroupName, type StoredGroup } from "../protocol/group_record.ts";
 import { type LeaseState, Registry } from "../protocol/registry.ts";
 import { type Address, isLoopback, isUnspecified } from "../../core/protocol/address.ts";
 import {
@@ -32,7 +32,7 @@ export interface MembershipChange {
   readonly member: Registrant;
 }
 
-export interface ManagerFigures extends ServerCounters {
+export interface ManagerStats extends ServerCounters {
   readonly members: number;
   /** The number of changes of each type. */
   readonly changes: Readonly<Record<MembershipChange["type"], number>>;
@@ -81,7 +81,7 @@ export interface ManagerOptions {
    */
   readonly now?: () => number;
   /** Authenticates clients. By default all are accepted. */
-  readonly door?: Door | undefined;
+  readonly authenticator?: Authenticator | undefined;
   /** Without a store, a restarted manager starts empty. */
   readonly store?: GroupStore | undefined;
   /** Called for each change to the list. */
@@ -122,7 +122,7 @@ export class ManagerServer {
     manager.#server = await TcpServer.listen(address, (connection) => manager.#serve(connection), {
       maxConnections: MAX_CONNECTIONS,
       deadlineMs: REQUEST_DEADLINE_MS,
-      door: options.door,
+      authenticator: options.authenticator,
     });
     try {
       // Only the port's owner may use the store. No request is served before this turn ends.
@@ -158,7 +158,7 @@ export class ManagerServer {
     return this.#server.counters;
   }
 
-  get figures(): ManagerFigures {
+  get stats(): ManagerStats {
     return {
       ...this.counters,
       members: this.members().length,
@@ -207,7 +207,7 @@ export class ManagerServer {
   #answerDurably(request: ManagerRequest, source: Source): ManagerReply {
     if (this.#store === undefined || request.type === "list") return this.#answer(request, source);
     // Renewals are frequent, and rarely change anything: compare only the member's own group.
-    const group = groupNameOf(request.name);
+    const group = parseGroupName(request.name);
     const ownPart = () => JSON.stringify(group === null ? null : this.#registry.storedOf(group));
     const before = ownPart();
     const reply = this.#answer(request, source);
@@ -253,7 +253,7 @@ export class ManagerServer {
   }
 
   #listGroup(group: string, source: Source, now: number): ManagerReply {
-    const heard = this.members().filter(({ name }) => groupNameOf(name) === group);
+    const heard = this.members().filter(({ name }) => parseGroupName(name) === group);
     const lost = this.#registry.lostIn(group, now).map((process) => lostMember(process, "lost"));
     const members = heard.slice(0, MAX_GROUP_LISTED);
     return {
@@ -270,7 +270,7 @@ export class ManagerServer {
   #register(request: Request<"register">, source: Source, now: number): ManagerReply {
     const registrant = toRegistrant(request, source);
     const lease = crypto.randomUUID();
-    const group = groupNameOf(registrant.name);
+    const group = parseGroupName(registrant.name);
     const history = group === null ? {} : { hasExisted: this.#registry.hasExisted(group) };
     const replaced = this.#registry.register(registrant, lease, now);
     if (replaced === "full") return { type: "error", reason: "The group is full" };

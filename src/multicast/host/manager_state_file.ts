@@ -7,15 +7,15 @@ import { dirname, join } from "node:path";
 import { replaceDurably } from "../../core/host/durable_file.ts";
 import { fileReason } from "../../core/host/files.ts";
 import { inFolder } from "../../core/host/new_paths.ts";
-import { outwardHosts } from "../../core/host/own_addresses.ts";
+import { externalHosts } from "../../core/host/own_addresses.ts";
 import { ownBoot } from "../../core/host/process_identity.ts";
 import { stateFolder } from "../../core/host/state_folder.ts";
 import { type Address, isLoopback, isUnspecified } from "../../core/protocol/address.ts";
 import { array, type Check, nullable, oneOf, record, text } from "../../core/wire/validation.ts";
 import {
-  type GroupProcess,
   isSameProcess,
   MAX_VIEWS,
+  type RecordedProcess,
   type StoredGroup,
 } from "../protocol/group_record.ts";
 import { lostMember, MAX_MEMBERS, processName, reportedView } from "../wire/manager_messages.ts";
@@ -157,7 +157,7 @@ export function defaultStatePath({ host, port }: Address): string | null {
 }
 
 function findMacAddress(host: string): string | null {
-  const own = isUnspecified(host) ? outwardHosts()[0] : host;
+  const own = isUnspecified(host) ? externalHosts()[0] : host;
   try {
     const mac = Deno.networkInterfaces().find(({ address }) => address === own)?.mac ?? "";
     return /[1-9a-f]/i.test(mac) ? mac.replaceAll(":", "") : null;
@@ -213,7 +213,7 @@ function dropRebooted({ boot, groups }: Contents): readonly StoredGroup[] {
   return groups.map((group) => {
     const processes = group.processes
       .filter(({ udp, isAddressForwarded }) => !isLoopback(udp.host) || isAddressForwarded);
-    const mayBeAlive = (member: GroupProcess) =>
+    const mayBeAlive = (member: RecordedProcess) =>
       processes.some((process) => isSameProcess(process, member));
     const views = group.views
       .map((view) => ({ ...view, members: view.members.filter(mayBeAlive) }));

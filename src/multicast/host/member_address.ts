@@ -1,10 +1,10 @@
 /** Determines the listen address and the advertised address of a member of a named group. */
 
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import { isOwnHost } from "../../core/host/own_addresses.ts";
 import { isIP } from "../../core/host/resolve.ts";
 import { type Address, isUnspecified } from "../../core/protocol/address.ts";
-import { type Retry, usualAddress } from "./manager_client.ts";
+import { defaultListenAddress, type Retry } from "./manager_client.ts";
 
 /** A member of a static group. */
 export interface ListedMember {
@@ -40,7 +40,7 @@ export interface AddressOptions {
    */
   readonly listen?: Address | undefined;
   /** Authenticates other processes. By default all are accepted. */
-  readonly door?: Door | undefined;
+  readonly authenticator?: Authenticator | undefined;
 }
 
 /**
@@ -49,10 +49,12 @@ export interface AddressOptions {
  * @throws {RangeError} if the name isn't in the static group.
  */
 export async function listenAddress(
-  { name, group, listen, door }: AddressOptions,
+  { name, group, listen, authenticator }: AddressOptions,
   retry: Retry | undefined,
 ): Promise<Address> {
-  if (group.kind === "manager") return listen ?? await usualAddress(group.manager, { door, retry });
+  if (group.kind === "manager") {
+    return listen ?? await defaultListenAddress(group.manager, { authenticator, retry });
+  }
   const listed = listedAddress(name, group.members);
   return listen ?? listed;
 }

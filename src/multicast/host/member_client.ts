@@ -4,10 +4,10 @@
  * @module
  */
 
-import { type Door, NotLetIn } from "../../core/host/door.ts";
+import { type Authenticator, RejectedError } from "../../core/host/door.ts";
 import { connectTcp } from "../../core/host/tcp_client.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
-import { briefly } from "../../core/host/tcp_errors.ts";
+import { shortReason } from "../../core/host/tcp_errors.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import {
@@ -19,7 +19,7 @@ import {
 export type { MemberRequest };
 
 export interface MemberRequestOptions {
-  readonly door: Door | undefined;
+  readonly authenticator: Authenticator | undefined;
   /** The timeout for connecting, and again for the reply. */
   readonly timeoutMs: Millis;
   readonly signal?: AbortSignal;
@@ -29,7 +29,7 @@ export interface MemberRequestOptions {
  * A reply, or the reason for its absence. An `error` proves that a process is running at the
  * address.
  */
-export type MemberAnswer = MemberReply | { readonly type: "unreachable"; readonly reason: string };
+export type MemberResult = MemberReply | { readonly type: "unreachable"; readonly reason: string };
 
 /** The error with which a release that only supports `watch` refuses these requests. */
 const OLD_RELEASE_REFUSAL = "Field type must be one of watch";
@@ -39,13 +39,16 @@ export async function askMember(
   address: Address,
   request: MemberRequest,
   options: MemberRequestOptions,
-): Promise<MemberAnswer> {
+): Promise<MemberResult> {
   let connection: TcpConnection;
   try {
     connection = await connectTcp("member", address, { ...options, deadlineMs: options.timeoutMs });
   } catch (error) {
     const cause = (error as Error).cause ?? error;
-    return { type: cause instanceof NotLetIn ? "error" : "unreachable", reason: briefly(cause) };
+    return {
+      type: cause instanceof RejectedError ? "error" : "unreachable",
+      reason: shortReason(cause),
+    };
   }
   const close = () => connection.close();
   options.signal?.addEventListener("abort", close);
@@ -57,7 +60,7 @@ export async function askMember(
     const isOld = reply.type === "error" && reply.reason === OLD_RELEASE_REFUSAL;
     return isOld ? { type: "error", reason: "it runs an older mpcomm" } : reply;
   } catch (error) {
-    return { type: "error", reason: `its reply is invalid: ${briefly(error)}` };
+    return { type: "error", reason: `its reply is invalid: ${shortReason(error)}` };
   } finally {
     options.signal?.removeEventListener("abort", close);
     connection.close();

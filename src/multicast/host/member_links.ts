@@ -5,7 +5,7 @@ import type { DatagramSocket } from "../../core/host/datagram_socket.ts";
 import { LinkEmulator } from "../../core/host/links/link_emulator.ts";
 import { leastDelayMs, type LinkSpec } from "../../core/host/links/link_spec.ts";
 import type { Member } from "../protocol/views/view.ts";
-import { PROBE_BEGINS } from "../wire/probe_datagram.ts";
+import { PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
 import { SidePorts } from "./side_ports.ts";
 
 export interface MemberLinksOptions {
@@ -69,7 +69,7 @@ export class MemberLinks {
 
   /** Handles a side-port datagram and returns true; returns false for any other datagram. */
   receive(datagram: Uint8Array): boolean {
-    return datagram[0] === PROBE_BEGINS && this.#sidePorts.receive(datagram, performance.now());
+    return datagram[0] === PROBE_FIRST_BYTE && this.#sidePorts.receive(datagram, performance.now());
   }
 
   /** Drops all traffic from and to these processes for `ms`. */
@@ -85,7 +85,7 @@ export class MemberLinks {
    * Returns how long it would take to detect a member's exit: one delay for the closed connection,
    * and a round trip for the refused one.
    */
-  newsDelayMs(member: Member): Millis {
+  exitDetectionMs(member: Member): Millis {
     const { links } = this.#options;
     const slot = this.#slots.get(member.id);
     const delayMs = links === null || slot === undefined ? 0 : 3 * leastDelayMs(links(slot));

@@ -5,7 +5,7 @@
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
-import type { StandingGroup } from "../protocol/standing/standing_group.ts";
+import type { NamedGroup } from "../protocol/standing/standing_group.ts";
 import type { View } from "../protocol/views/view.ts";
 import type {
   MemberReply,
@@ -25,7 +25,7 @@ export type MemberFacts = Pick<StatusReply, "name" | "id" | "title" | "terms" | 
 export function answerRequest(
   request: MemberRequest,
   facts: MemberFacts,
-  group: StandingGroup | null,
+  group: NamedGroup | null,
   now: Millis,
 ): MemberReply {
   if (request.type === "status") return buildStatus(facts, group, now);
@@ -41,7 +41,7 @@ export function answerRequest(
   return { type: "ok" };
 }
 
-function buildStatus(facts: MemberFacts, group: StandingGroup | null, now: Millis): StatusReply {
+function buildStatus(facts: MemberFacts, group: NamedGroup | null, now: Millis): StatusReply {
   const status = group?.status(now);
   return {
     type: "status",

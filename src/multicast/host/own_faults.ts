@@ -4,7 +4,7 @@ import type { Millis } from "../../core/protocol/process.ts";
 import { startProgram } from "../../core/host/subprocess.ts";
 
 /** Kills this process immediately, like `kill -9`. Only the kernel closes its connections. */
-export function crash(): void {
+export function crashSelf(): void {
   Deno.kill(Deno.pid, "SIGKILL");
 }
 
@@ -15,7 +15,7 @@ export function crash(): void {
  * A helper shell stops and continues the process. On Windows, or if the user's shell would take the
  * terminal from a stopped process, the thread is blocked instead, which looks the same to others.
  */
-export function standStill(ms: Millis): void {
+export function pauseSelf(ms: Millis): void {
   if (Deno.build.os === "windows" || Deno.stdin.isTerminal()) return block(ms);
   const script = 'kill -STOP "$1"; sleep "$0"; kill -CONT "$1"';
   const args = ["-c", script, (ms / 1000).toFixed(3), `${Deno.pid}`];

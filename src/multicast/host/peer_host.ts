@@ -4,34 +4,34 @@
  */
 
 import type { Journal } from "../../core/history/journal.ts";
-import { isHeldUp } from "../../core/protocol/path_state.ts";
+import { isThrottled } from "../../core/protocol/path_state.ts";
 import type { Millis, Order, ProcessId } from "../../core/protocol/process.ts";
 import { type Address, formatAddress, isUnspecified } from "../../core/protocol/address.ts";
 import {
   type ControlReply,
   decodeControlRequest,
+  type ReportedPath,
   type Start,
-  type ToldPath,
 } from "../wire/control_messages.ts";
 import { loopbackDatagramBytes } from "../../core/host/datagram_sizes.ts";
 import { type DatagramHandler, DatagramSocket } from "../../core/host/datagram_socket.ts";
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import { GroupHost } from "./group_host.ts";
 import type { GroupTraffic } from "./group_network.ts";
 import { JournalTransfer } from "./journal_transfer.ts";
-import { Lifelines } from "./lifelines.ts";
+import { LivenessMonitor } from "./lifelines.ts";
 import { LoadMeter } from "../../core/host/process_load.ts";
 import { machineId } from "./machine_id.ts";
-import { crash, standStill } from "./own_faults.ts";
-import { answerProbe, PROBE_BEGINS } from "../wire/probe_datagram.ts";
+import { crashSelf, pauseSelf } from "./own_faults.ts";
+import { answerProbe, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
 import { RunOwner } from "./run_owner.ts";
-import { delaysOf, linksOf, type LinkSource, placeOf } from "./run_links.ts";
+import { buildLinks, type LinkSource, minDelays, ownRegion } from "./run_links.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import { TcpServer } from "../../core/host/tcp_server.ts";
 import { isIPv6 } from "../../core/host/resolve.ts";
 import { resolveReachable } from "../../core/host/tcp_client.ts";
-import { type GroupFigures, NO_FIGURES } from "../protocol/views/group_figures.ts";
-import type { GroupNews } from "../protocol/views/lasting_group.ts";
+import { EMPTY_GROUP_STATS, type GroupStats } from "../protocol/views/group_figures.ts";
+import type { ViewSyncEvent } from "../protocol/views/lasting_group.ts";
 import type { Member } from "../protocol/views/view.ts";
 
 /** The interval of progress reports to the comparison server. */
@@ -96,7 +96,7 @@ export type GroupEvent =
   | { readonly type: "outside" };
 
 /** The state of a peer's current group, and its totals over all runs. */
-export interface PeerFigures extends GroupFigures, GroupTraffic {
+export interface PeerStats extends GroupStats, GroupTraffic {
   /** The numbers of runs that finished, and that were cut short. */
   readonly completeRuns: number;
   readonly incompleteRuns: number;
@@ -108,7 +108,7 @@ export interface PeerHostOptions extends LinkSource {
   /** The TCP port for control; 0 for any. */
   readonly controlPort: number;
   /** Authenticates other processes. By default all are accepted. */
-  readonly door?: Door | undefined;
+  readonly authenticator?: Authenticator | undefined;
   readonly onEvent?: (event: PeerEvent) => void;
 }
 
@@ -132,12 +132,12 @@ export class PeerHost implements DatagramHandler {
   readonly #quit = Promise.withResolvers<void>();
   #socket!: DatagramSocket;
   #server!: TcpServer;
-  readonly #liveness: Lifelines;
+  readonly #liveness: LivenessMonitor;
   #machine = "";
   #run: CurrentRun | null = null;
 
   /** The totals of finished runs. */
-  #totals = NO_FIGURES;
+  #totals = EMPTY_GROUP_STATS;
   #malformed = 0;
   #completeRuns = 0;
   #incompleteRuns = 0;
@@ -152,17 +152,17 @@ export class PeerHost implements DatagramHandler {
    */
   static async open(options: PeerHostOptions): Promise<PeerHost> {
     const peer = new PeerHost(options);
-    const { listen, controlPort, door } = options;
+    const { listen, controlPort, authenticator } = options;
     peer.#machine = await machineId();
     // If both ports have the same number, liveness connections share the control port.
     const isShared = controlPort !== 0 && controlPort === listen.port;
     peer.#socket = isShared
-      ? await DatagramSocket.open(listen, peer, door)
+      ? await DatagramSocket.open(listen, peer, authenticator)
       : await peer.#liveness.open(listen, peer);
     try {
       const control = { host: listen.host, port: controlPort };
       peer.#server = await TcpServer.listen(control, (connection) => peer.#serve(connection), {
-        door,
+        authenticator,
       });
     } catch (error) {
       await peer.#liveness.close();
@@ -174,10 +174,10 @@ export class PeerHost implements DatagramHandler {
 
   private constructor(options: PeerHostOptions) {
     this.#options = options;
-    this.#liveness = new Lifelines({
+    this.#liveness = new LivenessMonitor({
       onSuspect: (member) => void this.#run?.host.suspect(member),
       onExit: (member) => void this.#run?.host.end(member),
-      door: options.door,
+      authenticator: options.authenticator,
     });
   }
 
@@ -196,10 +196,10 @@ export class PeerHost implements DatagramHandler {
     return this.#server.counters.malformed;
   }
 
-  get figures(): PeerFigures {
+  get stats(): PeerStats {
     const host = this.#run?.host;
     return {
-      ...host?.figures(this.#totals) ?? this.#totals,
+      ...host?.stats(this.#totals) ?? this.#totals,
       ...this.#socket.counts,
       malformed: this.#malformed + (host?.malformed ?? 0),
       completeRuns: this.#completeRuns,
@@ -229,7 +229,7 @@ export class PeerHost implements DatagramHandler {
 
   /** @ignore */
   receive(bytes: Uint8Array, from: Deno.NetAddr): void {
-    if (bytes[0] === PROBE_BEGINS && this.#reply(bytes, from)) return;
+    if (bytes[0] === PROBE_FIRST_BYTE && this.#reply(bytes, from)) return;
     if (this.#run === null) this.strays++;
     else this.#run.host.receive(bytes);
   }
@@ -279,7 +279,7 @@ export class PeerHost implements DatagramHandler {
             if (run !== null) await this.#crash(run);
             break;
           case "pause":
-            if (run !== null) standStill(request.ms);
+            if (run !== null) pauseSelf(request.ms);
             break;
           case "cut":
             run?.host.cut(request.from, request.ms);
@@ -304,21 +304,21 @@ export class PeerHost implements DatagramHandler {
   async #start(start: Start, connection: TcpConnection): Promise<void> {
     if (this.#run?.owner.connection === connection) this.#release();
     let host: GroupHost;
-    let links: ReturnType<typeof linksOf>;
+    let links: ReturnType<typeof buildLinks>;
     let load: LoadMeter;
     try {
       const loopbackBytes = await loopbackDatagramBytes(
-        (this.#options.door?.seal ?? null) !== null,
+        (this.#options.authenticator?.seal ?? null) !== null,
       );
       const members = await this.#resolveMembers(start);
-      load = await LoadMeter.begin();
+      load = await LoadMeter.start();
       // Another comparison server may start a run during any of these waits.
       while (this.#run !== null) await this.#leaveAbandoned(this.#run);
       const regions = start.members.map(({ region }) => region);
-      links = linksOf(this.#options, start.process, regions);
+      links = buildLinks(this.#options, start.process, regions);
       const { process: self } = start;
       const liveness = this.#liveness;
-      const onGroupEvent = (event: GroupNews) => this.#options.onEvent?.(toPeerEvent(event));
+      const onGroupEvent = (event: ViewSyncEvent) => this.#options.onEvent?.(toPeerEvent(event));
       host = new GroupHost(
         {
           ...start,
@@ -328,8 +328,8 @@ export class PeerHost implements DatagramHandler {
           members,
           links,
           loopbackBytes,
-          lifelines: liveness,
-          onNews: onGroupEvent,
+          liveness,
+          onEvent: onGroupEvent,
         },
         this.#socket,
       );
@@ -364,8 +364,8 @@ export class PeerHost implements DatagramHandler {
       {
         type: "accepted",
         machine: this.#machine,
-        region: placeOf(this.#options, process),
-        delaysMs: delaysOf(links, process, size),
+        region: ownRegion(this.#options, process),
+        delaysMs: minDelays(links, process, size),
         hearsAlive: true,
         plays: true,
       } satisfies ControlReply,
@@ -379,22 +379,22 @@ export class PeerHost implements DatagramHandler {
    */
   async #report(run: CurrentRun, liveEvents: number): Promise<void> {
     const { host, transfer, owner: { connection: owner } } = run;
-    const live = transfer?.sendAlong(liveEvents);
+    const live = transfer?.stream(liveEvents);
     let reports = 0;
     const timer = setInterval(() => {
       const { state, multicastCount: multicast, deliveredCount: delivered, waitingFor } =
         host.group;
-      const { haltedBy } = host;
+      const { blockedBy } = host;
       owner.send({
         type: "progress",
         state,
         multicast,
         delivered,
         waitingFor,
-        ...(haltedBy.length === 0 ? {} : { haltedBy }),
+        ...(blockedBy.length === 0 ? {} : { haltedBy: blockedBy }),
         ...(++reports % PATHS_EVERY === 0 ? reportPaths(run) : {}),
       });
-      const slow = host.paths.filter(({ path }) => isHeldUp(path))
+      const slow = host.paths.filter(({ path }) => isThrottled(path))
         .map(({ to }) => to.name);
       const { order } = run;
       this.#options.onEvent?.({ type: "progress", order, multicast, delivered, slow });
@@ -439,7 +439,7 @@ export class PeerHost implements DatagramHandler {
   async #crash({ host, transfer }: CurrentRun): Promise<void> {
     host.close();
     await transfer?.sendRest();
-    crash();
+    crashSelf();
   }
 
   /**
@@ -454,8 +454,8 @@ export class PeerHost implements DatagramHandler {
   }
 
   #release(): void {
-    const { multicast, delivered, resent, malformed } = this.figures;
-    this.#totals = { ...NO_FIGURES, multicast, delivered, resent };
+    const { multicast, delivered, resent, malformed } = this.stats;
+    this.#totals = { ...EMPTY_GROUP_STATS, multicast, delivered, resent };
     this.#malformed = malformed;
     this.#run?.owner.release();
     this.#run?.host.close();
@@ -468,7 +468,7 @@ export class PeerHost implements DatagramHandler {
   async #resolveMembers(start: Start): Promise<Member[]> {
     const family = isIPv6(this.udp.host) ? 6 : 4;
     return await Promise.all(start.members.map(async ({ name, udp }, process) => {
-      const member = { id: process, life: 0, name, port: udp.port };
+      const member = { id: process, incarnation: 0, name, port: udp.port };
       const isSelf = process === start.process;
       if (!isSelf && (isUnspecified(udp.host) || udp.port === 0)) {
         throw new Error(`Process ${process} (${name}) has no usable address ${formatAddress(udp)}`);
@@ -488,7 +488,7 @@ export class PeerHost implements DatagramHandler {
  * Returns the paths to the others. With the order `none` there are no acknowledgements to measure
  * them by.
  */
-function reportPaths({ host, order }: CurrentRun): { paths?: readonly ToldPath[] } {
+function reportPaths({ host, order }: CurrentRun): { paths?: readonly ReportedPath[] } {
   if (order === "none") return {};
   return {
     paths: host.paths.map(({ to: { id: to }, path }) => {
@@ -498,7 +498,7 @@ function reportPaths({ host, order }: CurrentRun): { paths?: readonly ToldPath[]
   };
 }
 
-function toPeerEvent(event: GroupNews): GroupEvent {
+function toPeerEvent(event: ViewSyncEvent): GroupEvent {
   const toNames = (members: readonly Member[]) => members.map(({ name }) => name);
   if (event.type === "outside") return event;
   if (event.type === "halted") return { type: "halted", without: toNames(event.from) };

@@ -32,7 +32,7 @@ export interface Problem {
 }
 
 /** The options of {@linkcode PeerLink.run}. */
-export interface LinkRun {
+export interface PeerRunOptions {
   /** Cuts the run short. */
   readonly cut: AbortSignal;
   /** The limits for the process's journal, which grow when others join. */
@@ -66,7 +66,7 @@ export class PeerLink {
   /** The part of the journal received so far. */
   journal: Journal;
   /** Whether the process was asked to crash. */
-  hasToCrash = false;
+  isCrashPlanned = false;
   /** Whether the connection failed or was lost. */
   hasVanished = false;
   #failure: string | null = null;
@@ -80,7 +80,7 @@ export class PeerLink {
   }
 
   /** Whether the process has accepted the run. */
-  get hasBegun(): boolean {
+  get hasStarted(): boolean {
     return this.#started;
   }
 
@@ -90,7 +90,7 @@ export class PeerLink {
   }
 
   /** Why the process dropped out, or null. */
-  get trouble(): string | null {
+  get failure(): string | null {
     return this.#failure;
   }
 
@@ -100,7 +100,7 @@ export class PeerLink {
   }
 
   /** The unreachable members, while the process has no quorum; otherwise empty. */
-  get haltedBy(): readonly ProcessId[] {
+  get blockedBy(): readonly ProcessId[] {
     return this.progress?.haltedBy ?? [];
   }
 
@@ -111,7 +111,7 @@ export class PeerLink {
   }
 
   /** Whether the process is still taking part. */
-  get isOn(): boolean {
+  get isActive(): boolean {
     return this.end === null && this.#failure === null;
   }
 
@@ -123,7 +123,7 @@ export class PeerLink {
   /** The time of the last received event, on the process's clock; 0 if unknown. */
   get lastEventAt(): Millis {
     const length = this.journal.length;
-    return length === 0 ? 0 : this.journal.atAt(length - 1) || 0;
+    return length === 0 ? 0 : this.journal.wallTimeAt(length - 1) || 0;
   }
 
   /** Whether the process has sent any results. */
@@ -137,14 +137,14 @@ export class PeerLink {
   }
 
   /** Sends a heartbeat, if the process expects them. */
-  sayAlive(): void {
+  sendHeartbeat(): void {
     if (this.#hearsAlive) this.send({ type: "alive" });
   }
 
   /** Starts the run, and handles the process's replies until it ends. */
-  async run(start: Start, options: LinkRun): Promise<void> {
+  async run(start: Start, options: PeerRunOptions): Promise<void> {
     const { cut, limits, onChange } = options;
-    this.journal = Journal.withRoom(this.process, start.log ? limits.maxEvents : 0);
+    this.journal = Journal.withCapacity(this.process, start.log ? limits.maxEvents : 0);
     const { connection, failure } = this.contact;
     if (connection === null) {
       this.#failure = `can't be reached: ${failure}`;
@@ -176,10 +176,10 @@ export class PeerLink {
     }
   }
 
-  #handleReply(message: unknown, start: Start, options: LinkRun): void {
+  #handleReply(message: unknown, start: Start, options: PeerRunOptions): void {
     const { limits, viewer } = options;
     if (message === undefined) {
-      this.#failure ??= `is gone (${this.contact.connection!.ending})`;
+      this.#failure ??= `is gone (${this.contact.connection!.closeReason})`;
       this.hasVanished = true;
       return;
     }
@@ -242,13 +242,13 @@ export class PeerLink {
    */
   problem(members: readonly Member[], isExcluded: boolean): Problem | null {
     const { process, contact: { member: { name } } } = this;
-    if (this.hasToCrash && this.isGone) return null;
+    if (this.isCrashPlanned && this.isGone) return null;
     if (this.#failure !== null) return { process, name, reason: this.#failure, culprit: true };
     if (this.end === null || this.end.complete) return null;
     if (isExcluded) {
       return { process, name, reason: "was outside the group when the run ended", culprit: false };
     }
-    const awaited = [...new Set([...this.end.waitingFor, ...this.haltedBy])].map((p) =>
+    const awaited = [...new Set([...this.end.waitingFor, ...this.blockedBy])].map((p) =>
       `process ${p} (${members[p]?.name ?? "?"})`
     );
     const reason = awaited.length === 0 ? "did not finish" : `waits for ${awaited.join(", ")}`;

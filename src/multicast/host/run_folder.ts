@@ -27,9 +27,9 @@ import {
   list,
   listFiles,
   MAX_FACTS_BYTES,
-  naming,
   processInName,
   TRACE_FILE,
+  withFileContext,
 } from "./log_directory.ts";
 
 export type { Journal, NetworkTrace, RunFacts };
@@ -53,7 +53,7 @@ export function roundFolder(dir: string, round: number): string {
  * @throws {Error} with a one-line message that names the path, if the folder is unusable or has a
  * foreign file that would be read as part of the run.
  */
-export async function checkRoom(dir: string, orders: readonly string[]): Promise<void> {
+export async function checkRunFolder(dir: string, orders: readonly string[]): Promise<void> {
   for (const round of await roundsIn(dir)) {
     const present = await list(round, ({ isDirectory }) => isDirectory);
     for (const order of orders.filter((order) => present.includes(order))) {
@@ -119,7 +119,7 @@ async function writeFiles(
   const files: Record<string, number> = {};
   const write = async (name: string, texts: Iterable<string>) => {
     const file = `${draft}/${name}`;
-    await naming(file, () => writeChunks(file, texts));
+    await withFileContext(file, () => writeChunks(file, texts));
     files[name] = (await Deno.stat(file)).size;
   };
   const all = [...journals];
@@ -143,7 +143,7 @@ export async function beginRun(dir: string, order: string): Promise<string> {
   const draft = `${dir}/${order}/${DRAFT}`;
   // If that fails, the new run replaces both, or `finishRun` reports the same obstacle.
   await commitDraft(`${dir}/${order}`).catch(() => {});
-  await naming(draft, async () => {
+  await withFileContext(draft, async () => {
     await removeDraft(draft);
     await Deno.mkdir(draft, { recursive: true });
   });
@@ -173,7 +173,7 @@ export async function finishRun(dir: string, order: string): Promise<string> {
 }
 
 /** Returns whether a file of this name may be part of a run that mpcomm writes. */
-export function isOfRun(name: string): boolean {
+export function isWrittenFile(name: string): boolean {
   return name === FACTS_FILE || name === TRACE_FILE || processInName(name) !== undefined;
 }
 
@@ -197,10 +197,10 @@ async function commitDraft(directory: string): Promise<boolean> {
   if (facts !== null && !keepsOlder) {
     await refuseForeign(directory, `; the new logs are in ${draft}`);
     if (facts !== older) await removeRun(directory);
-    await naming(directory, async () => {
+    await withFileContext(directory, async () => {
       await Deno.writeTextFile(`${draft}/copy`, facts);
       await Deno.rename(`${draft}/copy`, `${directory}/${FACTS_FILE}`);
-      for (const name of (await listFiles(draft)).filter(isOfRun)) {
+      for (const name of (await listFiles(draft)).filter(isWrittenFile)) {
         if (name !== FACTS_FILE) await Deno.rename(`${draft}/${name}`, `${directory}/${name}`);
       }
     });
@@ -239,7 +239,7 @@ async function refuseForeign(directory: string, more = ""): Promise<void> {
 /** Removes the files of a run that mpcomm wrote. */
 async function removeRun(directory: string): Promise<void> {
   for (const name of await ownFiles(directory)) {
-    await naming(`${directory}/${name}`, () => Deno.remove(`${directory}/${name}`));
+    await withFileContext(`${directory}/${name}`, () => Deno.remove(`${directory}/${name}`));
   }
 }
 
@@ -280,7 +280,7 @@ async function countLines(file: string): Promise<number> {
 /** Returns the text of a folder's `run.json`, or null if it is missing or incomplete. */
 async function readFacts(directory: string): Promise<string | null> {
   const file = `${directory}/${FACTS_FILE}`;
-  const bytes = await naming(
+  const bytes = await withFileContext(
     file,
     () => readBoundedFile(file, MAX_FACTS_BYTES).catch(unlessTransient(null)),
   );

@@ -21,7 +21,7 @@ export interface LinkSource {
 }
 
 /** Returns the region of process `self`, or null if it has none. */
-export function placeOf({ topology, region }: LinkSource, self: ProcessId): string | null {
+export function ownRegion({ topology, region }: LinkSource, self: ProcessId): string | null {
   return region ?? (topology === null ? null : regionOf(topology, self));
 }
 
@@ -29,7 +29,7 @@ export function placeOf({ topology, region }: LinkSource, self: ProcessId): stri
  * Returns the minimum one-way delay to each member, with null for the process itself. Returns null
  * if no link has a delay.
  */
-export function delaysOf(
+export function minDelays(
   links: ((to: ProcessId) => LinkSpec) | null,
   self: ProcessId,
   processes: number,
@@ -48,7 +48,7 @@ export function delaysOf(
  * @param regions The members' own regions, by number; null for those without one.
  * @throws {RangeError} if a member's region is not in the topology.
  */
-export function linksOf(
+export function buildLinks(
   source: LinkSource,
   self: ProcessId,
   regions: readonly (string | null)[],

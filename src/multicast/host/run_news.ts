@@ -3,7 +3,7 @@
 import type { Departure, ViewRecord } from "../../core/protocol/view_record.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 
-export interface ViewChange {
+export interface ViewChangeEvent {
   readonly type: "view";
   /** The view number, starting at 1. */
   readonly number: number;
@@ -15,7 +15,7 @@ export interface ViewChange {
   readonly pauseMs: Millis | null;
 }
 
-export type RunNews =
+export type GroupRunEvent =
   /** The process was killed as planned. */
   | { readonly type: "crash"; readonly process: ProcessId }
   /** The process exited unexpectedly. */
@@ -34,7 +34,7 @@ export type RunNews =
     readonly parts: readonly (readonly ProcessId[])[];
     readonly ms: Millis;
   }
-  | ViewChange
+  | ViewChangeEvent
   /**
    * These processes have no quorum without the others. An empty list means that all have resumed.
    */
@@ -47,7 +47,7 @@ export type RunNews =
   | { readonly type: "lost"; readonly processes: readonly ProcessId[] };
 
 /** Merges the members' view reports into one sequence of view changes. */
-export class ViewNews {
+export class ViewTracker {
   #number = 1;
   #members: readonly ProcessId[];
 
@@ -62,7 +62,7 @@ export class ViewNews {
   }
 
   /** Handles a process's view report. Returns the change, or null if the view is already known. */
-  take(view: ViewRecord): ViewChange | null {
+  apply(view: ViewRecord): ViewChangeEvent | null {
     const { number, members, restored, since, at } = view;
     if (number <= this.#number) return null;
     const before = this.#members;

@@ -29,7 +29,7 @@ export class RunOwner {
   constructor(connection: TcpConnection, silenceMs: Millis | undefined) {
     this.connection = connection;
     this.#silenceMs = silenceMs;
-    if (silenceMs !== undefined) connection.allowSilence(ABANDON_TIMEOUT_MS);
+    if (silenceMs !== undefined) connection.setDeadline(ABANDON_TIMEOUT_MS);
   }
 
   /** Records a message from the owner. */
@@ -50,6 +50,6 @@ export class RunOwner {
 
   /** Ends the run; the owner no longer has to send heartbeats. */
   release(): void {
-    this.connection.allowSilence(Infinity);
+    this.connection.setDeadline(Infinity);
   }
 }

@@ -1,12 +1,12 @@
 /** The specification of a run, and the callbacks that observe it. */
 
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import type { FaultPlan } from "../../core/protocol/fault_plan.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { Load, Progress } from "../wire/control_messages.ts";
 import type { Member } from "../wire/manager_messages.ts";
 import type { RunViewer } from "./peer_link.ts";
-import type { RunNews } from "./run_news.ts";
+import type { GroupRunEvent } from "./run_news.ts";
 
 export interface RunSpec extends Load {
   /** The number of senders, which are the first processes; the others only listen. */
@@ -14,7 +14,7 @@ export interface RunSpec extends Load {
   /** The run is cut short after this time. */
   readonly timeoutMs: Millis;
   /** How long a process may be silent before the others remove it, if they support view changes. */
-  readonly patienceMs: Millis;
+  readonly failureTimeoutMs: Millis;
   readonly plan: FaultPlan;
 }
 
@@ -29,16 +29,16 @@ export interface RunProgress {
   readonly slowest: ProcessId | null;
 }
 
-export interface RunFollower {
+export interface RunObserver {
   /** Aborted to cut the run short. */
   readonly signal: AbortSignal;
   readonly onProgress: (progress: RunProgress) => void;
   /** Called for each fault and view change, with the time since the group formed. */
-  readonly onNews?: (event: RunNews, atMs: Millis) => void;
+  readonly onEvent?: (event: GroupRunEvent, atMs: Millis) => void;
   /** Receives the processes' events as they happen, if they keep logs. */
   readonly viewer?: RunViewer | null | undefined;
   /** Authenticates the connections to restarted processes. */
-  readonly door?: Door | undefined;
+  readonly authenticator?: Authenticator | undefined;
   /** Lists the registered members, to find restarted processes. */
   readonly registered?: () => Promise<readonly Member[]>;
 }

@@ -19,21 +19,18 @@ import { MAX_GROUP_SIZE } from "../protocol/frame.ts";
 import { LOCAL_LIMITS } from "../protocol/limits.ts";
 import { GroupNumbers } from "../protocol/standing/group_numbers.ts";
 import { MemberRoutes } from "../protocol/standing/member_routes.ts";
-import type { StandingGroup } from "../protocol/standing/standing_group.ts";
-import type {
-  StandingGroupOptions,
-  StandingOutbox,
-} from "../protocol/standing/standing_options.ts";
-import type { Contact, Leaver, Presence } from "../protocol/standing/standing_news.ts";
-import type { GroupFigures } from "../protocol/views/group_figures.ts";
+import type { NamedGroup } from "../protocol/standing/standing_group.ts";
+import type { NamedGroupOptions, NamedGroupOutbox } from "../protocol/standing/standing_options.ts";
+import type { Contact, FormerMember, Presence } from "../protocol/standing/standing_news.ts";
+import type { GroupStats } from "../protocol/views/group_figures.ts";
 import type { Member, View } from "../protocol/views/view.ts";
 import type { ViewMessage } from "../protocol/views/view_messages.ts";
 import { decodeMemberRequest, type MemberReply } from "../wire/member_requests.ts";
-import { answerProbe, PROBE_BEGINS } from "../wire/probe_datagram.ts";
+import { answerProbe, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
 import { encodeViewMessage, MAX_MEMBER_HOST } from "../wire/view_messages.ts";
 import { DeathNotices } from "./death_notices.ts";
 import { GroupNetwork, type GroupTraffic } from "./group_network.ts";
-import { Lifelines } from "./lifelines.ts";
+import { LivenessMonitor } from "./lifelines.ts";
 import { type Retry, retryWhileUnavailable } from "./manager_client.ts";
 import {
   type AddressOptions,
@@ -45,9 +42,9 @@ import {
   listenAddress,
 } from "./member_address.ts";
 import { answerRequest } from "./member_server.ts";
-import { type GroupList, StandingRegistration } from "./standing_registration.ts";
+import { type GroupList, GroupRegistration } from "./standing_registration.ts";
 
-export type { GroupSource, Leaver, ListedMember, Presence };
+export type { FormerMember, GroupSource, ListedMember, Presence };
 
 /** The timeout for a graceful leave, not counting a state transfer that the member must finish. */
 const LEAVE_TIMEOUT_MS: Millis = 60_000;
@@ -65,12 +62,12 @@ const REPLACE_EVERY_MS: Millis = 250;
 const STRICT_WATCH_COUNT = 15;
 
 /** The group options that the host supplies. */
-export type Place = Pick<
-  StandingGroupOptions,
+export type GroupContext = Pick<
+  NamedGroupOptions,
   "self" | "kind" | "list" | "fragmentBytes" | "random" | "paths" | "terms" | "isAddressForwarded"
 >;
 
-export interface StandingHostOptions<Group extends StandingGroup> extends AddressOptions {
+export interface NamedGroupHostOptions<Group extends NamedGroup> extends AddressOptions {
   /**
    * The group's name, which distinguishes it from other groups at the same manager or with the same
    * members.
@@ -87,13 +84,13 @@ export interface StandingHostOptions<Group extends StandingGroup> extends Addres
    * @default {false}
    */
   readonly largerDatagrams?: boolean;
-  readonly makeGroup: (context: Place, outbox: StandingOutbox, now: Millis) => Group;
+  readonly makeGroup: (context: GroupContext, outbox: NamedGroupOutbox, now: Millis) => Group;
   /**
    * Whether the member must accept liveness connections, and watches more members itself.
    *
    * @default {false}
    */
-  readonly isCareful?: boolean;
+  readonly isStrict?: boolean;
   /** Whether to declare an unreachable process of the same name dead, instead of waiting for it.
    *
    * @default {false} */
@@ -104,9 +101,9 @@ export interface StandingHostOptions<Group extends StandingGroup> extends Addres
   readonly positionOf?: (group: Group) => number;
   /** Called once the socket is bound. */
   readonly onListening?: (address: Address) => void;
-  readonly onTrouble: (reason: string) => void;
+  readonly onWarning: (reason: string) => void;
   /** Called once this process starts to request admission. */
-  readonly onBegin?: (contacts: readonly Contact[], host: StandingHost<Group>) => void;
+  readonly onStart?: (contacts: readonly Contact[], host: NamedGroupHost<Group>) => void;
   /** Called when another process that was waiting to join starts the group with an empty state. */
   readonly onFellowBootstrap?: () => void;
   /** Called at the end of each turn. */
@@ -117,8 +114,8 @@ export interface StandingHostOptions<Group extends StandingGroup> extends Addres
   readonly receiveOther?: (bytes: Uint8Array) => boolean;
 }
 
-export class StandingHost<Group extends StandingGroup> implements DatagramHandler {
-  readonly #options: StandingHostOptions<Group>;
+export class NamedGroupHost<Group extends NamedGroup> implements DatagramHandler {
+  readonly #options: NamedGroupHostOptions<Group>;
   readonly #left = Promise.withResolvers<void>();
   #socket!: DatagramSocket;
   #sender!: EmulatedSender;
@@ -126,8 +123,8 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
   #group: Group | null = null;
   /** The latest view. */
   #view: View | null = null;
-  readonly #liveness: Lifelines;
-  #registration: StandingRegistration | null = null;
+  readonly #liveness: LivenessMonitor;
+  #registration: GroupRegistration | null = null;
   readonly #timer = new WakeUpTimer(() => this.endTurn());
   readonly #id = randomId();
   /** The hash of the title and the terms. */
@@ -153,14 +150,14 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
    * @throws {Error} with a one-line message that names the address, if that fails.
    * @throws {RangeError} if the name isn't in the static group.
    */
-  static async open<Group extends StandingGroup>(
-    options: StandingHostOptions<Group>,
-  ): Promise<StandingHost<Group>> {
-    const host = new StandingHost(options);
+  static async open<Group extends NamedGroup>(
+    options: NamedGroupHostOptions<Group>,
+  ): Promise<NamedGroupHost<Group>> {
+    const host = new NamedGroupHost(options);
     const address = await listenAddress(options, host.#retry);
     host.#socket = await host.#liveness.open(address, host);
     try {
-      if (options.isCareful && !host.#liveness.isListening) {
+      if (options.isStrict && !host.#liveness.isListening) {
         const where = formatAddress(host.address);
         throw new Error(
           `Another program listens at ${where} on TCP, where members look for this one`,
@@ -174,16 +171,20 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
     return host;
   }
 
-  private constructor(options: StandingHostOptions<Group>) {
+  private constructor(options: NamedGroupHostOptions<Group>) {
     this.#options = options;
-    const { door, isCareful: requiresLiveness } = options;
-    this.#terms = hashOf(prefixedTerms(options));
-    this.#notices = new DeathNotices({ terms: this.#terms, door, signal: this.#closing.signal });
-    this.#liveness = new Lifelines({
+    const { authenticator, isStrict: requiresLiveness } = options;
+    this.#terms = hashNames(prefixedTerms(options));
+    this.#notices = new DeathNotices({
+      terms: this.#terms,
+      authenticator,
+      signal: this.#closing.signal,
+    });
+    this.#liveness = new LivenessMonitor({
       onSuspect: (member) => this.act((group) => group.suspect(member)),
-      onExit: (member) => this.act((group) => group.end(member)),
+      onExit: (member) => this.act((group) => group.markDead(member)),
       answer: (request) => this.#answer(request),
-      door,
+      authenticator,
       ...(requiresLiveness && { watchedCount: STRICT_WATCH_COUNT }),
     });
   }
@@ -214,14 +215,14 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
 
   /** The current members in join order, followed by known non-members. */
   get who(): readonly Presence[] {
-    const presences = this.#group?.who(performance.now()) ?? [];
+    const presences = this.#group?.presences(performance.now()) ?? [];
     return presences.map(({ path, ...presence }) =>
-      path === undefined ? presence : { ...presence, path: this.#network.sized(path) }
+      path === undefined ? presence : { ...presence, path: this.#network.withDatagramSize(path) }
     );
   }
 
-  get figures(): GroupFigures & GroupTraffic {
-    return { ...this.#group!.figures, ...this.#socket.counts, malformed: this.malformed };
+  get stats(): GroupStats & GroupTraffic {
+    return { ...this.#group!.stats, ...this.#socket.counts, malformed: this.malformed };
   }
 
   /** Applies an action to the group, and schedules a turn to process its effects. */
@@ -237,7 +238,7 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
   }
 
   /** Counts a malformed datagram. */
-  refuse(): void {
+  countMalformed(): void {
     this.#network.malformed++;
   }
 
@@ -273,8 +274,8 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
     // The others send larger datagrams only after a probe of that size is answered. Don't answer
     // the small probes that this process sends to itself: the resulting pacing slows members on a
     // busy machine.
-    const isLarge = bytes.length > this.#socket.roomIn(PATH_DATAGRAM_BYTES);
-    const answer = isLarge && bytes[0] === PROBE_BEGINS ? answerProbe(bytes) : null;
+    const isLarge = bytes.length > this.#socket.payloadCapacity(PATH_DATAGRAM_BYTES);
+    const answer = isLarge && bytes[0] === PROBE_FIRST_BYTE ? answerProbe(bytes) : null;
     if (answer !== null) return this.#socket.send(answer, from);
     if (this.#group === null || this.#options.receiveOther?.(bytes)) return;
     this.#source = from;
@@ -297,8 +298,8 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
    * immediate error.
    */
   get #retry(): Retry | undefined {
-    const { title, signal, onTrouble: onWarning } = this.#options;
-    return title === undefined ? undefined : signal && { signal, onTrouble: onWarning };
+    const { title, signal, onWarning } = this.#options;
+    return title === undefined ? undefined : signal && { signal, onWarning };
   }
 
   async #start(): Promise<void> {
@@ -312,7 +313,7 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
         name,
         ...advertisedAddress(this.#options, this.address),
         id: this.#id,
-        life: 0,
+        incarnation: 0,
       };
       const list = { contacts, isComplete: true, hasExisted: false, dead: [] };
       await this.#join(self, "static", list, isAddressForwarded(this.#options, this.address));
@@ -322,12 +323,12 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
 
   /** Registers, and takes this member's public address from the list. */
   async #register(manager: Address): Promise<void> {
-    const { name, title, door, signal, onTrouble: onWarning } = this.#options;
+    const { name, title, authenticator, signal, onWarning } = this.#options;
     const id = this.#id;
     const isForwarded = isAddressForwarded(this.#options, this.address);
-    const registration = await StandingRegistration.open({
+    const registration = await GroupRegistration.open({
       manager,
-      door,
+      authenticator,
       name,
       title,
       id,
@@ -335,14 +336,14 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
       isAddressForwarded: isForwarded,
       controlHost: this.address.host,
       signal,
-      onTrouble: onWarning,
+      onWarning,
     });
     this.#registration = registration;
     const list = await retryWhileUnavailable(() => registration.read(), this.#retry);
     const own = list.contacts.find((contact) => contact.name === name && !contact.isSuperseded) ??
       this.address;
     const host = own.host.length <= MAX_MEMBER_HOST ? own.host : await resolveHost(own.host);
-    const self = { name, host, port: own.port, id, life: 0 };
+    const self = { name, host, port: own.port, id, incarnation: 0 };
     // For a wildcard, the manager lists the host that it sees, which may be a NAT router's.
     await this.#join(self, "open", list, isForwarded || !isBound(own, this.address));
     const group = this.#group!;
@@ -359,15 +360,17 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
     list: GroupList,
     isAddressForwarded: boolean,
   ): Promise<void> {
-    const { order, door, largerDatagrams = false, link, makeGroup } = this.#options;
+    const { order, authenticator, largerDatagrams = false, link, makeGroup } = this.#options;
     const { contacts } = list;
     const listed = kind === "static" ? contacts : [];
     const routes = new MemberRoutes(listed);
     // Only processes on this machine reach a loopback address.
     const isLocal = largerDatagrams && link === undefined && isLoopback(self.host);
-    const roomIn = (bytes: number) => this.#socket.roomIn(bytes);
+    const roomIn = (bytes: number) => this.#socket.payloadCapacity(bytes);
     const datagramBytes = roomIn(
-      isLocal ? await loopbackDatagramBytes((door?.seal ?? null) !== null) : PATH_DATAGRAM_BYTES,
+      isLocal
+        ? await loopbackDatagramBytes((authenticator?.seal ?? null) !== null)
+        : PATH_DATAGRAM_BYTES,
     );
     const larger = largerDatagrams && !isLocal ? largerDatagramBytes(self.host).map(roomIn) : [];
     const listHash = hashMemberList([
@@ -380,14 +383,14 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
       send: (to, datagram, isForAll) => {
         this.#sender.send(routes.addressOf(to), datagram, isForAll);
       },
-      hears: (_from, message) => {
+      accepts: (_from, message) => {
         if (message !== null) this.#observe(message, listHash);
         return true;
       },
     });
     this.#network = network;
     this.#routes = routes;
-    const context: Place = {
+    const context: GroupContext = {
       self,
       kind,
       list: listHash,
@@ -404,10 +407,10 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
     this.#group = makeGroup(context, {
       open: (...channel) => network.open(...channel),
       close: (run) => network.close(run),
-      tell: (to, message) => this.#sendViewMessage(to, message),
+      sendViewMessage: (to, message) => this.#sendViewMessage(to, message),
     }, performance.now());
     this.#applyList(list);
-    this.#options.onBegin?.(contacts, this);
+    this.#options.onStart?.(contacts, this);
   }
 
   /**
@@ -420,7 +423,7 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
     this.#contacts = contacts.filter((contact) => contact.name !== name);
     this.act((group) => {
       for (const contact of dead) group.confirmDead(contact);
-      group.meet(contacts, isComplete);
+      group.setContacts(contacts, isComplete);
       // A running group needs no proof.
       if (group.status(performance.now()).state === "member") return;
       this.#notices.sendProofs(dead, this.#contacts);
@@ -461,9 +464,9 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
    * existed before.
    */
   #observe(message: ViewMessage, list: number): void {
-    const { group, news: body } = message;
+    const { group, body } = message;
     const { hostname, port } = this.#source;
-    this.#routes.note(message, { host: unmapHost(hostname), port }, this.#view);
+    this.#routes.recordSource(message, { host: unmapHost(hostname), port }, this.#view);
     const isWaiting = this.#view === null && this.#fellowJoiners.size < MAX_GROUP_SIZE;
     if (body.type === "join" && isWaiting) this.#fellowJoiners.add(message.from.id);
     const isOurGroup = body.type === "terms"
@@ -480,18 +483,18 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
   }
 
   #sendViewMessage(to: Member, message: ViewMessage): void {
-    this.#network.tell(to, message);
-    const copy = this.#routes.copyOf(message, to, this.#view);
+    this.#network.sendViewMessage(to, message);
+    const copy = this.#routes.extraCopy(message, to, this.#view);
     if (copy !== null) this.#sender.send(copy.address, encodeViewMessage(copy.message));
   }
 
   /** Reports a new view to the manager, and opens liveness connections to its members. */
-  #watch({ view, self }: StandingGroup): void {
+  #watch({ view, self }: NamedGroup): void {
     if (view === this.#view) return;
     this.#hasGroupExisted ||= view === null;
     this.#view = view;
     this.#registration?.report(view);
-    if (view === null) return this.#liveness.rest();
+    if (view === null) return this.#liveness.unwatch();
     const members = view.members.map((member) => {
       const { host, port } = this.#routes.addressOf(member);
       return { ...member, host, port };
@@ -526,7 +529,7 @@ export class StandingHost<Group extends StandingGroup> implements DatagramHandle
  * name.
  */
 function prefixedTerms(
-  { title, terms = [] }: Pick<StandingHostOptions<StandingGroup>, "title" | "terms">,
+  { title, terms = [] }: Pick<NamedGroupHostOptions<NamedGroup>, "title" | "terms">,
 ): string[] {
   return [title ?? [], ...terms].flat().map((word) => `/${word}`);
 }
@@ -536,11 +539,11 @@ function prefixedTerms(
  * member's file may write them differently.
  */
 function hashMemberList(names: readonly string[]): number {
-  return (hashOf(names) >>> 8) || 1;
+  return (hashNames(names) >>> 8) || 1;
 }
 
 /** Returns a nonzero FNV-1a hash of the sorted names. */
-export function hashOf(names: readonly string[]): number {
+export function hashNames(names: readonly string[]): number {
   return fnv1a(new TextEncoder().encode(names.toSorted().join("\0"))) || 1;
 }
 

@@ -27,7 +27,7 @@ import { ownIdentity } from "../../core/host/process_identity.ts";
 import { resolveHost } from "../../core/host/resolve.ts";
 import { isSameProcess } from "../protocol/group_record.ts";
 import type { View } from "../protocol/views/view.ts";
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import { connectTcp } from "../../core/host/tcp_client.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import { TcpServer } from "../../core/host/tcp_server.ts";
@@ -73,9 +73,9 @@ export interface GroupList {
   readonly dead: readonly Contact[];
 }
 
-export interface StandingRegistrationOptions {
+export interface GroupRegistrationOptions {
   readonly manager: Address;
-  readonly door: Door | undefined;
+  readonly authenticator: Authenticator | undefined;
   readonly name: string;
   readonly title: string | undefined;
   /** This process's ID in views. */
@@ -95,12 +95,12 @@ export interface StandingRegistrationOptions {
   readonly signal?: AbortSignal | undefined;
   /** The host to listen on for comparison servers. */
   readonly controlHost: string;
-  readonly onTrouble: (reason: string) => void;
+  readonly onWarning: (reason: string) => void;
 }
 
 /** A member's entry in the manager's list. */
-export class StandingRegistration {
-  readonly #options: StandingRegistrationOptions;
+export class GroupRegistration {
+  readonly #options: GroupRegistrationOptions;
   readonly #abort = new AbortController();
   #server!: TcpServer;
   #registration!: Registration;
@@ -117,15 +117,15 @@ export class StandingRegistration {
    * @throws {Error} with a one-line message, if that fails or another member has this name; or the
    * signal's reason.
    */
-  static async open(options: StandingRegistrationOptions): Promise<StandingRegistration> {
-    const { title, signal, onTrouble: onWarning } = options;
-    const registration = new StandingRegistration(options);
+  static async open(options: GroupRegistrationOptions): Promise<GroupRegistration> {
+    const { title, signal, onWarning } = options;
+    const registration = new GroupRegistration(options);
     registration.#server = await TcpServer.listen(
       { host: options.controlHost, port: 0 },
       (connection) => registration.#refuse(connection),
-      { deadlineMs: 10_000, door: options.door },
+      { deadlineMs: 10_000, authenticator: options.authenticator },
     );
-    const retry = title === undefined ? undefined : signal && { signal, onTrouble: onWarning };
+    const retry = title === undefined ? undefined : signal && { signal, onWarning };
     try {
       await retryWhileUnavailable(() => registration.#register(), retry);
     } catch (error) {
@@ -135,7 +135,7 @@ export class StandingRegistration {
     return registration;
   }
 
-  private constructor(options: StandingRegistrationOptions) {
+  private constructor(options: GroupRegistrationOptions) {
     this.#options = options;
   }
 
@@ -149,7 +149,7 @@ export class StandingRegistration {
     if (performance.now() - this.#readAt > DEATHS_KEPT_MS) this.#dead = [];
     this.#readAt = performance.now();
     const { hasExisted } = this.#registration;
-    const isComplete = list.knowsAll;
+    const isComplete = list.isComplete;
     if (this.#options.title === undefined) {
       // A chat may start without its lost members.
       const contacts = list.members.map((member) => this.#toContact(member));
@@ -187,12 +187,12 @@ export class StandingRegistration {
    * @throws {Error} like `read`.
    */
   async forget(name: string): Promise<boolean> {
-    const { manager, door } = this.#options;
+    const { manager, authenticator } = this.#options;
     const { signal } = this.#abort;
     // Older managers list no superseded processes.
     if (!(await this.#list(signal)).isForGroup) return false;
     const request = { by: "replacement", name: this.#listed(name) } as const;
-    return await askToForget(manager, request, { signal, door }) === "forgotten";
+    return await askToForget(manager, request, { signal, authenticator }) === "forgotten";
   }
 
   /**
@@ -224,8 +224,8 @@ export class StandingRegistration {
 
   /** Reads this group's part of the manager's list. */
   async #list(signal: AbortSignal | undefined): Promise<MemberList> {
-    const { manager, door, title } = this.#options;
-    const list = await readList(manager, { signal, door, group: title });
+    const { manager, authenticator, title } = this.#options;
+    const list = await readList(manager, { signal, authenticator, group: title });
     const isOurs = ({ name }: LostMember) =>
       title === undefined ? !name.includes(SEPARATOR) : name.startsWith(this.#listed(""));
     return { ...list, members: list.members.filter(isOurs), lost: list.lost.filter(isOurs) };
@@ -253,11 +253,11 @@ export class StandingRegistration {
   }
 
   async #forgetDead(dead: readonly LostMember[]): Promise<void> {
-    const { manager, door } = this.#options;
+    const { manager, authenticator } = this.#options;
     const { signal } = this.#abort;
     try {
       for (const { name, udp, id } of dead) {
-        await askToForget(manager, { by: "proof", name, udp, id }, { signal, door });
+        await askToForget(manager, { by: "proof", name, udp, id }, { signal, authenticator });
       }
     } catch {
       // The proofs hold anyway, and the next read sends them again.
@@ -284,10 +284,10 @@ export class StandingRegistration {
    * Throws if a live member already has this name, since registering would replace it in the list.
    */
   async #checkNameConflict({ members }: MemberList): Promise<void> {
-    const { name, udp, door } = this.#options;
+    const { name, udp, authenticator } = this.#options;
     const other = members.find((member) => member.name === this.#listed(name));
     if (other === undefined || formatAddress(other.udp) === formatAddress(udp)) return;
-    if (await isInGroup(other.control, door)) {
+    if (await isInGroup(other.control, authenticator)) {
       throw new Error(`${name} is already in the ${this.#noun}; choose another name`);
     }
   }
@@ -304,7 +304,7 @@ export class StandingRegistration {
 
   /** Refuses any request on the control port. */
   async #refuse(connection: TcpConnection): Promise<void> {
-    const { name, onTrouble: onWarning } = this.#options;
+    const { name, onWarning } = this.#options;
     for await (const request of connection) {
       const reason = `${name} is in a ${this.#noun}, and can't take part in a run`;
       await connection.send({ type: "refused", reason } satisfies ControlReply);
@@ -317,7 +317,7 @@ export class StandingRegistration {
   }
 
   async #register(): Promise<void> {
-    const { manager, door, name, title, udp, signal, onTrouble: onWarning } = this.#options;
+    const { manager, authenticator, name, title, udp, signal, onWarning } = this.#options;
     const list = await this.#list(signal);
     await this.#checkNameConflict(list);
     const registrant = {
@@ -329,7 +329,7 @@ export class StandingRegistration {
       ...(title === undefined ? {} : this.#details(list)),
     };
     this.#registration = await Registration.open(manager, registrant, {
-      door,
+      authenticator,
       onState: (state) => this.#warn(state),
       onHidden: onWarning,
     });
@@ -362,7 +362,7 @@ export class StandingRegistration {
   }
 
   #warn(state: RegistrationState): void {
-    const { name, onTrouble: onWarning } = this.#options;
+    const { name, onWarning } = this.#options;
     if (state.type === "unreachable") onWarning(`${state.reason}; trying again`);
     if (state.type === "replaced") {
       const who = state.by === this.#listed(name) ? `another ${name}` : state.by;
@@ -372,12 +372,15 @@ export class StandingRegistration {
 }
 
 /** Returns whether a live group member has this control address. */
-async function isInGroup(control: Address, door: Door | undefined): Promise<boolean> {
+async function isInGroup(
+  control: Address,
+  authenticator: Authenticator | undefined,
+): Promise<boolean> {
   const timeoutMs = CONFLICT_CHECK_TIMEOUT_MS;
   try {
     const connection = await connectTcp("process", control, {
       timeoutMs,
-      door,
+      authenticator,
       deadlineMs: timeoutMs,
     });
     try {

@@ -3,7 +3,7 @@
  * machines can't reach it.
  */
 
-import { isOwnHost, outwardHosts } from "../../core/host/own_addresses.ts";
+import { externalHosts, isOwnHost } from "../../core/host/own_addresses.ts";
 import { resolveHost } from "../../core/host/resolve.ts";
 import { openTcp } from "../../core/host/tcp_client.ts";
 import {
@@ -23,7 +23,7 @@ type ObservedAddresses = Partial<
  * Returns whether the manager is reached through loopback. A machine's own name often resolves to
  * it.
  */
-export async function isBeside(manager: Address, timeoutMs?: number): Promise<boolean> {
+export async function isLocalManager(manager: Address, timeoutMs?: number): Promise<boolean> {
   const options = timeoutMs === undefined ? {} : { timeoutMs };
   return isLoopback(await resolveHost(manager.host, options).catch(() => manager.host));
 }
@@ -33,18 +33,21 @@ export async function isBeside(manager: Address, timeoutMs?: number): Promise<bo
  * wildcard address as loopback, so if other machines can reach that manager, this substitutes the
  * host that they use.
  */
-export async function findable(registrant: Registrant, manager: Address): Promise<Registrant> {
+export async function withReachableAddresses(
+  registrant: Registrant,
+  manager: Address,
+): Promise<Registrant> {
   const { udp, control } = registrant;
   if (!isUnspecified(udp.host)) return registrant;
-  const host = await outwardHostOf(manager, udp.host.includes(":") ? 6 : 4);
+  const host = await findOutwardHost(manager, udp.host.includes(":") ? 6 : 4);
   if (host === null) return registrant;
   const at = (address: Address) => isUnspecified(address.host) ? { ...address, host } : address;
   return { ...registrant, udp: at(udp), control: at(control) };
 }
 
 /** Returns the address at which other machines can reach a local manager, or null if they can't. */
-export async function outwardHostOf(manager: Address, family: 4 | 6): Promise<string | null> {
-  for (const host of outwardHosts(family)) {
+export async function findOutwardHost(manager: Address, family: 4 | 6): Promise<string | null> {
+  for (const host of externalHosts(family)) {
     const isOpen = await openTcp("manager", { host, port: manager.port }, { timeoutMs: 1000 })
       .then((connection) => (connection.close(), true), () => false);
     if (isOpen) return host;
@@ -56,7 +59,7 @@ export async function outwardHostOf(manager: Address, family: 4 | 6): Promise<st
  * Returns advice for the user if the manager's reply shows that others can't reach the registered
  * address; otherwise null.
  */
-export function hiddenAdvice(
+export function unreachableAdvice(
   { host, port }: Address,
   manager: Address,
   { reachedAt, seenAt }: ObservedAddresses,

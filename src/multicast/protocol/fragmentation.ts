@@ -6,7 +6,7 @@ import { MAX_MESSAGE_BYTES, SegmentKind } from "./frame.ts";
  * Splits a message into fragments of at most `fragmentBytes`, without copying. An empty message is
  * one empty fragment.
  */
-export function* fragmentsOf(
+export function* splitIntoFragments(
   payload: Uint8Array,
   fragmentBytes: number,
 ): Generator<Uint8Array> {
@@ -33,14 +33,14 @@ export class Reassembler {
       this.#sizeBytes += payload.length;
     }
     if (kind === SegmentKind.more) return null;
-    const message = join(this.#parts, this.#sizeBytes);
+    const message = concatBytes(this.#parts, this.#sizeBytes);
     this.#parts = [];
     this.#sizeBytes = 0;
     return message;
   }
 }
 
-export function join(parts: readonly Uint8Array[], sizeBytes: number): Uint8Array {
+export function concatBytes(parts: readonly Uint8Array[], sizeBytes: number): Uint8Array {
   const whole = new Uint8Array(sizeBytes);
   let offset = 0;
   for (const part of parts) {

@@ -13,7 +13,7 @@ export const FrameKind = {
   /** Acknowledgements, the logical clock, and segments of the reliable stream. */
   data: 1,
   /** One fragment of a best-effort message. */
-  loose: 2,
+  bestEffort: 2,
   /** A path MTU probe, or its reply. */
   size: 3,
   /** Flow control: the rate at which the others may send to this process. */
@@ -30,7 +30,7 @@ export const PATH_KINDS: readonly number[] = [FrameKind.size, FrameKind.pace, Fr
 /** Bits of {@linkcode Frame.flags}. */
 export const FrameFlag = {
   /** The receiver must reply immediately with a frame of the same kind. */
-  replyWanted: 1,
+  replyRequested: 1,
   /** hello: the sender has heard from every member. data: it has delivered every stop marker. */
   done: 2,
 } as const;
@@ -64,7 +64,7 @@ export const POSITION_BYTES = 8;
 export const MAX_POSITIONS = 32;
 
 /** Whether a segment of this kind may have this payload in a group of `size` processes. */
-export function fitsKind(kind: number, payload: Uint8Array, size: number): boolean {
+export function isValidPayload(kind: number, payload: Uint8Array, size: number): boolean {
   if (kind < SegmentKind.stop) return true;
   const length = payload.length;
   if (kind === SegmentKind.stop) return length === 4;
@@ -100,20 +100,20 @@ export const MAX_MESSAGE_BYTES = 2 ** 20;
  */
 export const MAX_GROUP_SIZE = 200;
 
-export const GROUP_STATES = ["handshake", "running", "waiting", "finished"] as const;
+export const PROCESS_PHASES = ["handshake", "running", "waiting", "finished"] as const;
 
 /**
  * A process's progress in a run. `handshake`: not all members are known to be ready; `running`:
  * still multicasting; `waiting`: for the others' messages or acknowledgements; `finished`:
  * everything is delivered everywhere.
  */
-export type GroupState = (typeof GROUP_STATES)[number];
+export type ProcessPhase = (typeof PROCESS_PHASES)[number];
 
 /** The maximum number of fragments in a best-effort message. */
 export const MAX_FRAGMENTS = 16_384;
 
 /** The maximum number of data datagrams, and of parity datagrams, in one FEC stripe. */
-export const MAX_ROW = 32;
+export const MAX_STRIPE_DATAGRAMS = 32;
 
 /** The maximum number of gaps in one frame. The rest go into the next frame. */
 export const MAX_GAPS = 64;
@@ -151,10 +151,10 @@ export class Frame {
    * data: the FEC stripe of the frame's datagrams, or 0 if no parities follow. Outgoing parity: the
    * stripe that it protects.
    */
-  row = 0;
+  stripe = 0;
 
   /** best-effort: the sender's message number, from 1. */
-  looseSeq = 0;
+  bestEffortSeq = 0;
   /** best-effort: the index of this fragment, from 0. */
   fragment = 0;
   /** best-effort: the number of fragments in the message. */

@@ -16,7 +16,7 @@
 import { type Address, isLoopback } from "../../core/protocol/address.ts";
 
 /** A process that may be in a group. */
-export interface GroupProcess {
+export interface RecordedProcess {
   /** `GROUP/NAME`. */
   readonly name: string;
   readonly udp: Address;
@@ -38,16 +38,16 @@ export interface GroupProcess {
 export interface ReportedView {
   readonly group: number;
   readonly number: number;
-  readonly members: readonly Pick<GroupProcess, "name" | "udp" | "id">[];
+  readonly members: readonly Pick<RecordedProcess, "name" | "udp" | "id">[];
 }
 
 /** The part of a record that survives a restart of the manager. */
 export interface StoredGroup {
   readonly name: string;
   /** Includes all the fields that each process registered. */
-  readonly processes: readonly GroupProcess[];
+  readonly processes: readonly RecordedProcess[];
   readonly views: readonly ReportedView[];
-  readonly departed: readonly GroupProcess[];
+  readonly departed: readonly RecordedProcess[];
 }
 
 /** The latest view is kept for at most this many group numbers per name. */
@@ -60,8 +60,8 @@ export const MAX_VIEWS = 4;
 export const MAX_OUTSIDE_VIEWS = 64;
 
 interface Entry {
-  process: GroupProcess;
-  isHeard: boolean;
+  process: RecordedProcess;
+  hasLease: boolean;
   /**
    * Whether its group has excluded the process since its last renewal. Only true while `hasLease`.
    */
@@ -76,19 +76,19 @@ export class GroupRecord {
   /** The latest view of each group number, oldest first. */
   #views: ReportedView[];
   /** Processes known to have exited, so that a late report doesn't bring them back. */
-  #departed: GroupProcess[];
+  #departed: RecordedProcess[];
 
   /** All stored processes start as lost. */
   constructor({ name, processes, views, departed }: StoredGroup) {
     this.#name = name;
-    this.#entries = processes.map((process) => ({ process, isHeard: false, isExcluded: false }));
+    this.#entries = processes.map((process) => ({ process, hasLease: false, isExcluded: false }));
     this.#views = [...views];
     this.#departed = [...departed];
   }
 
   /** The processes that hold no lease, but may be alive. */
-  get lost(): readonly GroupProcess[] {
-    return this.#entries.filter(({ isHeard: hasLease }) => !hasLease).map(({ process }) => process);
+  get lost(): readonly RecordedProcess[] {
+    return this.#entries.filter(({ hasLease }) => !hasLease).map(({ process }) => process);
   }
 
   /** Whether a group of this name has ever reported a view. */
@@ -114,14 +114,14 @@ export class GroupRecord {
    * Records that the process has acquired a lease. Call `expireLease` first for the processes that
    * it replaces.
    */
-  register(process: GroupProcess): void {
+  register(process: RecordedProcess): void {
     this.#entries = this.#entries.filter((entry) => !isReplacedBy(entry.process, process));
     this.#departed = this.#departed.filter((other) => !isSameProcess(other, process));
     for (const entry of this.#entries) {
       if (entry.process.name !== process.name) continue;
       entry.process = { ...entry.process, isSuperseded: true };
     }
-    this.#entries.push({ process, isHeard: true, isExcluded: false });
+    this.#entries.push({ process, hasLease: true, isExcluded: false });
     this.#trim();
   }
 
@@ -132,17 +132,17 @@ export class GroupRecord {
   }
 
   /** The lease of this name has expired, or another process has taken it. */
-  lose(name: string): void {
+  expireLease(name: string): void {
     const entry = this.#leaseHolder(name);
     if (entry === undefined) return;
-    entry.isHeard = false;
+    entry.hasLease = false;
     if (entry.isExcluded) this.#entries = this.#entries.filter((other) => other !== entry);
   }
 
   /** The process has exited. */
-  remove(process: GroupProcess): void {
-    const matches = (other: GroupProcess) => isSameProcess(other, process);
-    const matchesId = (other: GroupProcess) => other.id === process.id && matches(other);
+  remove(process: RecordedProcess): void {
+    const matches = (other: RecordedProcess) => isSameProcess(other, process);
+    const matchesId = (other: RecordedProcess) => other.id === process.id && matches(other);
     this.#entries = this.#entries.filter((entry) => !matchesId(entry.process));
     // Views contain the member IDs that older releases don't register. An ID distinguishes the
     // process from a restart at the same address.
@@ -156,17 +156,19 @@ export class GroupRecord {
   /**
    * Records the view that a member reports. Members repeat their reports, which may arrive late.
    */
-  report(reporter: Pick<GroupProcess, "name" | "id">, view: ReportedView): void {
+  report(reporter: Pick<RecordedProcess, "name" | "id">, view: ReportedView): void {
     const latest = this.#views.find(({ group }) => group === view.group);
     if (latest !== undefined && view.number < latest.number) return;
     // A process is in one group at a time, and its former group may have no member left to report
     // that it has gone.
-    const isOther = ({ name, id }: GroupProcess) => name !== reporter.name || id !== reporter.id;
+    const isOther = ({ name, id }: RecordedProcess) => name !== reporter.name || id !== reporter.id;
     this.#views = this.#views.map((other) =>
       other.group === view.group ? other : { ...other, members: other.members.filter(isOther) }
     );
     if (latest === undefined || view.number > latest.number) this.#install(view, latest);
-    this.#entries = this.#entries.filter((entry) => entry.isHeard || this.#isInView(entry.process));
+    this.#entries = this.#entries.filter((entry) =>
+      entry.hasLease || this.#isInView(entry.process)
+    );
     this.#addUnregistered();
     this.#trim();
   }
@@ -193,12 +195,12 @@ export class GroupRecord {
       if (isKnown || includes(this.#departed, member)) continue;
       const isSuperseded = this.#leaseHolder(member.name) !== undefined;
       const process = isSuperseded ? { ...member, isSuperseded } : member;
-      this.#entries.push({ process, isHeard: false, isExcluded: false });
+      this.#entries.push({ process, hasLease: false, isExcluded: false });
     }
   }
 
   #trim(): void {
-    const isOutside = (process: GroupProcess) => !this.#isInView(process);
+    const isOutside = (process: RecordedProcess) => !this.#isInView(process);
     const lost = this.lost.filter(isOutside).slice(0, -MAX_OUTSIDE_VIEWS);
     this.#entries = this.#entries.filter(({ process }) => !lost.includes(process));
     const departed = this.#departed.filter(isOutside).slice(0, -MAX_OUTSIDE_VIEWS);
@@ -206,24 +208,22 @@ export class GroupRecord {
   }
 
   #leaseHolder(name: string): Entry | undefined {
-    return this.#entries.find(({ process, isHeard: hasLease }) =>
-      hasLease && process.name === name
-    );
+    return this.#entries.find(({ process, hasLease }) => hasLease && process.name === name);
   }
 
-  #isInView(process: GroupProcess): boolean {
+  #isInView(process: RecordedProcess): boolean {
     return this.#views.some(({ members }) => includes(members, process));
   }
 }
 
 /** Returns the `GROUP` of `GROUP/NAME`, or null for the name of a peer or a chat member. */
-export function groupNameOf(name: string): string | null {
+export function parseGroupName(name: string): string | null {
   const end = name.indexOf("/");
   return end <= 0 ? null : name.slice(0, end);
 }
 
 /** Compares IDs, or addresses if either has no ID. */
-export function isSameProcess(a: GroupProcess, b: GroupProcess): boolean {
+export function isSameProcess(a: RecordedProcess, b: RecordedProcess): boolean {
   if (a.name !== b.name) return false;
   return a.id === undefined || b.id === undefined ? isSameAddress(a.udp, b.udp) : a.id === b.id;
 }
@@ -237,7 +237,7 @@ export function isSameAddress(a: Address, b: Address): boolean {
  * Whether `later` proves that `earlier` has exited: two processes can't bind one address. A host
  * name proves nothing, because it may resolve to another machine by now.
  */
-export function hasTakenAddress(later: GroupProcess, earlier: GroupProcess): boolean {
+export function hasTakenAddress(later: RecordedProcess, earlier: RecordedProcess): boolean {
   if (!isSameAddress(later.udp, earlier.udp) || isReplacedBy(earlier, later)) return false;
   const { host } = later.udp;
   const isLiteral = /^[\d.]+$|:/.test(host);
@@ -249,12 +249,12 @@ export function hasTakenAddress(later: GroupProcess, earlier: GroupProcess): boo
  * Whether a registration updates this entry because the same process registers again. Older
  * releases have no ID, and replace an ID-less entry with their name, as they do in their groups.
  */
-function isReplacedBy(entry: GroupProcess, registrant: GroupProcess): boolean {
+function isReplacedBy(entry: RecordedProcess, registrant: RecordedProcess): boolean {
   if (entry.name !== registrant.name) return false;
   return entry.id === registrant.id ||
     (registrant.id === undefined && isSameAddress(entry.udp, registrant.udp));
 }
 
-function includes(processes: readonly GroupProcess[], process: GroupProcess): boolean {
+function includes(processes: readonly RecordedProcess[], process: RecordedProcess): boolean {
   return processes.some((other) => isSameProcess(other, process));
 }

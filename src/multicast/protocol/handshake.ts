@@ -9,7 +9,7 @@
 
 import { Backoff } from "../../core/protocol/backoff.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import { LINK_LANDMARKS } from "./landmarks.ts";
+import { TRANSPORT_COVERAGE } from "./landmarks.ts";
 import { Frame, FrameFlag, FrameKind, type FrameOutbox } from "./frame.ts";
 
 const FIRST_RETRY_MS = 20;
@@ -65,15 +65,15 @@ export class Handshake {
     if (flags & FrameFlag.done) this.#ready[from] = true;
     const heardAllBefore = this.#heardAll;
     this.#update();
-    if (flags & FrameFlag.replyWanted) this.#sendHello(from, false, now, at);
+    if (flags & FrameFlag.replyRequested) this.#sendHello(from, false, now, at);
     if (this.#heardAll && !heardAllBefore) this.#helloToAll(now);
     return echo >= 0 && echo <= now ? now - echo : -1;
   }
 
   /** Records a data frame, which shows that its sender has finished the handshake. */
-  heardData(from: ProcessId): void {
+  receiveData(from: ProcessId): void {
     if (this.#done) return;
-    if (!this.#ready[from]) LINK_LANDMARKS.dataAsHello.pass();
+    if (!this.#ready[from]) TRANSPORT_COVERAGE.dataAsHello.hit();
     this.#heard[from] = this.#ready[from] = true;
     this.#update();
   }
@@ -81,17 +81,17 @@ export class Handshake {
   /** Repeats the hello to the processes that haven't answered. */
   tick(now: Millis): void {
     if (this.#done || now < this.#retryAt) return;
-    if (this.#backoff.delayMs > FIRST_RETRY_MS) LINK_LANDMARKS.helloRepeated.pass();
+    if (this.#backoff.delayMs > FIRST_RETRY_MS) TRANSPORT_COVERAGE.helloRepeated.hit();
     this.#helloToAwaited(now);
   }
 
   /** Sends q a hello to measure the round-trip time. */
-  ask(q: ProcessId, now: Millis): void {
+  ping(q: ProcessId, now: Millis): void {
     this.#sendHello(q, true, now, -1);
   }
 
-  askAll(now: Millis): void {
-    for (let q = 0; q < this.#ready.length; q++) this.ask(q, now);
+  pingAll(now: Millis): void {
+    for (let q = 0; q < this.#ready.length; q++) this.ping(q, now);
   }
 
   /** Processes that are already ready also wait for this one's `done` flag. */
@@ -115,7 +115,7 @@ export class Handshake {
   #sendHello(to: ProcessId, replyRequested: boolean, now: Millis, echo: Millis): void {
     if (to === this.#self) return;
     this.#frame.flags = (this.#heardAll ? FrameFlag.done : 0) |
-      (replyRequested ? FrameFlag.replyWanted : 0);
+      (replyRequested ? FrameFlag.replyRequested : 0);
     this.#frame.at = now;
     this.#frame.echo = echo;
     this.#outbox.send(to, this.#frame);

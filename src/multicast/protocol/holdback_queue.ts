@@ -50,7 +50,7 @@ export class HoldbackQueue {
   }
 
   /** Returns the timestamp of `sender`'s first segment, or Infinity if its queue is empty. */
-  timeOf(sender: ProcessId): number {
+  headTime(sender: ProcessId): number {
     return this.#headTime[sender]!;
   }
 

@@ -8,7 +8,7 @@
 
 import type { ProcessId } from "../../core/protocol/process.ts";
 
-export class Knowledge {
+export class AckMatrix {
   readonly #self: ProcessId;
   readonly #size: number;
   /** `#rows[q][p]`: q is known to have all of p's segments up to this one. Never decreases. */
@@ -58,7 +58,7 @@ export class Knowledge {
    * Merges a frame's acknowledgements, latest segment (`sent`) and clock. Returns whether any of
    * them is new.
    */
-  learn(from: ProcessId, acks: Uint32Array, sent: number, clock: number): boolean {
+  merge(from: ProcessId, acks: Uint32Array, sent: number, clock: number): boolean {
     const row = this.#rows[from]!;
     let isNew = clock > this.#past[from]! && clock > this.#pendingClock[from]!;
     for (let p = 0; p < row.length; p++) {
@@ -76,7 +76,7 @@ export class Knowledge {
   }
 
   /** Applies the pending clock of `from` if all segments before it have now been received. */
-  settle(from: ProcessId): void {
+  applyPendingClock(from: ProcessId): void {
     const clock = this.#pendingClock[from]!;
     if (clock > this.#past[from]! && this.#pendingSent[from]! <= this.own[from]!) {
       this.#past[from] = clock;
@@ -107,7 +107,7 @@ export class Knowledge {
   }
 
   /** Returns the last segment of p that any member is known to have. */
-  known(p: ProcessId): number {
+  highestKnown(p: ProcessId): number {
     return this.#rows.reduce((most, row) => Math.max(most, row[p]!), 0);
   }
 

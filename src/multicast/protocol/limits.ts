@@ -15,7 +15,7 @@ export interface GroupLimits {
    * The maximum number of out-of-order segments buffered per sender. Later ones are dropped and
    * requested again. This bounds a stream's memory at the receiver.
    */
-  readonly aheadLimit: number;
+  readonly reorderLimit: number;
   /**
    * The size of the receive buffer that all senders share. Each sender's window starts as a share
    * of it.
@@ -29,18 +29,18 @@ export interface GroupLimits {
    * The duplicate detection window for best-effort messages, per sender. Older messages are dropped
    * as duplicates. At least 8.
    */
-  readonly rememberedLimit: number;
+  readonly dedupWindow: number;
 }
 
 /** The defaults. */
 export const GROUP_LIMITS: GroupLimits = Object.freeze({
   holdbackLimit: 32_768,
-  aheadLimit: 16_384,
+  reorderLimit: 16_384,
   // The receive buffer of a UDP socket on Linux, including the kernel's overhead.
   sharedBufferBytes: 212_992,
   gapLimit: MAX_GAPS,
   positionLimit: MAX_POSITIONS,
-  rememberedLimit: 65_536,
+  dedupWindow: 65_536,
 });
 
 /**

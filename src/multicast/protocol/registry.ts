@@ -21,12 +21,12 @@
 import type { Address } from "../../core/protocol/address.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import {
-  groupNameOf,
-  type GroupProcess,
   GroupRecord,
   hasTakenAddress,
   isSameAddress,
   isSameProcess,
+  parseGroupName,
+  type RecordedProcess,
   type ReportedView,
   type StoredGroup,
 } from "./group_record.ts";
@@ -35,7 +35,7 @@ import {
  * The fields that the registry needs. The name and both addresses are unique among the members. A
  * program group member without an `id` counts as one of an older release.
  */
-export interface Registrant extends Omit<GroupProcess, "isSuperseded"> {
+export interface Registrant extends Omit<RecordedProcess, "isSuperseded"> {
   readonly control: Address;
 }
 
@@ -46,7 +46,7 @@ export type ForgetRequest =
   /** The same, but only for superseded processes. */
   | { readonly by: "replacement"; readonly name: string }
   /** The requester has proof that this process has exited, even if it renewed a moment ago. */
-  | { readonly by: "proof" } & Pick<GroupProcess, "name" | "udp" | "id">;
+  | { readonly by: "proof" } & Pick<RecordedProcess, "name" | "udp" | "id">;
 
 /** `heard`: nothing was forgotten, and a process of this name is renewing its lease. */
 export type ForgetOutcome = "forgotten" | "heard" | "unknown";
@@ -145,7 +145,7 @@ export class Registry<R extends Registrant> {
 
     for (const { registrant: { name } } of conflicting) {
       this.#entries.delete(name);
-      this.#findRecord(name)?.lose(name);
+      this.#findRecord(name)?.expireLease(name);
     }
     for (const lost of this.#lost.values()) {
       if (conflict(lost, registrant)) this.#lost.delete(lost.name);
@@ -179,13 +179,13 @@ export class Registry<R extends Registrant> {
    * Records the view of a program group member. The reporter needs no lease, since it may have been
    * replaced. Members report when their view changes, and with every renewal.
    */
-  report(reporter: Pick<GroupProcess, "name" | "id">, view: ReportedView, now: Millis): void {
+  report(reporter: Pick<RecordedProcess, "name" | "id">, view: ReportedView, now: Millis): void {
     this.expire(now);
     const record = this.#findOrCreateRecord(reporter.name);
     // The reporter's registration fails for the same reason, and gets the error.
     if (record === "full") return;
-    const group = groupNameOf(reporter.name);
-    const members = view.members.filter(({ name }) => groupNameOf(name) === group);
+    const group = parseGroupName(reporter.name);
+    const members = view.members.filter(({ name }) => parseGroupName(name) === group);
     record?.report(reporter, { ...view, members });
   }
 
@@ -236,7 +236,7 @@ export class Registry<R extends Registrant> {
   /**
    * The processes whose lease has expired and that haven't been replaced. They may still be alive.
    */
-  get lost(): readonly GroupProcess[] {
+  get lost(): readonly RecordedProcess[] {
     const inGroups = [...this.#groups.values()].flatMap(({ lost }) => lost);
     return [...inGroups.filter(({ isSuperseded }) => !isSuperseded), ...this.#lost.values()];
   }
@@ -245,7 +245,7 @@ export class Registry<R extends Registrant> {
    * Returns the processes of a program group that hold no lease but may be alive, including
    * superseded ones. Those that once registered have all the fields of their registration.
    */
-  lostIn(group: string, now: Millis): readonly GroupProcess[] {
+  lostIn(group: string, now: Millis): readonly RecordedProcess[] {
     this.expire(now);
     return this.#groups.get(group)?.lost ?? [];
   }
@@ -289,7 +289,7 @@ export class Registry<R extends Registrant> {
   #markLost(registrant: R): void {
     const { name } = registrant;
     const record = this.#findRecord(name);
-    if (record !== undefined) return record.lose(name);
+    if (record !== undefined) return record.expireLease(name);
     this.#lost.delete(name);
     this.#lost.set(name, registrant);
     if (this.#lost.size > this.#maxMembers) this.#lost.delete([...this.#lost.keys()][0]!);
@@ -304,7 +304,7 @@ export class Registry<R extends Registrant> {
 
   /** Returns the record of this process's program group, if there is one. */
   #findRecord(name: string): GroupRecord | undefined {
-    const group = groupNameOf(name);
+    const group = parseGroupName(name);
     return group === null ? undefined : this.#groups.get(group);
   }
 
@@ -313,7 +313,7 @@ export class Registry<R extends Registrant> {
    * evicted for it.
    */
   #findOrCreateRecord(name: string): GroupRecord | undefined | "full" {
-    const group = groupNameOf(name);
+    const group = parseGroupName(name);
     if (group === null || this.#groups.has(group)) return this.#findRecord(name);
     if (this.#groups.size >= this.#maxMembers) {
       const ended = [...this.#groups].find(([, record]) => record.isEmpty);
@@ -337,7 +337,7 @@ function conflict(a: Registrant, b: Registrant): boolean {
   return a.name === b.name || isSameAddress(a.udp, b.udp) || isSameAddress(a.control, b.control);
 }
 
-function matchesRequest(process: GroupProcess, request: ForgetRequest): boolean {
+function matchesRequest(process: RecordedProcess, request: ForgetRequest): boolean {
   if (request.by === "proof") return process.id === request.id && isSameProcess(process, request);
   return process.name === request.name && (request.by === "operator" || !!process.isSuperseded);
 }

@@ -19,7 +19,7 @@ const MIN_SETTLE_MS = 1000;
  */
 const MAX_SETTLE_MS = 10_000;
 
-export class RunEnd {
+export class TerminationDetector {
   readonly #self: ProcessId;
   /** Null with a reliable order, in which no message can arrive after its sender's stop marker. */
   readonly #unordered: UnorderedMulticast | null;
@@ -70,18 +70,18 @@ export class RunEnd {
   }
 
   /** Records the delivery of p's stop marker, with its message count. */
-  stop(p: ProcessId, count: number, now: Millis): void {
+  onStopMarker(p: ProcessId, count: number, now: Millis): void {
     this.#announced[p] = count;
     this.#stoppedAt[p] = now;
   }
 
   /** Records that p has reported being finished. */
-  hearDone(p: ProcessId): void {
+  markDone(p: ProcessId): void {
     this.#done[p] = true;
   }
 
   /** Updates `finished`, and returns whether it has just become true. */
-  finish(now: Millis): boolean {
+  tryFinish(now: Millis): boolean {
     if (this.finished || this.#announced.includes(-1)) return false;
     this.finished = this.#announced.every((_, p) => now >= this.#settledAt(p));
     return this.finished;

@@ -22,7 +22,7 @@ export interface LatencySource {
   readonly run: Run;
   readonly latencyOf: LatencyOf;
   /** Each process's location, by number: its region, or else its name. */
-  readonly places: readonly string[];
+  readonly locations: readonly string[];
   /** Null if unknown. */
   readonly delays: LinkDelays | null;
 }
@@ -59,7 +59,7 @@ function findSenders({ logs }: MessageIndex): ProcessId[] {
  * ends with the senders' own deliveries.
  */
 function pairLatencies(
-  { places: locations, delays }: LatencySource,
+  { locations, delays }: LatencySource,
   index: MessageIndex,
 ): PairLatency[] {
   const names = [...new Set(locations)];

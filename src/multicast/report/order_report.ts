@@ -11,10 +11,10 @@ import type { Run } from "../../core/history/run.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import {
   countsEvents,
-  firstHeld,
-  type FirstSighting,
-  firstSighting,
-  isAboutGroup,
+  excerptStart,
+  type FirstViolation,
+  firstViolation,
+  hasMembershipChange,
   isDemanded,
 } from "../../report/judged_properties.ts";
 import { DELIVER, type DeliveredRounds, MULTICAST } from "../../report/event_columns.ts";
@@ -59,8 +59,8 @@ export async function orderReport(source: OrderSource): Promise<OrderReport> {
   const { event, verdicts, run, trace, problems = [] } = source;
   const processes = reportedProcesses(source);
   const hasLogs = run.journals.size > 0;
-  const isOfGroup = isAboutGroup({ trace, views: event.views });
-  const sighting = firstSighting(isOfGroup ? verdicts.filter(isDemanded) : verdicts);
+  const isOfGroup = hasMembershipChange({ trace, views: event.views });
+  const sighting = firstViolation(isOfGroup ? verdicts.filter(isDemanded) : verdicts);
   const { latencyOf } = event;
   const part = hasLogs ? await packLog(run, latencyOf === "last-delivery", sighting) : null;
   return {
@@ -73,7 +73,7 @@ export async function orderReport(source: OrderSource): Promise<OrderReport> {
     latency: latencyReport({
       run,
       latencyOf,
-      places: processes.map(({ name, region }) => region ?? name),
+      locations: processes.map(({ name, region }) => region ?? name),
       delays: source.delays,
     }),
     trace: trace === null || part === null ? trace : tracePart(trace, part.from, part.until),
@@ -91,7 +91,7 @@ function reportedProcesses(
     isComplete: !run.incomplete.has(process),
     ...(damaged?.has(process) ? { hasHoles: true } : {}),
     hasLog: run.journals.has(process),
-    ...(run.returns?.has(process) ? { formerly: run.returns.get(process)! } : {}),
+    ...(run.returns?.has(process) ? { previousIncarnation: run.returns.get(process)! } : {}),
   }));
 }
 
@@ -114,14 +114,14 @@ export interface LogPart {
 export async function packLog(
   run: Run,
   sharesClock: boolean,
-  sighting: FirstSighting | null,
+  sighting: FirstViolation | null,
 ): Promise<LogPart> {
   const order = new LinearOrder(run, sharesClock);
   const views = reportedViews(run, order);
   const index = sighting === null
-    ? views?.[1]?.starts[0]?.place ?? 0
+    ? views?.[1]?.starts[0]?.position ?? 0
     : Math.max(0, findIndex(run, order, sighting));
-  const first = firstHeld(index, order.length, EVENTS_MAX);
+  const first = excerptStart(index, order.length, EVENTS_MAX);
   const events = order.columns(first, EVENTS_MAX);
   const startAt = order.startAt ?? 0;
   const log = {
@@ -143,15 +143,18 @@ export async function packLog(
 }
 
 /** Returns the highlighted event's index in the linear order, or -1. */
-function findIndex(run: Run, order: LinearOrder, { property, sighting }: FirstSighting): number {
+function findIndex(run: Run, order: LinearOrder, { property, sighting }: FirstViolation): number {
   const { process, position, message } = sighting;
   if (position < 0) {
     const [sender, seq] = message.split(":").map(Number);
-    return order.placeOf(sender!, findEvent(run, sender!, MULTICAST, (at) => at === seq));
+    return order.positionOf(sender!, findEvent(run, sender!, MULTICAST, (at) => at === seq));
   }
-  if (countsEvents(property)) return order.placeOf(process, position);
+  if (countsEvents(property)) return order.positionOf(process, position);
   let delivered = 0;
-  return order.placeOf(process, findEvent(run, process, DELIVER, () => delivered++ === position));
+  return order.positionOf(
+    process,
+    findEvent(run, process, DELIVER, () => delivered++ === position),
+  );
 }
 
 /**
@@ -187,14 +190,14 @@ export const ROUNDS_MAX = 5000;
 const CELLS_MAX = 500_000;
 
 /** Packs the rounds around the highlighted one, or else from the beginning. */
-export async function packMatrix(run: Run, sighting: FirstSighting | null): Promise<PackedMatrix> {
+export async function packMatrix(run: Run, sighting: FirstViolation | null): Promise<PackedMatrix> {
   const all = Array.from({ length: run.processes }, (_, process) => delivered(run, process));
   const total = Math.max(0, ...all.map(({ seq }) => seq.length));
   const max = Math.max(1, Math.min(ROUNDS_MAX, Math.floor(CELLS_MAX / run.processes)));
   const index = sighting === null || countsEvents(sighting.property)
     ? 0
     : Math.max(0, sighting.sighting.position);
-  const first = firstHeld(index, total, max);
+  const first = excerptStart(index, total, max);
   const part = (column: Uint32Array) => column.subarray(first, first + max);
   return {
     total,

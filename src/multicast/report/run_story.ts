@@ -2,9 +2,9 @@
 
 import { formatInteger } from "../../core/protocol/plural.ts";
 import {
-  lostForGood,
+  permanentlyLost,
+  promisedProperties,
   type PromisedProperty,
-  promisesOf,
   type RunEvent,
   runTitle,
 } from "../../report/run_event.ts";
@@ -12,7 +12,7 @@ import {
 /**
  * Returns the sentences, possibly none. Runs that were `cutShort` contribute only their violations.
  */
-export function tellRuns(
+export function summarizeRuns(
   runs: readonly RunEvent[],
   cutShort: ReadonlySet<RunEvent> = new Set(),
 ): string[] {
@@ -41,7 +41,7 @@ function isEmpty({ messages, messagesPerPeer, rounds, properties }: RunEvent): b
 
 /** Returns the violated properties among those that the run was checked for. */
 function violatedProperties(run: RunEvent): PromisedProperty[] {
-  const { demanded = promisesOf(run), properties } = run;
+  const { demanded = promisedProperties(run), properties } = run;
   return demanded.filter((property) => properties[property] === "violated");
 }
 
@@ -74,7 +74,7 @@ function describeDisorder(run: RunEvent): string {
   const where = rounds === 1
     ? "the only round"
     : `${formatInteger(roundsOutOfOrder!)} of ${formatInteger(rounds)} rounds`;
-  const lostCount = lostForGood(run) ?? 0;
+  const lostCount = permanentlyLost(run) ?? 0;
   const shortfalls = [
     ...(lostCount > 0 ? [describeMissing(lostCount)] : []),
     ...(undelivered > 0 ? [describePending(undelivered)] : []),
@@ -106,7 +106,7 @@ function explain(run: RunEvent): string[] {
   if (properties.total === "holds" && lost !== null && lost > 0) {
     return ["what was delivered came in the same order everywhere"];
   }
-  if (promisesOf(run).some((property) => properties[property] === "violated")) return [];
+  if (promisedProperties(run).some((property) => properties[property] === "violated")) return [];
   switch (order) {
     case "none":
       return ["each process delivered the messages in its own order"];

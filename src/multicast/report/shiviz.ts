@@ -24,7 +24,7 @@ import { LinearOrder } from "../../report/linear_order.ts";
 export const SHIVIZ_EVENTS_MAX = 5000;
 
 /** The first line of every export: the regular expression of an event. */
-export const SHIVIZ_BEGINNING = String.raw`(?<host>\S*) (?<clock>{.*})\n(?<event>.*)`;
+export const SHIVIZ_HEADER = String.raw`(?<host>\S*) (?<clock>{.*})\n(?<event>.*)`;
 const BETWEEN_RUNS = "^=== (?<trace>.*) ===$";
 
 export interface ShivizRun {
@@ -50,7 +50,7 @@ export function exportShiviz(runs: readonly ShivizRun[]): ShivizExport {
   const parts = runs.map((run) => ({ ...run, order: new LinearOrder(run.run, run.sharesClock) }))
     .filter(({ order }) => order.length > 0);
   const shares = divide(SHIVIZ_EVENTS_MAX, parts.map(({ order }) => order.length));
-  const lines = [SHIVIZ_BEGINNING, parts.length > 1 ? BETWEEN_RUNS : ""];
+  const lines = [SHIVIZ_HEADER, parts.length > 1 ? BETWEEN_RUNS : ""];
   parts.forEach(({ title, run, names, order }, i) => {
     if (parts.length > 1) lines.push(`=== ${title} ===`);
     lines.push(...formatEvents(order.columns(0, shares[i]!), hostNames(names, run.processes)));

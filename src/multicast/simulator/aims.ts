@@ -40,7 +40,7 @@ export const AIMS = [
 export type Aim = (typeof AIMS)[number];
 
 /** The loss rate of targeted datagrams, until the network heals. */
-export const AIMED_LOSS = 0.7;
+export const TARGETED_LOSS_RATE = 0.7;
 
 /**
  * Returns whether any of `aims` targets the frame. Unicast frames are replies, requests and
@@ -53,7 +53,7 @@ export function isTarget(aims: readonly Aim[], frame: Frame, isUnicast: boolean)
 function matchesAim(aim: Aim, { kind, flags, kinds }: Frame, isUnicast: boolean): boolean {
   if (kind !== FrameKind.data) return aim === "hellos" && kind === FrameKind.hello;
   const isEmpty = kinds.length === 0;
-  const isRequest = (flags & FrameFlag.replyWanted) !== 0;
+  const isRequest = (flags & FrameFlag.replyRequested) !== 0;
   switch (aim) {
     case "stops":
       return kinds.includes(SegmentKind.stop);
@@ -73,6 +73,6 @@ function matchesAim(aim: Aim, { kind, flags, kinds }: Frame, isUnicast: boolean)
 }
 
 /** Moves the start of a fault to the start of the run, unless the fault is permanent. */
-export function atStart(fault: Fault): Fault {
+export function moveToStart(fault: Fault): Fault {
   return fault.end === Infinity ? fault : { ...fault, at: 0 };
 }

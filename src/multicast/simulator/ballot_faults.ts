@@ -11,8 +11,8 @@ import type { Random } from "../../core/protocol/random.ts";
 import { chooseSome, type Fault, type Link } from "../../simulation/simulator/fault_schedule.ts";
 import type { Micros } from "../../simulation/simulator/virtual_time.ts";
 import type { BallotMessage } from "../history/ballot_log.ts";
-import type { TroubledWorld } from "./order_troubles.ts";
-import type { Body } from "./simulated_body.ts";
+import type { FaultWorld } from "./order_troubles.ts";
+import type { SimulatedNode } from "./simulated_body.ts";
 
 /** The longest interruption or withholding of a message, in failure timeouts. */
 const MAX_FAULT_TIMEOUTS = 4;
@@ -48,7 +48,7 @@ interface StaleMessage extends Link {
 
 /** Intercepts each Paxos message before it reaches the network. */
 export class BallotFaults {
-  readonly #world: TroubledWorld;
+  readonly #world: FaultWorld;
   readonly #random: Random;
   readonly #healsAt: Micros;
   /** The phases that processes have started. */
@@ -57,20 +57,20 @@ export class BallotFaults {
   readonly #withheldUntil = new Map<string, Micros>();
   #stale: StaleMessage[] = [];
 
-  constructor(world: TroubledWorld, random: Random) {
+  constructor(world: FaultWorld, random: Random) {
     this.#world = world;
     this.#random = random;
     this.#healsAt = Math.round(world.options.faultPeriodMs * 1000);
   }
 
   /** Handles a message that `sender` sends to slot `to`. Returns whether to transmit it. */
-  pass(
-    sender: Body,
+  intercept(
+    sender: SimulatedNode,
     to: number,
-    { view, news: payload }: BallotMessage,
+    { view, body: payload }: BallotMessage,
     bytes: Uint8Array,
   ): boolean {
-    const { changes: { interruptRate, staleRate }, counts, watch: calmTracker } = this.#world;
+    const { changes: { interruptRate, staleRate }, counts, calmTracker } = this.#world;
     const now = this.#world.time.now;
     if (now >= this.#healsAt || interruptRate + staleRate === 0) return true;
     if (payload.type === "decided") return true; // It has no ballot; `--aim decisions` covers it.
@@ -78,19 +78,19 @@ export class BallotFaults {
     const phase = `${sender.number} ${view} ${type} ${ballot}`;
     if (!this.#phases.has(phase)) {
       this.#phases.add(phase);
-      this.#release(sender.place, view, ballot);
+      this.#release(sender.slot, view, ballot);
       const isRequest = type === "freeze" || type === "propose";
       if (isRequest && this.#random.chance(interruptRate)) this.#interrupt(sender, type);
     }
     const until = this.#withheldUntil.getOrInsertComputed(`${phase} ${to}`, () => {
       if (!this.#random.chance(staleRate)) return 0;
-      this.#stale.push({ from: sender.place, to, view, ballot, bytes });
+      this.#stale.push({ from: sender.slot, to, view, ballot, bytes });
       const share = type === "accept" ? WITHHELD_ACCEPTS_SHARE : WITHHELD_SHARE;
       return this.#random.chance(share) ? this.#drawEnd() : 0;
     });
     if (now >= until) return true;
     counts.lost++;
-    calmTracker.disturb(now);
+    calmTracker.recordFault(now);
     return false;
   }
 
@@ -107,15 +107,15 @@ export class BallotFaults {
     });
   }
 
-  #interrupt(coordinator: Body, phase: keyof typeof CRASH_SHARE): void {
-    const { bodies: nodes, counts, enter: schedule } = this.#world;
+  #interrupt(coordinator: SimulatedNode, phase: keyof typeof CRASH_SHARE): void {
+    const { nodes, counts, schedule } = this.#world;
     const alive = nodes.filter(({ gone }) => !gone);
     const victim = this.#random.chance(COORDINATOR_SHARE)
       ? coordinator
       : alive[this.#random.below(alive.length)]!;
     const fault = this.#drawFault(
-      victim.place,
-      alive.map(({ place: slot }) => slot),
+      victim.slot,
+      alive.map(({ slot }) => slot),
       CRASH_SHARE[phase],
     );
     counts.interrupted++;

@@ -64,7 +64,7 @@ class RedeliveringGroup extends GroupProcess {
 }
 
 /** Redelivers every message that it receives again. */
-export class ForgetfulGroup extends RedeliveringGroup {
+export class NoDedupGroup extends RedeliveringGroup {
   override receive(frame: Frame, now: Millis): boolean {
     if (frame.kind === FrameKind.data) {
       for (let i = 0; i < frame.times.length; i++) {
@@ -76,7 +76,7 @@ export class ForgetfulGroup extends RedeliveringGroup {
 }
 
 /** Assigns a sequence number to every copy of a message. */
-export class CopyingGroup extends RedeliveringGroup {
+export class DoubleNumberingGroup extends RedeliveringGroup {
   readonly #self: ProcessId;
   readonly #ordering: Ordering;
   /** The last segment of each process that the sequencer has numbered. */
@@ -129,7 +129,7 @@ export class CopyingGroup extends RedeliveringGroup {
 }
 
 /** Exits once all stop markers have arrived, even if messages are still held back. */
-export class HurriedGroup extends GroupProcess {
+export class EarlyStopGroup extends GroupProcess {
   /** The number of members whose stop marker hasn't been seen. */
   #active: number;
   #hasLeft = false;
@@ -173,7 +173,7 @@ export class HurriedGroup extends GroupProcess {
  * Exits once it has delivered everything itself, although the other members may still be waiting
  * for acknowledgements.
  */
-export class ContentGroup extends GroupProcess {
+export class EarlyExitGroup extends GroupProcess {
   override get complete(): boolean {
     return this.finished;
   }
@@ -181,6 +181,6 @@ export class ContentGroup extends GroupProcess {
 
 /** Returns whether a frame only asks for acknowledgements. */
 export function isProbe({ kind, flags, times, gaps }: Frame): boolean {
-  return kind === FrameKind.data && (flags & FrameFlag.replyWanted) !== 0 &&
+  return kind === FrameKind.data && (flags & FrameFlag.replyRequested) !== 0 &&
     times.length === 0 && gaps.length === 0;
 }

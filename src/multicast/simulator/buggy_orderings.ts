@@ -4,13 +4,13 @@ import type { ProcessId } from "../../core/protocol/process.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
 import { SegmentKind } from "../protocol/frame.ts";
 import { HoldbackQueue } from "../protocol/holdback_queue.ts";
-import { Knowledge } from "../protocol/knowledge.ts";
+import { AckMatrix } from "../protocol/knowledge.ts";
 import { LamportClock } from "../protocol/logical_clocks.ts";
 import { CausalOrdering } from "../protocol/ordering/causal.ts";
 import type { Ordering, OrderingContext } from "../protocol/ordering/ordering.ts";
 
 /** Breaks ties between equal times by arrival order. */
-export class ArrivalQueue extends HoldbackQueue {
+export class ArrivalOrderQueue extends HoldbackQueue {
   readonly #size: number;
   /** For each sender, the arrival index of each held-back segment. */
   readonly #arrivals: number[][];
@@ -37,7 +37,7 @@ export class ArrivalQueue extends HoldbackQueue {
     let head = super.head();
     if (head === -1) return head;
     for (let p = 0; p < this.#size; p++) {
-      const isTie = this.timeOf(p) === this.timeOf(head);
+      const isTie = this.headTime(p) === this.headTime(head);
       if (isTie && this.#arrivals[p]![0]! < this.#arrivals[head]![0]!) head = p;
     }
     return head;
@@ -45,14 +45,14 @@ export class ArrivalQueue extends HoldbackQueue {
 }
 
 /** Never merges the clocks of other processes. */
-export class LonelyClock extends LamportClock {
+export class UnmergedClock extends LamportClock {
   override merge(): number {
     return this.time;
   }
 }
 
 /** Reports that every member has acknowledged everything. */
-export class Optimism extends Knowledge {
+export class AllAckedMatrix extends AckMatrix {
   override allPast(): number {
     return Infinity;
   }
@@ -71,16 +71,16 @@ export class Optimism extends Knowledge {
 }
 
 /** Applies an acknowledgement without waiting for the segments that its sender sent before it. */
-export class HastyKnowledge extends Knowledge {
-  override learn(from: ProcessId, acks: Uint32Array, _sent: number, clock: number): boolean {
-    return super.learn(from, acks, 0, clock);
+export class OutOfOrderAckMatrix extends AckMatrix {
+  override merge(from: ProcessId, acks: Uint32Array, _sent: number, clock: number): boolean {
+    return super.merge(from, acks, 0, clock);
   }
 }
 
 const EMPTY = new Uint8Array(0);
 
 /** Sends vector clocks, but ignores those it receives. */
-export class ImpatientOrdering extends CausalOrdering {
+export class NoDependencyOrdering extends CausalOrdering {
   override accept(...segment: Parameters<Ordering["accept"]>): void {
     const [sender, seq, time, kind, payload] = segment;
     const isClock = kind === SegmentKind.order;
@@ -89,17 +89,17 @@ export class ImpatientOrdering extends CausalOrdering {
 }
 
 /** Returns a context that sends only the first segment of a vector clock that needs several. */
-export function withShortClocks(context: OrderingContext): OrderingContext {
-  const { link } = context;
+export function withTruncatedClocks(context: OrderingContext): OrderingContext {
+  const { transport } = context;
   let last = 0;
   let lastKind = -1;
   const multicast = (time: number, kind: number, payload: Uint8Array) => {
     if (kind === SegmentKind.order && lastKind === kind) return last;
-    last = link.multicast(time, kind, payload);
+    last = transport.multicast(time, kind, payload);
     lastKind = kind;
     return last;
   };
-  return { ...context, link: withOverrides(link, { multicast }) };
+  return { ...context, transport: withOverrides(transport, { multicast }) };
 }
 
 interface Entry {
@@ -110,7 +110,7 @@ interface Entry {
 }
 
 /** Delivers in arrival order. */
-export class SortingOrdering implements Ordering {
+export class SortAtEndOrdering implements Ordering {
   readonly #context: OrderingContext;
   readonly #clock = new LamportClock();
   readonly #log: Entry[] = [];
@@ -134,9 +134,9 @@ export class SortingOrdering implements Ordering {
   }
 
   multicast(kind: number, payload: Uint8Array): void {
-    const { self, link } = this.#context;
+    const { self, transport } = this.#context;
     const time = this.#clock.tick();
-    link.multicast(time, kind, payload);
+    transport.multicast(time, kind, payload);
     this.#log.push({ time, sender: self, kind, payload });
   }
 
@@ -156,7 +156,7 @@ export class SortingOrdering implements Ordering {
     }
   }
 
-  conclude(): void {
+  flush(): void {
     this.advance();
   }
 

@@ -4,51 +4,51 @@ import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
 import { type Frame, type GroupOutbox, SegmentKind } from "../protocol/frame.ts";
 import { type GroupOptions, GroupProcess } from "../protocol/group_process.ts";
-import { LastingGroup, type LastingOutbox } from "../protocol/views/lasting_group.ts";
-import { Succession } from "../protocol/views/succession.ts";
+import { ViewSyncGroup, type ViewSyncOutbox } from "../protocol/views/lasting_group.ts";
+import { ViewChange } from "../protocol/views/succession.ts";
 import type { Member, Successor } from "../protocol/views/view.ts";
 import type { Frozen } from "../protocol/views/view_messages.ts";
 import { VIEW_PARTS, type ViewOptions } from "../protocol/views/view_parts.ts";
 import { SIMULATED_RUN } from "./simulated_process.ts";
 
-type FlushArgs = Parameters<GroupProcess["conclude"]>;
+type FlushArgs = Parameters<GroupProcess["flush"]>;
 
 /** Keeps running after it has been frozen. */
 class NoFreezeGroup extends GroupProcess {
-  isRestless = false;
+  isFrozen = false;
 
   override freeze(): void {
-    this.isRestless = true;
+    this.isFrozen = true;
   }
 }
 
 /** Creates a group whose members keep acknowledging and delivering during a view change. */
-export function makeRestlessGroup(
+export function makeNoFreezeGroup(
   self: Member,
   options: ViewOptions,
-  outbox: LastingOutbox,
-): LastingGroup {
+  outbox: ViewSyncOutbox,
+): ViewSyncGroup {
   let process: NoFreezeGroup | null = null;
   const makeProcess: typeof VIEW_PARTS.makeProcess = (...parts) =>
     process = new NoFreezeGroup(...parts);
-  const group = new LastingGroup(self, options, outbox, { ...VIEW_PARTS, makeProcess });
+  const group = new ViewSyncGroup(self, options, outbox, { ...VIEW_PARTS, makeProcess });
   return withOverrides(group, {
     receiveFrame: (run, frame, now) => {
-      if (isViewRun(run) && process?.isRestless) process.receive(frame, now);
+      if (isViewRun(run) && process?.isFrozen) process.receive(frame, now);
       return group.receiveFrame(run, frame, now);
     },
   });
 }
 
 /** Skips the flush at the end of a view. */
-export class HastyGroup extends GroupProcess {
-  override conclude(): void {
+export class NoFlushGroup extends GroupProcess {
+  override flush(): void {
     // The bug: the remaining messages are dropped.
   }
 }
 
 /** Delivers the other members' flushed messages a second time. */
-export class RepetitiveGroup extends GroupProcess {
+export class DoubleFlushGroup extends GroupProcess {
   readonly #conclude: (conclude: () => void) => void;
 
   constructor(options: GroupOptions, outbox: GroupOutbox) {
@@ -72,15 +72,15 @@ export class RepetitiveGroup extends GroupProcess {
     };
   }
 
-  override conclude(...end: FlushArgs): void {
-    this.#conclude(() => super.conclude(...end));
+  override flush(...end: FlushArgs): void {
+    this.#conclude(() => super.flush(...end));
   }
 }
 
 const EMPTY = new Uint8Array(0);
 
 /** At the end of a view, delivers the fragments that it has as if they were the whole message. */
-export class PatchyGroup extends GroupProcess {
+export class PartialMessageGroup extends GroupProcess {
   readonly #open = new Set<ProcessId>();
 
   override deliverSegment(sender: ProcessId, kind: number, payload: Uint8Array): void {
@@ -89,14 +89,14 @@ export class PatchyGroup extends GroupProcess {
     super.deliverSegment(sender, kind, payload);
   }
 
-  override conclude(...end: FlushArgs): void {
-    super.conclude(...end);
+  override flush(...end: FlushArgs): void {
+    super.flush(...end);
     for (const sender of this.#open) super.deliverSegment(sender, SegmentKind.last, EMPTY);
   }
 }
 
 /** Returns a factory for processes that never resend a payload in a later view. */
-export function negligentProcesses(): typeof VIEW_PARTS.makeProcess {
+export function makeNoResendFactory(): typeof VIEW_PARTS.makeProcess {
   const sent = new WeakSet<Uint8Array>();
   return (options, outbox) => new NoResendGroup(options, outbox, sent);
 }
@@ -122,14 +122,14 @@ class NoResendGroup extends GroupProcess {
 }
 
 /** Ignores accepted proposals and always proposes its own. */
-export class StubbornSuccession extends Succession {
+export class OwnProposalViewChange extends ViewChange {
   override choose(answers: ReadonlyMap<ProcessId, Frozen>): Successor | null {
     return super.choose(withoutAccepted(answers));
   }
 }
 
 /** Proposes the cut of the accepted proposal with a member list that it chose itself. */
-export class BlendingSuccession extends Succession {
+export class MixedProposalViewChange extends ViewChange {
   override choose(answers: ReadonlyMap<ProcessId, Frozen>): Successor | null {
     const accepted = super.choose(answers);
     const own = super.choose(withoutAccepted(answers));
@@ -142,19 +142,19 @@ function withoutAccepted(answers: ReadonlyMap<ProcessId, Frozen>): Map<ProcessId
 }
 
 /** Counts a reply of this type towards the latest ballot, whichever ballot it was for. */
-export function makeStaleAnswerSuccession(
+export function makeStaleReplyViewChange(
   type: "frozen" | "accept",
-  ...args: ConstructorParameters<typeof Succession>
-): Succession {
+  ...args: ConstructorParameters<typeof ViewChange>
+): ViewChange {
   const [view, self, context, absences] = args;
   let ballot = 0;
   const observed = withOverrides(context, {
-    tell: (to, event) => {
+    sendViewMessage: (to, event) => {
       if (event.type === "freeze") ballot = event.ballot;
-      context.tell(to, event);
+      context.sendViewMessage(to, event);
     },
   });
-  const viewChange = new Succession(view, self, observed, absences);
+  const viewChange = new ViewChange(view, self, observed, absences);
   return withOverrides(viewChange, {
     receive: (from, event) =>
       viewChange.receive(from, event.type === type ? { ...event, ballot } : event),
@@ -162,7 +162,7 @@ export function makeStaleAnswerSuccession(
 }
 
 /** Treats the reachable members as a quorum, however few they are. */
-export class PresentSuccession extends Succession {
+export class NoQuorumViewChange extends ViewChange {
   override hasQuorum(): boolean {
     return true;
   }
@@ -173,17 +173,17 @@ export class PresentSuccession extends Succession {
 }
 
 /** Takes the quorum from the next view, which consists of the reachable members. */
-export class FutureSuccession extends Succession {
+export class NextViewQuorumViewChange extends ViewChange {
   override hasQuorum(): boolean {
     return true;
   }
 }
 
 /** Uses the same run number for all views. */
-export class TimelessGroup extends LastingGroup {
+export class SingleRunGroup extends ViewSyncGroup {
   readonly #run: () => number;
 
-  constructor(self: Member, options: ViewOptions, outbox: LastingOutbox) {
+  constructor(self: Member, options: ViewOptions, outbox: ViewSyncOutbox) {
     let latest = SIMULATED_RUN;
     super(
       self,
@@ -210,19 +210,19 @@ function isViewRun(run: number): boolean {
 }
 
 /** Creates a group whose excluded members deliver the messages that they still hold. */
-export function makeDefiantGroup(
+export function makeExcludedDeliveryGroup(
   self: Member,
   options: ViewOptions,
-  outbox: LastingOutbox,
-): LastingGroup {
+  outbox: ViewSyncOutbox,
+): ViewSyncGroup {
   let process: GroupProcess | null = null;
   const makeProcess: typeof VIEW_PARTS.makeProcess = (options, outbox) => {
     const real = new GroupProcess(options, outbox);
     process = real;
     return withOverrides(real, {
-      conclude: (...end) => {
+      flush: (...end) => {
         process = null;
-        real.conclude(...end);
+        real.flush(...end);
       },
     });
   };
@@ -231,25 +231,25 @@ export function makeDefiantGroup(
       outbox.close(run);
       if (!isViewRun(run) || process === null) return;
       process.freeze();
-      process.conclude(process.held, [], 0);
+      process.flush(process.held, [], 0);
     },
   });
-  return new LastingGroup(self, options, faultyOutbox, { ...VIEW_PARTS, makeProcess });
+  return new ViewSyncGroup(self, options, faultyOutbox, { ...VIEW_PARTS, makeProcess });
 }
 
 /** Creates a group that gives joiners the state from the start of the previous view. */
-export function makeOutdatedGroup(
+export function makeStaleStateGroup(
   self: Member,
   options: ViewOptions,
-  outbox: LastingOutbox,
-): LastingGroup {
+  outbox: ViewSyncOutbox,
+): ViewSyncGroup {
   let state: Uint8Array = EMPTY;
   const staleOutbox = withOverrides(outbox, {
     save: () => state,
-    news: (event) => {
-      outbox.news(event);
+    onEvent: (event) => {
+      outbox.onEvent(event);
       if (event.type === "view") state = outbox.save();
     },
   });
-  return new LastingGroup(self, options, staleOutbox);
+  return new ViewSyncGroup(self, options, staleOutbox);
 }

@@ -16,7 +16,7 @@ import { assert } from "../../core/protocol/assert.ts";
 import type { Millis, Order, ProcessId } from "../../core/protocol/process.ts";
 import type { Fault } from "../../simulation/simulator/fault_schedule.ts";
 import type {
-  CopyFate,
+  CopyOutcome,
   NetworkObserver,
   SentDatagram,
 } from "../../simulation/simulator/simulated_network.ts";
@@ -29,7 +29,7 @@ import {
 } from "../protocol/frame.ts";
 import { DatagramReader } from "../wire/datagram_reader.ts";
 import { isViewDatagram } from "../wire/view_messages.ts";
-import type { SimulationOptions } from "./order_simulation_options.ts";
+import type { OrderSimulationOptions } from "./order_simulation_options.ts";
 import { SIMULATED_RUN } from "./simulated_process.ts";
 
 /** A view that a process has installed. */
@@ -42,7 +42,7 @@ export interface ObservedView {
 
 export interface GroupObserver extends NetworkObserver {
   /** Called each time a process installs a view. */
-  began(view: ObservedView): void;
+  viewInstalled(view: ObservedView): void;
 }
 
 type FlightStart = Omit<Flight, "arrivedAt" | "fate">;
@@ -68,7 +68,7 @@ class RecordedFlight {
   }
 
   /** Returns whether a piece that is sent now belongs to this flight. */
-  takes(piece: MessagePiece, now: Millis): boolean {
+  accepts(piece: MessagePiece, now: Millis): boolean {
     const { sender, seq, sentAt } = this.#start;
     if (piece.sender !== sender || piece.seq !== seq) return false;
     // A new view resends the whole message, which starts a new flight.
@@ -110,7 +110,7 @@ interface TrackedDatagram {
 
 export class NetworkRecorder implements GroupObserver {
   readonly #maxFlights: number;
-  readonly #pieces: MessagePieces;
+  readonly #pieces: PieceDecoder;
   readonly #flights: RecordedFlight[] = [];
   #omitted = 0;
   readonly #faults: TracedFault[] = [];
@@ -129,11 +129,11 @@ export class NetworkRecorder implements GroupObserver {
 
   /** Keeps the first `maxFlights` flights and only counts the rest. */
   constructor(
-    { order, processes: size }: Pick<SimulationOptions, "order" | "processes">,
+    { order, processes: size }: Pick<OrderSimulationOptions, "order" | "processes">,
     maxFlights = MAX_FLIGHTS,
   ) {
     this.#maxFlights = maxFlights;
-    this.#pieces = new MessagePieces(order, size);
+    this.#pieces = new PieceDecoder(order, size);
   }
 
   /** Returns the trace so far. */
@@ -146,8 +146,8 @@ export class NetworkRecorder implements GroupObserver {
     };
   }
 
-  began(view: ObservedView): void {
-    this.#pieces.follow(view);
+  viewInstalled(view: ObservedView): void {
+    this.#pieces.addView(view);
   }
 
   sent(datagram: SentDatagram, now: Millis): void {
@@ -161,10 +161,10 @@ export class NetworkRecorder implements GroupObserver {
       const isRetransmission = piece.position <= (this.#sentUpTo.get(link) ?? 0);
       if (!isRetransmission) this.#sentUpTo.set(link, piece.position);
       original.push(this.#addToFlight(datagram, piece, isRetransmission, false, now));
-      if (datagram.passage !== "doubled") continue;
+      if (datagram.outcome !== "doubled") continue;
       duplicate.push(this.#addToFlight(datagram, piece, isRetransmission, true, now));
     }
-    const { number, passage: outcome } = datagram;
+    const { number, outcome } = datagram;
     if (outcome === "cut" || outcome === "lost") {
       for (const flight of original) flight.settle(outcome, now);
     } else {
@@ -173,7 +173,7 @@ export class NetworkRecorder implements GroupObserver {
     }
   }
 
-  settled(number: number, isDuplicate: boolean, fate: CopyFate, now: Millis): void {
+  settled(number: number, isDuplicate: boolean, fate: CopyOutcome, now: Millis): void {
     const tracked = this.#tracked.get(number);
     if (tracked === undefined) return; // The datagram carries no message.
     if (--tracked.copies === 0) this.#tracked.delete(number);
@@ -186,7 +186,7 @@ export class NetworkRecorder implements GroupObserver {
     this.#faults.push({ kind: "slow", process, links: [], at: 0, end });
   }
 
-  struck(fault: Fault): void {
+  faultStarted(fault: Fault): void {
     const { kind, at, end } = fault;
     this.#faults.push({
       kind,
@@ -231,7 +231,7 @@ export class NetworkRecorder implements GroupObserver {
   ): RecordedFlight {
     const kind = 4 * linkKey(datagram) + 2 * Number(isRetransmission) + Number(isDuplicate);
     let flight = this.#latest.get(kind);
-    if (flight === undefined || !flight.takes(piece, now)) {
+    if (flight === undefined || !flight.accepts(piece, now)) {
       const { from, to } = datagram;
       const { sender, seq } = piece;
       const start = { from, to, sender, seq, sentAt: now };
@@ -266,7 +266,7 @@ export interface MessagePiece {
 }
 
 /** Decodes a simulated group's datagrams as they are sent. */
-export class MessagePieces {
+export class PieceDecoder {
   readonly #order: Order;
   /** By run number. */
   readonly #views = new Map<number, ViewDecoder>();
@@ -278,11 +278,11 @@ export class MessagePieces {
   constructor(order: Order, size: number) {
     this.#order = order;
     const members = Array.from({ length: size }, (_, process) => ({ process, before: 0 }));
-    this.follow({ run: SIMULATED_RUN, members });
+    this.addView({ run: SIMULATED_RUN, members });
   }
 
   /** Starts decoding the frames of another view. */
-  follow(view: ObservedView): void {
+  addView(view: ObservedView): void {
     if (this.#views.has(view.run)) return;
     this.#views.set(view.run, new ViewDecoder(view, this.#order, this.#views.size));
   }
@@ -336,7 +336,7 @@ class ViewDecoder {
   #collect(): MessagePiece[] {
     const { kind, from, firstSeq, kinds, counts } = this.#frame;
     const { process: sender, before } = this.#members[from]!;
-    if (kind === FrameKind.loose) return [this.#bestEffortPiece(sender)];
+    if (kind === FrameKind.bestEffort) return [this.#bestEffortPiece(sender)];
     const stream = this.#streams[from]!;
     const isParity = kind === FrameKind.parity;
     const covered = isParity ? counts.flatMap((count, i) => Array<number>(count).fill(i)) : null;
@@ -354,10 +354,10 @@ class ViewDecoder {
   }
 
   #bestEffortPiece(sender: ProcessId): MessagePiece {
-    const { looseSeq, fragment, fragments } = this.#frame;
-    const position = looseSeq * MAX_FRAGMENTS + fragment;
+    const { bestEffortSeq, fragment, fragments } = this.#frame;
+    const position = bestEffortSeq * MAX_FRAGMENTS + fragment;
     const isLast = fragment === fragments - 1;
-    return { sender, seq: looseSeq, position, isLast, covered: null };
+    return { sender, seq: bestEffortSeq, position, isLast, covered: null };
   }
 }
 

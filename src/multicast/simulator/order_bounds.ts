@@ -4,14 +4,14 @@
  * under the run's limits.
  */
 
-import type { Calm, PaceBounds } from "../history/pace_bounds.ts";
+import type { FaultFreePeriod, PaceBounds } from "../history/pace_bounds.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import type { Micros } from "../../simulation/simulator/virtual_time.ts";
 import { GROUP_LIMITS } from "../protocol/limits.ts";
-import { FIRST_SIGN_MS } from "../protocol/views/member_watch.ts";
+import { FIRST_HEARTBEAT_MS } from "../protocol/views/member_watch.ts";
 import { headerBytes } from "../wire/datagram_writer.ts";
-import type { SimulationOptions } from "./order_simulation_options.ts";
+import type { OrderSimulationOptions } from "./order_simulation_options.ts";
 
 /**
  * Within this time after a fault, a process has retried, and so has the process that must reply.
@@ -28,41 +28,41 @@ const TIMES_SENT = 3;
 const SETTLING_MS: Millis = 10_000;
 
 /** Tracks the fault-free periods of a run, and the longest delay within them. */
-export class CalmWatch {
+export class CalmPeriodTracker {
   #since: Micros = 0;
   /** The number of faults in progress. */
   #activeFaults = 0;
-  readonly #periods: Calm[] = [];
+  readonly #periods: FaultFreePeriod[] = [];
   #longestDelay: Micros = 0;
 
   /** Records an instantaneous fault, such as a lost datagram. */
-  disturb(now: Micros): void {
+  recordFault(now: Micros): void {
     this.#closePeriod(now);
     this.#since = now;
   }
 
   /** Records the start of a fault with a duration, such as a pause. */
-  begin(now: Micros): void {
+  faultStarted(now: Micros): void {
     this.#closePeriod(now);
     this.#activeFaults++;
   }
 
-  end(now: Micros): void {
+  faultEnded(now: Micros): void {
     this.#activeFaults--;
     this.#since = now;
   }
 
   /** Records the transit time of a datagram. */
-  pass(delay: Micros): void {
+  recordDelay(delay: Micros): void {
     if (this.#activeFaults === 0 && delay > this.#longestDelay) this.#longestDelay = delay;
   }
 
   /** Returns the bounds for the run up to `now`. */
-  bounds(options: SimulationOptions, now: Micros): PaceBounds {
+  bounds(options: OrderSimulationOptions, now: Micros): PaceBounds {
     const last = this.#activeFaults > 0 ? [] : [{ from: this.#since / 1000, to: now / 1000 }];
     const roundTripMs = 2 * this.#longestDelay / 1000;
     const { faults: { crashes }, silentRate = 0 } = options;
-    const silenceMs = crashes > 0 && silentRate > 0 ? FIRST_SIGN_MS : 0;
+    const silenceMs = crashes > 0 && silentRate > 0 ? FIRST_HEARTBEAT_MS : 0;
     const longestMs = RETRIES_MS + silenceMs + transferMs(options) +
       roundTripMs * (ROUND_TRIPS + countRounds(options));
     const settlingMs = options.order === "none" ? SETTLING_MS : 0;
@@ -82,9 +82,9 @@ export class CalmWatch {
 }
 
 /** Estimates the round trips needed to send the whole load, if it is offered all at once. */
-export function countRounds(options: SimulationOptions): number {
+export function countRounds(options: OrderSimulationOptions): number {
   const { processes, messages, payloadBytes } = options;
-  const { aheadLimit, holdbackLimit, gapLimit, sharedBufferBytes } = {
+  const { reorderLimit, holdbackLimit, gapLimit, sharedBufferBytes } = {
     ...GROUP_LIMITS,
     ...options,
   };
@@ -92,7 +92,7 @@ export function countRounds(options: SimulationOptions): number {
   const halfBytes = sharedBufferBytes / 2;
   const windowBytes = Math.max(Math.min(4096, halfBytes), halfBytes / Math.max(1, processes - 1));
   // Segments that arrive too early are dropped, and requested again only after a timeout.
-  return 3 * segments / aheadLimit + 2 * segments / holdbackLimit + segments / gapLimit / 8 +
+  return 3 * segments / reorderLimit + 2 * segments / holdbackLimit + segments / gapLimit / 8 +
     2 * (messages * payloadBytes + 16 * segments) / windowBytes;
 }
 
@@ -100,7 +100,7 @@ export function countRounds(options: SimulationOptions): number {
  * Returns how long rate-limited links need for the whole load, assuming that it is sent a few times
  * and that each segment and each acknowledgement takes a whole datagram.
  */
-export function transferMs(options: SimulationOptions): Millis {
+export function transferMs(options: OrderSimulationOptions): Millis {
   const { processes, messages, payloadBytes, bytesPerSecond = Infinity } = options;
   const datagrams = countSegments(options) * (1 + processes);
   const bytes = messages * payloadBytes + datagrams * (headerBytes(processes) + HEADER_BYTES);
@@ -109,7 +109,7 @@ export function transferMs(options: SimulationOptions): Millis {
 
 /** Returns an upper bound on the segments that one process sends. */
 function countSegments(
-  { processes, messages, payloadBytes, maxDatagramBytes }: SimulationOptions,
+  { processes, messages, payloadBytes, maxDatagramBytes }: OrderSimulationOptions,
 ): number {
   // The header takes up part of each datagram.
   const fragments = Math.ceil((payloadBytes + 1) / Math.max(64, maxDatagramBytes - 130));

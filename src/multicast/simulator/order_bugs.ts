@@ -6,25 +6,25 @@
 import { SEAL_BUGS } from "../../simulation/simulator/stranger.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
 import { GROUP_PARTS, type GroupParts, GroupProcess } from "../protocol/group_process.ts";
-import { LastingGroup } from "../protocol/views/lasting_group.ts";
+import { ViewSyncGroup } from "../protocol/views/lasting_group.ts";
 import type { ViewParts } from "../protocol/views/view_parts.ts";
 import { CausalOrdering } from "../protocol/ordering/causal.ts";
 import { LamportOrdering } from "../protocol/ordering/lamport.ts";
 import {
-  ContentGroup,
-  CopyingGroup,
-  ForgetfulGroup,
-  HurriedGroup,
+  DoubleNumberingGroup,
+  EarlyExitGroup,
+  EarlyStopGroup,
   isProbe,
+  NoDedupGroup,
 } from "./buggy_groups.ts";
 import {
-  ArrivalQueue,
-  HastyKnowledge,
-  ImpatientOrdering,
-  LonelyClock,
-  Optimism,
-  SortingOrdering,
-  withShortClocks,
+  AllAckedMatrix,
+  ArrivalOrderQueue,
+  NoDependencyOrdering,
+  OutOfOrderAckMatrix,
+  SortAtEndOrdering,
+  UnmergedClock,
+  withTruncatedClocks,
 } from "./buggy_orderings.ts";
 import type { Bug } from "./planted_bug.ts";
 import type { MakeGroup } from "./simulated_process.ts";
@@ -46,7 +46,9 @@ const BUGS: readonly Bug[] = [
     caughtBy: "total",
     makeGroup: withParts({
       makeOrdering: (_, context) =>
-        new LamportOrdering(context, { holdback: new ArrivalQueue(context.size, context.limit) }),
+        new LamportOrdering(context, {
+          holdback: new ArrivalOrderQueue(context.size, context.limit),
+        }),
     }),
   },
   {
@@ -59,7 +61,7 @@ const BUGS: readonly Bug[] = [
       "messages, so a reply may have a lower time than the message that it replies to",
     caughtBy: "clock",
     makeGroup: withParts({
-      makeOrdering: (_, context) => new LamportOrdering(context, { clock: new LonelyClock() }),
+      makeOrdering: (_, context) => new LamportOrdering(context, { clock: new UnmergedClock() }),
     }),
   },
   {
@@ -74,8 +76,8 @@ const BUGS: readonly Bug[] = [
     makeGroup: withParts({
       // Only the ordering gets the faulty ack matrix; the transport keeps the real one.
       makeOrdering: (_, context) => {
-        const knowledge = new Optimism(context.self, context.size);
-        return new LamportOrdering({ ...context, knowledge });
+        const ackMatrix = new AllAckedMatrix(context.self, context.size);
+        return new LamportOrdering({ ...context, ackMatrix });
       },
     }),
   },
@@ -87,7 +89,7 @@ const BUGS: readonly Bug[] = [
     explanation: "the clock in an acknowledgement counts even if earlier messages from its " +
       "sender are lost or late, so a message may be delivered before one with a lower time",
     caughtBy: "total",
-    makeGroup: withParts({ makeKnowledge: (self, size) => new HastyKnowledge(self, size) }),
+    makeGroup: withParts({ makeAckMatrix: (self, size) => new OutOfOrderAckMatrix(self, size) }),
   },
   {
     // correct: on receipt of m: unless m was received before, hold it back
@@ -98,7 +100,7 @@ const BUGS: readonly Bug[] = [
       "receivers don't check for duplicates, so a message that the network duplicated, or that " +
       "was retransmitted because its acknowledgement was lost, is delivered twice",
     caughtBy: "integrity",
-    makeGroup: withProcess((...process) => new ForgetfulGroup(...process)),
+    makeGroup: withProcess((...process) => new NoDedupGroup(...process)),
   },
   {
     // correct: retransmit a message to a member until the member acknowledges it
@@ -125,7 +127,7 @@ const BUGS: readonly Bug[] = [
       "a process that misses another receiver's last acknowledgement waits forever",
     caughtBy: "liveness",
     makeGroup: withProcess((options, outbox) =>
-      new ContentGroup(options, dropUnicasts(outbox, isProbe))
+      new EarlyExitGroup(options, dropUnicasts(outbox, isProbe))
     ),
   },
   {
@@ -138,7 +140,7 @@ const BUGS: readonly Bug[] = [
       "a stop marker counts when it arrives instead of when it is delivered, so a process exits " +
       "while messages are still held back, and never delivers them",
     caughtBy: "agreement",
-    makeGroup: withProcess((...process) => new HurriedGroup(...process)),
+    makeGroup: withProcess((...process) => new EarlyStopGroup(...process)),
   },
   {
     // correct: hold m back until no earlier message can arrive; then deliver it
@@ -148,7 +150,7 @@ const BUGS: readonly Bug[] = [
     explanation: "messages are delivered on receipt, and the log is sorted by Lamport time at " +
       "the end, so all logs look alike, although applications got the messages in different orders",
     caughtBy: "total",
-    makeGroup: withParts({ makeOrdering: (_, context) => new SortingOrdering(context) }),
+    makeGroup: withParts({ makeOrdering: (_, context) => new SortAtEndOrdering(context) }),
   },
   {
     // correct: on receipt of V' of p: deliver nothing more of p until V[q] >= V'[q] for all q in it
@@ -159,7 +161,7 @@ const BUGS: readonly Bug[] = [
       "receivers don't wait for a message's dependencies, so a reply may be delivered before the " +
       "message that it replies to",
     caughtBy: "causal",
-    makeGroup: withParts({ makeOrdering: (_, context) => new ImpatientOrdering(context) }),
+    makeGroup: withParts({ makeOrdering: (_, context) => new NoDependencyOrdering(context) }),
   },
   {
     // correct: before m: send all entries of V that have grown, in as many segments as needed
@@ -171,7 +173,7 @@ const BUGS: readonly Bug[] = [
       "delivered before one that its sender had seen",
     caughtBy: "causal",
     makeGroup: withParts({
-      makeOrdering: (_, context) => new CausalOrdering(withShortClocks(context)),
+      makeOrdering: (_, context) => new CausalOrdering(withTruncatedClocks(context)),
     }),
   },
   {
@@ -183,7 +185,7 @@ const BUGS: readonly Bug[] = [
       "a process exits when it has delivered everything itself, so if its own last message was " +
       "lost, no process can retransmit it",
     caughtBy: "liveness",
-    makeGroup: withProcess((...process) => new ContentGroup(...process)),
+    makeGroup: withProcess((...process) => new EarlyExitGroup(...process)),
   },
   {
     // correct: on receipt of m at the sequencer: unless m was received before, give it a number
@@ -194,7 +196,7 @@ const BUGS: readonly Bug[] = [
       "the sequencer gives a number to every copy of a message that it receives, so a message " +
       "whose acknowledgement was lost has two positions in the order, and is delivered twice",
     caughtBy: "integrity",
-    makeGroup: withProcess((...process) => new CopyingGroup(...process)),
+    makeGroup: withProcess((...process) => new DoubleNumberingGroup(...process)),
   },
 ];
 
@@ -203,7 +205,7 @@ const AUTHENTICATION_BUGS: readonly Bug[] = SEAL_BUGS.map((bug) => ({
   ...bug,
   order: "lamport",
   caughtBy: "defect",
-  makeGroup: (...group) => new LastingGroup(...group),
+  makeGroup: (...group) => new ViewSyncGroup(...group),
 }));
 
 /** All bugs of `simulate order`, by name. */

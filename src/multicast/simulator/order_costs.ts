@@ -3,8 +3,8 @@
 import { DELIVER, type Journal, MULTICAST } from "../../core/history/journal.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import type { Millis } from "../../core/protocol/process.ts";
-import type { SimulationOptions } from "./order_simulation_options.ts";
-import { type TrackName, trackOf } from "./order_tracks.ts";
+import type { OrderSimulationOptions } from "./order_simulation_options.ts";
+import { findTrack, type TrackName } from "./order_tracks.ts";
 
 const KINDS = {
   tail: "ms to deliver a message, slowest tenth",
@@ -31,7 +31,7 @@ export const ORDER_COSTS: Readonly<Record<string, string>> = Object.fromEntries(
 );
 
 /** The measurements that the costs are computed from. */
-export interface Spent {
+export interface RunMeasurements {
   readonly journals: readonly Journal[];
   readonly datagrams: number;
   readonly bytes: number;
@@ -39,8 +39,11 @@ export interface Spent {
 }
 
 /** Returns the costs of a finished run; empty if the run isn't on a track. */
-export function costsOf(options: SimulationOptions, measurements: Spent): Costs {
-  const track = trackOf(options);
+export function computeOrderCosts(
+  options: OrderSimulationOptions,
+  measurements: RunMeasurements,
+): Costs {
+  const track = findTrack(options);
   if (track === null) return {};
   const { journals, datagrams, bytes, endedMs } = measurements;
   const { delays, lastMulticastMs } = collectDelays(journals);

@@ -14,20 +14,20 @@ import {
 import type { Micros } from "../../simulation/simulator/virtual_time.ts";
 import { linksBetween } from "../history/fault_trace.ts";
 import {
-  type Changes,
+  type FaultPlans,
+  type MembershipChanges,
   NO_CHANGES,
   NO_PLANS,
-  type Plans,
-  type SimulationOptions,
+  type OrderSimulationOptions,
 } from "./order_simulation_options.ts";
-import type { Occasion } from "./simulated_body.ts";
+import type { ScheduledEvent } from "./simulated_body.ts";
 
 /**
  * Returns the changes and plans of a run, with defaults for those that it omits. With the order
  * none, the membership is fixed.
  */
-export function changesOf(run: SimulationOptions): Changes & Plans {
-  const none: Changes & Plans = { ...NO_CHANGES, ...NO_PLANS };
+export function resolveChanges(run: OrderSimulationOptions): MembershipChanges & FaultPlans {
+  const none: MembershipChanges & FaultPlans = { ...NO_CHANGES, ...NO_PLANS };
   const changes = Object.keys(none).flatMap((name) => {
     const value = run[name as keyof typeof none];
     return value === undefined ? [] : [[name, value]];
@@ -49,7 +49,7 @@ export function changesOf(run: SimulationOptions): Changes & Plans {
  * Returns the number of addresses that a run can use: for its initial members, its joiners and its
  * moves.
  */
-export function countPlaces(size: number, { joins, restarts, moveRate }: Changes): number {
+export function countSlots(size: number, { joins, restarts, moveRate }: MembershipChanges): number {
   return size + joins + (moveRate > 0 ? restarts : 0);
 }
 
@@ -57,7 +57,10 @@ export function countPlaces(size: number, { joins, restarts, moveRate }: Changes
  * Removes planned faults of processes that don't exist, which can happen because a swarm draws the
  * group's size.
  */
-function withoutAbsentProcesses(changes: Changes & Plans, size: number): Changes & Plans {
+function withoutAbsentProcesses(
+  changes: MembershipChanges & FaultPlans,
+  size: number,
+): MembershipChanges & FaultPlans {
   const { crashPlan, restartPlan, stopPlan, cutPlan } = changes;
   const exists = ({ process }: { readonly process: number }) => process < size;
   return {
@@ -72,7 +75,7 @@ function withoutAbsentProcesses(changes: Changes & Plans, size: number): Changes
 }
 
 /** Returns when the last planned fault ends. */
-export function planEnd(run: Partial<Plans>): Millis {
+export function planEndMs(run: Partial<FaultPlans>): Millis {
   const { crashPlan, restartPlan, stopPlan, cutPlan } = { ...NO_PLANS, ...run };
   const moments = [...crashPlan, ...restartPlan].map(({ atMs }) => atMs);
   return Math.max(0, ...moments, ...[...stopPlan, ...cutPlan].map(({ untilMs }) => untilMs));
@@ -84,27 +87,27 @@ const SETTLE_MS: Millis = 1000;
 /**
  * Returns the earliest end of a run: after all planned faults, and the group's recovery from them.
  */
-export function settledMs(run: Changes & Plans): Millis {
-  const endMs = planEnd(run);
+export function earliestEndMs(run: MembershipChanges & FaultPlans): Millis {
+  const endMs = planEndMs(run);
   return endMs === 0 ? 0 : endMs + (run.patienceMs === null ? 0 : run.patienceMs + SETTLE_MS);
 }
 
 /** An event with its time. */
-type TimedEvent = readonly [Micros, Occasion];
+type TimedEvent = readonly [Micros, ScheduledEvent];
 
 /** The share of refusals that come from a proxy, while datagrams still pass. */
 const PROXY_SHARE = 0.3;
 
 interface ChangingRun {
-  readonly options: SimulationOptions;
-  readonly changes: Changes & Plans;
+  readonly options: OrderSimulationOptions;
+  readonly changes: MembershipChanges & FaultPlans;
   /** The number of machines, including those whose processes start later. */
-  readonly places: number;
+  readonly slots: number;
 }
 
 /** Returns the run's joins, restarts, leaves, cuts and firewalls, with their times. */
 export function planChanges(
-  { options, changes, places: slots }: ChangingRun,
+  { options, changes, slots }: ChangingRun,
   random: Random,
 ): readonly TimedEvent[] {
   const { processes: size, faultPeriodMs, faults } = options;
@@ -120,7 +123,7 @@ export function planChanges(
   for (const process of chooseSome(size, Math.min(leaves, size - 1), random)) {
     plan.push([drawTime(), { kind: "leave", process }]);
   }
-  const cuts = { places: slots, periodMs: faultPeriodMs, maxMs: faults.partitionMaxMs };
+  const cuts = { slots, periodMs: faultPeriodMs, maxMs: faults.partitionMaxMs };
   for (const fault of [...drawLinkCuts(linkCuts, cuts, random), ...plannedFaults(changes)]) {
     plan.push([fault.at, { kind: "fault", fault }]);
     if (fault.end !== Infinity) plan.push([fault.end, { kind: "recover", fault }]);
@@ -138,7 +141,7 @@ export function planChanges(
  * datagrams too.
  */
 function drawFirewall(
-  { faults, faultPeriodMs }: SimulationOptions,
+  { faults, faultPeriodMs }: OrderSimulationOptions,
   slots: number,
   random: Random,
 ): TimedEvent[] {
@@ -176,7 +179,7 @@ function drawOneWayFault(at: Micros, size: number, slots: number, random: Random
 /** Draws which pairs of machines can't reach each other, and when. */
 function drawLinkCuts(
   count: number,
-  { places: slots, periodMs, maxMs }: { places: number; periodMs: Millis; maxMs: Millis },
+  { slots, periodMs, maxMs }: { slots: number; periodMs: Millis; maxMs: Millis },
   random: Random,
 ): Fault[] {
   if (slots < 2) return [];
@@ -192,7 +195,7 @@ function drawSpan(periodMs: Millis, maxMs: Millis, random: Random): Pick<Fault, 
   return { at, end: Math.min(period, at + 1 + Math.floor(random.between(0, micros(maxMs)))) };
 }
 
-function plannedFaults({ crashPlan, stopPlan, cutPlan }: Plans): Fault[] {
+function plannedFaults({ crashPlan, stopPlan, cutPlan }: FaultPlans): Fault[] {
   return [
     ...crashPlan.map(({ process, atMs }): Fault => {
       return { kind: "crash", process, at: micros(atMs), end: Infinity };

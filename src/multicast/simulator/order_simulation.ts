@@ -11,43 +11,49 @@ import type { Costs } from "../../simulation/simulator/costs.ts";
 import { chooseSome, scheduleFaults } from "../../simulation/simulator/fault_schedule.ts";
 import { SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
 import { Simulation } from "../../simulation/simulator/simulation.ts";
-import { streamOf } from "../../simulation/simulator/streams.ts";
+import { randomStream } from "../../simulation/simulator/streams.ts";
 import type { Micros } from "../../simulation/simulator/virtual_time.ts";
 import type { BallotEvent } from "../history/ballot_log.ts";
-import type { GroupNews } from "../protocol/views/lasting_group.ts";
-import { type Member, runOf } from "../protocol/views/view.ts";
-import { atStart } from "./aims.ts";
+import type { ViewSyncEvent } from "../protocol/views/lasting_group.ts";
+import { type Member, viewRunNumber } from "../protocol/views/view.ts";
+import { moveToStart } from "./aims.ts";
 import { BallotFaults } from "./ballot_faults.ts";
-import { CalmWatch, countRounds, transferMs } from "./order_bounds.ts";
+import { CalmPeriodTracker, countRounds, transferMs } from "./order_bounds.ts";
 import type { GroupObserver } from "./network_recorder.ts";
-import { costsOf } from "./order_costs.ts";
+import { computeOrderCosts } from "./order_costs.ts";
 import { countDelivered } from "./delivery_log.ts";
-import { changesOf, countPlaces, planChanges, planEnd, settledMs } from "./order_faults.ts";
 import {
-  capacityOf,
-  type Changes,
-  limitsOf,
+  countSlots,
+  earliestEndMs,
+  planChanges,
+  planEndMs,
+  resolveChanges,
+} from "./order_faults.ts";
+import {
+  type FaultPlans,
+  linkCapacity,
+  type MembershipChanges,
   noOrderCounts,
-  type Plans,
-  type SimulationOptions,
-  type SimulationResult,
-  type Unfinished,
+  type OrderSimulationOptions,
+  type OrderSimulationResult,
+  overriddenLimits,
+  type UnfinishedProcess,
 } from "./order_simulation_options.ts";
 import { OrderTraffic, type TrafficWorld } from "./order_traffic.ts";
-import { OrderTroubles, type TroubledWorld } from "./order_troubles.ts";
+import { type FaultWorld, OrderFaultInjector } from "./order_troubles.ts";
 import {
-  type Body,
-  defectsOf,
-  defectsOfGoodbyes,
-  isLost,
+  excludeBlockedByCrash,
+  findDefects,
+  findEarlyLeaves,
+  hasNoContacts,
   isReachable,
-  type Occasion,
+  type ScheduledEvent,
+  type SimulatedNode,
   traceEvent,
-  withoutBereaved,
 } from "./simulated_body.ts";
 import { memberAt, SharedDatagrams } from "./simulated_channels.ts";
 import { SIMULATED_RUN, SimulatedProcess } from "./simulated_process.ts";
-import { type Fate, ViewWatch } from "./view_watch.ts";
+import { type Fate, ViewTracker } from "./view_watch.ts";
 
 /** Independent random streams. The numbers are part of what a seed means. */
 const STREAM = { links: 1, faults: 2, workload: 3, changes: 5, attacker: 8, ballots: 9 } as const;
@@ -57,29 +63,29 @@ const QUORUM_CHECK_MS: Millis = 10_000;
 
 /** Runs a simulation to completion. */
 export function simulateOrder(
-  options: SimulationOptions,
+  options: OrderSimulationOptions,
   observer: GroupObserver | null = null,
-): SimulationResult {
+): OrderSimulationResult {
   const simulation = new OrderSimulation(options, observer);
   simulation.advance(Infinity);
   return simulation.result();
 }
 
 export class OrderSimulation extends Simulation {
-  readonly #options: SimulationOptions;
-  readonly #changes: Changes & Plans;
+  readonly #options: OrderSimulationOptions;
+  readonly #changes: MembershipChanges & FaultPlans;
   readonly #observer: GroupObserver | null;
   readonly #network: SimulatedNetwork;
   /** All processes, by number. */
-  readonly #nodes: Body[] = [];
+  readonly #nodes: SimulatedNode[] = [];
   /** The current or most recent node in each slot. */
-  readonly #slots: (Body | undefined)[] = [];
+  readonly #slots: (SimulatedNode | undefined)[] = [];
   readonly #counts = noOrderCounts();
   readonly #traffic: OrderTraffic;
   readonly #datagrams = new SharedDatagrams();
-  readonly #calmTracker = new CalmWatch();
-  readonly #views = new ViewWatch();
-  readonly #faultInjector: OrderTroubles;
+  readonly #calmTracker = new CalmPeriodTracker();
+  readonly #views = new ViewTracker();
+  readonly #faultInjector: OrderFaultInjector;
   readonly #ballotFaults: BallotFaults;
   readonly #ballots: BallotEvent[] = [];
   /** The slots with slow receivers. */
@@ -97,53 +103,57 @@ export class OrderSimulation extends Simulation {
   readonly #settledAt: Micros;
 
   /** Creates the group and schedules the faults. An observer doesn't affect the run. */
-  constructor(options: SimulationOptions, observer: GroupObserver | null = null) {
+  constructor(options: OrderSimulationOptions, observer: GroupObserver | null = null) {
     super();
     const { processes: size, faults, links, faultPeriodMs, livenessMs } = options;
-    const changes = this.#changes = changesOf(options);
-    const slots = countPlaces(size, changes);
+    const changes = this.#changes = resolveChanges(options);
+    const slots = countSlots(size, changes);
     this.#options = options;
     this.#observer = observer;
     // With small limits, each round trip carries little.
     const roundsMs = 2 * faults.delayMeanMs * countRounds(options);
     const loadMs = options.messages * options.intervalMaxMs + roundsMs + transferMs(options);
-    const lastFaultMs = Math.max(faultPeriodMs, planEnd(changes));
-    this.#settledAt = settledMs(changes) * 1000;
+    const lastFaultMs = Math.max(faultPeriodMs, planEndMs(changes));
+    this.#settledAt = earliestEndMs(changes) * 1000;
     this.#end = Math.round((lastFaultMs + loadMs + livenessMs) * 1000);
     this.#network = new SimulatedNetwork({
       size: slots,
       faults,
       links,
-      capacity: capacityOf(options),
-      random: streamOf(options, STREAM.links),
+      capacity: linkCapacity(options),
+      random: randomStream(options, STREAM.links),
       counts: this.#counts,
-      stranger: {
-        random: streamOf(options, STREAM.attacker),
+      attacker: {
+        random: randomStream(options, STREAM.attacker),
         makeSeal: options.makeSeal,
         onDefect: (defect) => this.#defects.push(defect),
       },
     });
     this.#traffic = this.#makeTraffic(slots);
-    const random = streamOf(options, STREAM.faults);
+    const random = randomStream(options, STREAM.faults);
     const world = this.#makeWorld();
-    this.#faultInjector = new OrderTroubles(world, random, streamOf(options, STREAM.changes, 1));
-    this.#ballotFaults = new BallotFaults(world, streamOf(options, STREAM.ballots));
+    this.#faultInjector = new OrderFaultInjector(
+      world,
+      random,
+      randomStream(options, STREAM.changes, 1),
+    );
+    this.#ballotFaults = new BallotFaults(world, randomStream(options, STREAM.ballots));
     const slow = this.#slow = new Set(chooseSome(size, Math.min(faults.slow, size), random));
     for (let p = 0; p < size; p++) this.#addNode(p);
     const members = this.#nodes.map(({ process }) => process.group.self);
     this.#ballots.push({ kind: "founded", members });
-    for (const { process } of this.#nodes) process.found(members);
+    for (const { process } of this.#nodes) process.bootstrap(members);
     for (const p of slow) observer?.slowed(p, faultPeriodMs);
-    if (slow.size > 0) this.#calmTracker.begin(0);
+    if (slow.size > 0) this.#calmTracker.faultStarted(0);
     // The slots that are reserved for moves get no faults, because they are mostly empty.
     for (const drawn of scheduleFaults(faults, size + changes.joins, faultPeriodMs, random)) {
-      const fault = options.aims?.includes("starts") ? atStart(drawn) : drawn;
+      const fault = options.aims?.includes("starts") ? moveToStart(drawn) : drawn;
       this.#schedule(fault.at, { kind: "fault", fault });
       if (fault.end !== Infinity) this.#schedule(fault.end, { kind: "recover", fault });
     }
     const plan = planChanges(
-      { options, changes, places: slots },
-      streamOf(options, STREAM.changes),
+      { options, changes, slots },
+      randomStream(options, STREAM.changes),
     );
     for (const [at, event] of plan) this.#schedule(at, event);
     this.#schedule(Math.round(faultPeriodMs * 1000), { kind: "heal" });
@@ -154,12 +164,12 @@ export class OrderSimulation extends Simulation {
   }
 
   /** Returns the results so far. */
-  result(): SimulationResult {
+  result(): OrderSimulationResult {
     const crashed = new Set(this.#select((node) => node.crashed));
     const left = this.#select(({ process }) => process.group.left);
     const unfinished = this.#select(({ crashed, isStranded, process: { group } }) =>
       !crashed && !group.left && (isStranded || !group.complete)
-    ).map((process): Unfinished => {
+    ).map((process): UnfinishedProcess => {
       const { state, waitingFor } = this.#nodes[process]!.process.group;
       return { process, state, waitingFor };
     });
@@ -180,8 +190,8 @@ export class OrderSimulation extends Simulation {
       traceHash: this.traceHash,
       defects: [
         ...this.#defects,
-        ...this.#nodes.flatMap(defectsOf),
-        ...defectsOfGoodbyes(this.#nodes),
+        ...this.#nodes.flatMap(findDefects),
+        ...findEarlyLeaves(this.#nodes),
       ],
       costs: this.#computeCosts(),
       pace: this.#calmTracker.bounds(this.#options, this.time.now),
@@ -191,7 +201,7 @@ export class OrderSimulation extends Simulation {
 
   #computeCosts(): Costs {
     if (!this.#nodes.every(({ process }) => process.group.complete)) return {};
-    return costsOf(this.#options, {
+    return computeOrderCosts(this.#options, {
       journals: this.#nodes.map(({ process }) => process.journal),
       datagrams: this.#traffic.datagrams,
       bytes: this.#traffic.bytes,
@@ -202,34 +212,34 @@ export class OrderSimulation extends Simulation {
   // --- processes
 
   /** Creates the next process, in `slot`. */
-  #addNode(slot: number): Body {
+  #addNode(slot: number): SimulatedNode {
     const number = this.#nodes.length;
-    const { patienceMs } = this.#changes;
+    const { patienceMs: failureTimeoutMs } = this.#changes;
     const process = new SimulatedProcess({
       ...this.#options,
       member: memberAt(slot, number),
       size: this.#options.processes,
-      patienceMs: patienceMs ?? Infinity,
-      limits: limitsOf(this.#options),
+      patienceMs: failureTimeoutMs ?? Infinity,
+      limits: overriddenLimits(this.#options),
       datagrams: this.#datagrams,
-      random: streamOf(this.#options, STREAM.workload, number),
+      random: randomStream(this.#options, STREAM.workload, number),
       time: this.time,
       aims: this.#options.aims ?? [],
       transmit: (to, bytes, isTarget) => this.#traffic.send(node, to, bytes, isTarget),
       watcher: {
         connected: (...connection) => this.#faultInjector.connected(...connection),
-        moved: (process, event) => this.#onViewEvent(process, event),
-        votes: (...vote) => this.#ballotFaults.pass(node, ...vote),
+        viewChanged: (process, event) => this.#onViewEvent(process, event),
+        sendingBallot: (...vote) => this.#ballotFaults.intercept(node, ...vote),
       },
       ballots: this.#ballots,
     });
-    const node: Body = {
+    const node: SimulatedNode = {
       number,
-      place: slot,
+      slot,
       process,
       isSlow: this.#slow.has(slot),
       crashed: false,
-      vanished: false,
+      isSilentCrash: false,
       isStranded: this.#stranded.has(slot),
       ended: false,
       gone: false,
@@ -241,14 +251,14 @@ export class OrderSimulation extends Simulation {
       wakesAt: Infinity,
     };
     this.#nodes.push(node);
-    this.#network.begun(slot);
+    this.#network.processStarted(slot);
     this.#slots[slot] = node;
     return node;
   }
 
   /** Called when a process installs a view or is excluded. */
-  #onViewEvent(process: ProcessId, viewEvent: GroupNews): void {
-    const isFirst = this.#views.moved(process, viewEvent);
+  #onViewEvent(process: ProcessId, viewEvent: ViewSyncEvent): void {
+    const isFirst = this.#views.record(process, viewEvent);
     if (isFirst && this.#options.aims?.includes("decisions")) this.#faultInjector.isolate(process);
     if (this.#observer === null || viewEvent.type !== "view" || viewEvent.number === 1) return;
     const { journal } = this.#nodes[process]!.process;
@@ -256,8 +266,8 @@ export class OrderSimulation extends Simulation {
       process: id,
       before: countDelivered(journal, id),
     }));
-    this.#observer.began({
-      run: runOf({ group: SIMULATED_RUN, number: viewEvent.number }),
+    this.#observer.viewInstalled({
+      run: viewRunNumber({ group: SIMULATED_RUN, number: viewEvent.number }),
       members,
     });
   }
@@ -266,7 +276,7 @@ export class OrderSimulation extends Simulation {
   #start(slot: number): void {
     if (this.#slots[slot]?.gone === false) return;
     const contacts = this.#slots.flatMap((node) =>
-      node === undefined || node.place === slot ? [] : [node.process.group.self]
+      node === undefined || node.slot === slot ? [] : [node.process.group.self]
     );
     this.#counts.started++;
     const { number, process } = this.#addNode(slot);
@@ -274,7 +284,7 @@ export class OrderSimulation extends Simulation {
     this.#scheduleTurn(number, this.time.now);
   }
 
-  #leave(node: Body): void {
+  #leave(node: SimulatedNode): void {
     if (node.gone) return;
     node.process.leave(this.virtualMs);
     this.#scheduleTurn(node.number, this.time.now);
@@ -292,7 +302,7 @@ export class OrderSimulation extends Simulation {
     const haveEnded = this.#endedCount === this.#nodes.length && this.#pendingStarts === 0 &&
       this.time.now >= this.#settledAt;
     const isFixed = this.#changes.patienceMs === null;
-    if (haveEnded && (isFixed || this.#views.areTogether(this.#reachable))) return true;
+    if (haveEnded && (isFixed || this.#views.areInSameView(this.#reachable))) return true;
     return this.time.nextDue > this.#end;
   }
 
@@ -307,24 +317,26 @@ export class OrderSimulation extends Simulation {
    */
   #findStuck(
     crashed: ReadonlySet<ProcessId>,
-    unfinished: readonly Unfinished[],
-  ): readonly Unfinished[] {
-    if (this.#changes.patienceMs === null) return withoutBereaved(crashed, unfinished);
+    unfinished: readonly UnfinishedProcess[],
+  ): readonly UnfinishedProcess[] {
+    if (this.#changes.patienceMs === null) return excludeBlockedByCrash(crashed, unfinished);
     if (!this.#canMakeProgress) return [];
     return unfinished.filter(({ process }) =>
-      isReachable(this.#nodes[process]!) && !isLost(process, this.#nodes)
+      isReachable(this.#nodes[process]!) && !hasNoContacts(process, this.#nodes)
     );
   }
 
   get #canMakeProgress(): boolean {
-    return this.#views.canGoOn(this.#reachable, (...member) => this.#fateOf(...member));
+    return this.#views.canMakeProgress(this.#reachable, (...member) => this.#fateOf(...member));
   }
 
-  #fateOf({ id, life }: Member, view: readonly Member[]): Fate {
+  #fateOf({ id, incarnation }: Member, view: readonly Member[]): Fate {
     const node = this.#nodes[id]!;
-    const { gone, vanished: isSilentCrash, isStranded, place: slot, process } = node;
+    const { gone, isSilentCrash, isStranded, slot, process } = node;
     if (isStranded) return "vanished";
-    if (!gone && process.group.self.life === life) return process.isLeaving ? "leaves" : "lives";
+    if (!gone && process.group.self.incarnation === incarnation) {
+      return process.isLeaving ? "leaves" : "lives";
+    }
     // A later incarnation, or a new process at the same address, proves the exit by asking to join.
     if (!this.#slots[slot]!.gone) return "ended";
     const survivors = view.map(({ id }) => this.#nodes[id]!).filter(isReachable);
@@ -338,13 +350,13 @@ export class OrderSimulation extends Simulation {
    * does so exactly when that could hurt: while another process is unfinished. With dynamic
    * membership it stays, because a process may still join.
    */
-  #updateEnded(node: Body): void {
+  #updateEnded(node: SimulatedNode): void {
     const { crashed, process: { group } } = node;
     const isFixed = this.#changes.patienceMs === null;
     if (isFixed && node.ended) return;
     if (group.left && !node.gone) {
       node.gone = true;
-      this.#faultInjector.tellDeath(node);
+      this.#faultInjector.notifyExit(node);
     }
     if (crashed || group.left) this.#ballots.push({ kind: "ended", member: group.self });
     const hasEnded = crashed || node.isStranded || group.left || group.complete;
@@ -354,22 +366,22 @@ export class OrderSimulation extends Simulation {
     if (isFixed) node.gone ||= this.#nodes.some(({ process }) => !process.group.finished);
   }
 
-  #handle(event: Occasion): void {
+  #handle(event: ScheduledEvent): void {
     traceEvent(this.time, event.kind, "process" in event ? event.process : undefined);
     switch (event.kind) {
       case "fault":
-        return this.#faultInjector.begin(event.fault);
+        return this.#faultInjector.inject(event.fault);
       case "recover":
         return this.#faultInjector.recover(event.fault);
       case "reject":
-        return this.#faultInjector.reject(event.fault);
+        return this.#faultInjector.addFirewall(event.fault);
       case "unreject":
-        return this.#faultInjector.unreject(event.fault);
+        return this.#faultInjector.removeFirewall(event.fault);
       case "strand":
         return this.#strand(event.process);
       case "death":
       case "refusal":
-        return this.#faultInjector.learn(event);
+        return this.#faultInjector.deliverRefusal(event);
       case "leave":
         return this.#leave(this.#nodes[event.process]!);
       case "start":
@@ -385,9 +397,9 @@ export class OrderSimulation extends Simulation {
 
   #heal(): void {
     this.#observer?.healed(this.virtualMs);
-    if (this.#slow.size > 0) this.#calmTracker.end(this.time.now);
+    if (this.#slow.size > 0) this.#calmTracker.faultEnded(this.time.now);
     this.#network.heal();
-    this.#faultInjector.tellDeaths();
+    this.#faultInjector.notifyExits();
   }
 
   // --- turns
@@ -450,39 +462,39 @@ export class OrderSimulation extends Simulation {
       observer: this.#observer,
       network: this.#network,
       counts: this.#counts,
-      watch: this.#calmTracker,
+      calmTracker: this.#calmTracker,
       time: this.time,
-      places: this.#slots,
-      received: (p: ProcessId) => this.#onReceived(p),
+      slots: this.#slots,
+      onReceived: (p: ProcessId) => this.#onReceived(p),
     };
     return new OrderTraffic(world, slots);
   }
 
-  #makeWorld(): TroubledWorld {
+  #makeWorld(): FaultWorld {
     return {
       options: this.#options,
       changes: this.#changes,
       observer: this.#observer,
       network: this.#network,
       counts: this.#counts,
-      watch: this.#calmTracker,
-      bodies: this.#nodes,
-      places: this.#slots,
+      calmTracker: this.#calmTracker,
+      nodes: this.#nodes,
+      slots: this.#slots,
       time: this.time,
       traffic: this.#traffic,
-      enter: (at, event) => this.#schedule(at, event),
+      schedule: (at, event) => this.#schedule(at, event),
       scheduleTurn: (p: ProcessId, at: Micros) => this.#scheduleTurn(p, at),
-      noteEnd: (node: Body) => this.#updateEnded(node),
+      updateEnded: (node: SimulatedNode) => this.#updateEnded(node),
     };
   }
 
   // --- helpers
 
-  #select(condition: (node: Body) => boolean): ProcessId[] {
+  #select(condition: (node: SimulatedNode) => boolean): ProcessId[] {
     return this.#nodes.flatMap((node, p) => condition(node) ? [p] : []);
   }
 
-  #schedule(at: Micros, event: Occasion): void {
+  #schedule(at: Micros, event: ScheduledEvent): void {
     if (event.kind === "start") this.#pendingStarts++;
     this.time.atMicros(at, () => this.#handle(event));
   }

@@ -9,11 +9,11 @@ import type { Millis, Order, ProcessId } from "../../core/protocol/process.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import type { Capacity } from "../../simulation/simulator/bottleneck.ts";
 import {
+  defaultFaultPeriodMs,
   DELIVERY_KNOBS,
   DISORDER_KNOBS,
   FAULT_PERIOD_KNOB,
   type FaultCounts,
-  faultPeriodOf,
   type Faults,
   noFaultCounts,
   PARTITION_KNOBS,
@@ -49,7 +49,7 @@ import type { Seeded } from "../../simulation/simulator/streams.ts";
 import type { SimulatedLinks } from "../../simulation/simulator/simulated_network.ts";
 import { MAX_GAPS, MAX_POSITIONS } from "../protocol/frame.ts";
 import { GROUP_LIMITS, type GroupLimits } from "../protocol/limits.ts";
-import { PATIENCE_MS } from "../protocol/views/member_watch.ts";
+import { FAILURE_TIMEOUT_MS } from "../protocol/views/member_watch.ts";
 import type { BallotEvent } from "../history/ballot_log.ts";
 import type { PaceBounds } from "../history/pace_bounds.ts";
 import { AIMS } from "./aims.ts";
@@ -88,7 +88,7 @@ const LIMIT_KNOBS = {
     "How many fragments of a process can wait to be delivered, a power of two (default: the " +
       "protocol's own limit)",
   ),
-  aheadLimit: optional(
+  reorderLimit: optional(
     "--ahead",
     powerOfTwo(4, 32_768),
     "How many fragments of a process can arrive early, a power of two (default: the " +
@@ -111,7 +111,7 @@ const LIMIT_KNOBS = {
     "How many positions in the order a process reports in one datagram (default: the protocol's own " +
       "limit)",
   ),
-  rememberedLimit: optional(
+  dedupWindow: optional(
     ["--dedup-window", "--remembered"],
     powerOfTwo(8, 65_536),
     "With the order none: how many messages of each sender are remembered to detect duplicates, a " +
@@ -212,7 +212,7 @@ const CHANGE_KNOBS = {
   patienceMs: setting(
     ["--failure-timeout", "--patience"],
     durationOr("none", 50, HOUR_MS),
-    PATIENCE_MS,
+    FAILURE_TIMEOUT_MS,
     "How long a process may be silent before the others exclude it; with none, the membership is " +
       "fixed: no process joins, and after a crash the others wait forever",
   ),
@@ -275,7 +275,7 @@ export const ORDER_FAULT_KNOBS = {
   ...PLAN_KNOBS,
   faultPeriodMs: {
     ...FAULT_PERIOD_KNOB,
-    default: faultPeriodOf(settingDefaults(LOAD_KNOBS)),
+    default: defaultFaultPeriodMs(settingDefaults(LOAD_KNOBS)),
     help:
       "How long faults occur; then the network heals (default: as long as there are messages to " +
       "multicast, at least 100ms)",
@@ -291,26 +291,26 @@ export const ORDER_FAULT_KNOBS = {
 };
 
 /** The failure timeout and the membership faults that only this simulator has. */
-export type Changes = SettingValues<typeof CHANGE_KNOBS>;
+export type MembershipChanges = SettingValues<typeof CHANGE_KNOBS>;
 
-export type Plans = Required<SettingValues<typeof PLAN_KNOBS>>;
+export type FaultPlans = Required<SettingValues<typeof PLAN_KNOBS>>;
 
-export const NO_PLANS: Plans = { crashPlan: [], restartPlan: [], stopPlan: [], cutPlan: [] };
+export const NO_PLANS: FaultPlans = { crashPlan: [], restartPlan: [], stopPlan: [], cutPlan: [] };
 
 /** A group that excludes silent members. */
-export const LASTING: Changes = settingDefaults(CHANGE_KNOBS);
+export const DEFAULT_CHANGES: MembershipChanges = settingDefaults(CHANGE_KNOBS);
 
 /** A group with fixed membership. */
-export const NO_CHANGES: Changes = { ...LASTING, patienceMs: null };
+export const NO_CHANGES: MembershipChanges = { ...DEFAULT_CHANGES, patienceMs: null };
 
 /** The options of a run. Omitted changes are taken from `NO_CHANGES`. */
-export interface SimulationOptions
+export interface OrderSimulationOptions
   extends
     SettingValues<typeof LOAD_KNOBS>,
     Pick<SettingValues<typeof ORDER_FAULT_KNOBS>, "aims" | "faultPeriodMs" | "livenessMs">,
     Partial<GroupLimits>,
-    Partial<Changes>,
-    Partial<Plans>,
+    Partial<MembershipChanges>,
+    Partial<FaultPlans>,
     Partial<Capacity>,
     Seeded {
   readonly order: Order;
@@ -327,7 +327,7 @@ export interface SimulationOptions
 const QUEUE_BYTES = 64 * 1024;
 
 /** Returns the capacity of a run's links; undefined if it is unlimited. */
-export function capacityOf(
+export function linkCapacity(
   { bytesPerSecond, queueBytes = QUEUE_BYTES, mtuBytes, mtuFromMs = 0 }: Partial<Capacity>,
 ): Capacity | undefined {
   if (bytesPerSecond === undefined && mtuBytes === undefined) return undefined;
@@ -340,15 +340,15 @@ export function capacityOf(
 }
 
 /** Returns the protocol limits that a run overrides. */
-export function limitsOf(run: Partial<GroupLimits>): Partial<GroupLimits> {
+export function overriddenLimits(run: Partial<GroupLimits>): Partial<GroupLimits> {
   return Object.fromEntries(Object.entries(run).filter(([name]) => name in GROUP_LIMITS));
 }
 
 /** Returns the run with the protocol's default limits, and without an MTU. */
-export function withoutLimits(run: SimulationOptions): SimulationOptions {
+export function withoutLimits(run: OrderSimulationOptions): OrderSimulationOptions {
   const isLimit = (name: string) => name in GROUP_LIMITS || name === "mtuBytes";
   const others = Object.entries(run).filter(([name]) => !isLimit(name));
-  return Object.fromEntries(others) as unknown as SimulationOptions;
+  return Object.fromEntries(others) as unknown as OrderSimulationOptions;
 }
 
 /** The number of faults and membership changes that occurred in a run. */
@@ -386,19 +386,19 @@ export function noOrderCounts(): OrderCounts {
 }
 
 /** A process that didn't finish. */
-export interface Unfinished {
+export interface UnfinishedProcess {
   readonly process: ProcessId;
   readonly state: string;
   readonly waitingFor: readonly ProcessId[];
 }
 
-export interface SimulationResult {
+export interface OrderSimulationResult {
   readonly run: Run;
   readonly crashed: ReadonlySet<ProcessId>;
   /** The processes that didn't finish although they should have. */
-  readonly stuck: readonly Unfinished[];
+  readonly stuck: readonly UnfinishedProcess[];
   /** All processes that didn't finish, except those that crashed or left. */
-  readonly unfinished: readonly Unfinished[];
+  readonly unfinished: readonly UnfinishedProcess[];
   readonly faults: OrderCounts;
   readonly events: number;
   /** Datagrams sent, and their bytes. */

@@ -8,11 +8,15 @@ import type { Millis, Order } from "../../core/protocol/process.ts";
 import { Random } from "../../core/protocol/random.ts";
 import { type Capacity, HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import { type Faults, PARTITION_MODES } from "../../simulation/simulator/faults.ts";
-import { drawStrangerRate } from "../../simulation/simulator/stranger.ts";
+import { drawAttackerRate } from "../../simulation/simulator/stranger.ts";
 import type { GroupLimits } from "../protocol/limits.ts";
 import { type Aim, AIMS } from "./aims.ts";
 import { TRACK_NAMES, TRACKS } from "./order_tracks.ts";
-import { LIVENESS_MS, NO_CHANGES, type SimulationOptions } from "./order_simulation_options.ts";
+import {
+  LIVENESS_MS,
+  NO_CHANGES,
+  type OrderSimulationOptions,
+} from "./order_simulation_options.ts";
 
 /** Distinct from the streams that the run itself uses. */
 const STREAM = 4;
@@ -46,7 +50,7 @@ const TRACK_SHARE = 0.2;
 
 /** Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
  * command line can state them exactly. */
-export function drawSwarmRun(seed: number, order: Order): SimulationOptions {
+export function drawOrderRun(seed: number, order: Order): OrderSimulationOptions {
   const random = new Random([seed, STREAM]);
   if (random.chance(TRACK_SHARE)) {
     const track = TRACKS[TRACK_NAMES[random.below(TRACK_NAMES.length)]!];
@@ -62,7 +66,7 @@ export function drawSwarmRun(seed: number, order: Order): SimulationOptions {
   const periodMs = isLong
     ? roundToThousandths(random.between(10_000, 90_000))
     : roundToThousandths(random.between(0.3, 1.5) * Math.min(Math.max(loadMs, 700), 5000));
-  const run: SimulationOptions = {
+  const run: OrderSimulationOptions = {
     seed,
     order,
     processes,
@@ -90,7 +94,7 @@ export function drawSwarmRun(seed: number, order: Order): SimulationOptions {
 }
 
 /** Draws a limited rate or MTU for some runs. */
-function drawCapacity(run: SimulationOptions, random: Random): Partial<Capacity> {
+function drawCapacity(run: OrderSimulationOptions, random: Random): Partial<Capacity> {
   // Sending the whole load takes up to a few seconds, and there is always room for heartbeats.
   const transferKbit = 8 * run.messages * (run.payloadBytes + 200) / 1000;
   const kbit = Math.max(200, Math.ceil(transferKbit / random.between(0.1, 3)));
@@ -114,7 +118,7 @@ function drawCapacity(run: SimulationOptions, random: Random): Partial<Capacity>
  * short that nearly every process is suspected occasionally. Long runs avoid that, because most of
  * their datagrams would be heartbeats.
  */
-function withChanges(run: SimulationOptions, random: Random): SimulationOptions {
+function withChanges(run: OrderSimulationOptions, random: Random): OrderSimulationOptions {
   const isOn = (rate: number) => random.chance(rate);
   const drawnMs = random.between(100, isOn(0.5) ? 500 : 1500);
   const failureTimeoutMs = roundToThousandths(Math.max(drawnMs, run.faultPeriodMs / 60));
@@ -149,7 +153,7 @@ function withChanges(run: SimulationOptions, random: Random): SimulationOptions 
  * Returns a run of a small group with little load and many view changes, each of which takes
  * several ballots.
  */
-function withContestedViews(run: SimulationOptions, random: Random): SimulationOptions {
+function withContestedViews(run: OrderSimulationOptions, random: Random): OrderSimulationOptions {
   const failureTimeoutMs = roundToThousandths(random.between(150, 500));
   const periodMs = roundToThousandths(failureTimeoutMs * random.between(10, 30));
   const messages = 5 + random.below(15);
@@ -228,11 +232,11 @@ function drawLimits(
   const bufferBytes = Math.round(2 * loadBytes / (2 + random.below(8)));
   return {
     ...(isOn() ? { holdbackLimit: Math.max(2 * fragments, power(3)) } : {}),
-    ...(isOn() ? { aheadLimit: power(5) } : {}),
+    ...(isOn() ? { reorderLimit: power(5) } : {}),
     ...(isOn() ? { sharedBufferBytes: Math.min(8192, Math.max(1024, bufferBytes)) } : {}),
     ...(isOn() ? { gapLimit: 1 + random.below(4) } : {}),
     ...(isOn() ? { positionLimit: 1 + random.below(2) } : {}),
-    ...(isOn() ? { rememberedLimit: 2 * power(6) } : {}),
+    ...(isOn() ? { dedupWindow: 2 * power(6) } : {}),
   };
 }
 
@@ -271,7 +275,7 @@ function drawFaults(
     lossRate: share(0.3),
     duplicateRate: share(0.5),
     reorderRate: share(0.3),
-    strangerRate: drawStrangerRate(seed),
+    strangerRate: drawAttackerRate(seed),
     clogs: times(4),
     clogMaxMs: Math.max(longestMs, 5000),
     partitions: longMs === null ? times(3) : 1 + random.below(3),

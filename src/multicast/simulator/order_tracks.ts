@@ -4,10 +4,10 @@
  */
 
 import { NO_FAULTS } from "../../simulation/simulator/faults.ts";
-import type { SimulationOptions } from "./order_simulation_options.ts";
+import type { OrderSimulationOptions } from "./order_simulation_options.ts";
 
 /** The options that a track fixes. */
-type Track = Omit<SimulationOptions, "seed" | "order" | "makeGroup" | "draws">;
+type Track = Omit<OrderSimulationOptions, "seed" | "order" | "makeGroup" | "draws">;
 
 const BASE = {
   processes: 3,
@@ -64,7 +64,7 @@ export type TrackName = keyof typeof TRACKS;
 export const TRACK_NAMES = Object.keys(TRACKS) as TrackName[];
 
 /** Returns the track that a run is on, or null. */
-export function trackOf(run: SimulationOptions): TrackName | null {
+export function findTrack(run: OrderSimulationOptions): TrackName | null {
   // Most runs already differ in the first few settings.
   const settings = listSettings(run);
   return TRACK_NAMES.find((name) =>

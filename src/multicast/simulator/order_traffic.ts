@@ -7,29 +7,29 @@ import type { ProcessId } from "../../core/protocol/process.ts";
 import { HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import {
   ArrivalOrder,
-  type CopyFate,
+  type CopyOutcome,
   type SimulatedNetwork,
 } from "../../simulation/simulator/simulated_network.ts";
 import type { Micros, VirtualTime } from "../../simulation/simulator/virtual_time.ts";
-import { answerProbe, PROBE_BEGINS } from "../wire/probe_datagram.ts";
-import { AIMED_LOSS } from "./aims.ts";
+import { answerProbe, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
+import { TARGETED_LOSS_RATE } from "./aims.ts";
 import type { GroupObserver } from "./network_recorder.ts";
-import type { CalmWatch } from "./order_bounds.ts";
-import type { OrderCounts, SimulationOptions } from "./order_simulation_options.ts";
-import { type Body, type Packet, traceEvent } from "./simulated_body.ts";
+import type { CalmPeriodTracker } from "./order_bounds.ts";
+import type { OrderCounts, OrderSimulationOptions } from "./order_simulation_options.ts";
+import { type Packet, type SimulatedNode, traceEvent } from "./simulated_body.ts";
 
 /** The parts of the simulation that `OrderTraffic` uses. */
 export interface TrafficWorld {
-  readonly options: SimulationOptions;
+  readonly options: OrderSimulationOptions;
   readonly observer: GroupObserver | null;
   readonly network: SimulatedNetwork;
   readonly counts: OrderCounts;
-  readonly watch: CalmWatch;
+  readonly calmTracker: CalmPeriodTracker;
   readonly time: VirtualTime;
   /** The current or most recent node in each slot. */
-  readonly places: readonly (Body | undefined)[];
+  readonly slots: readonly (SimulatedNode | undefined)[];
   /** Called after a process has received a datagram. */
-  received(process: ProcessId): void;
+  onReceived(process: ProcessId): void;
 }
 
 export class OrderTraffic {
@@ -50,9 +50,9 @@ export class OrderTraffic {
   }
 
   /** Sends a datagram to slot `to`. Targeted datagrams have a higher loss rate. */
-  send(sender: Body, to: number, bytes: Uint8Array, isTarget: boolean): void {
-    const { network, watch: calmTracker, observer, places: slots, time: { now } } = this.#world;
-    const from = sender.place;
+  send(sender: SimulatedNode, to: number, bytes: Uint8Array, isTarget: boolean): void {
+    const { network, calmTracker, observer, slots, time: { now } } = this.#world;
+    const from = sender.slot;
     const sequence = this.#arrivals.sent();
     this.bytes += bytes.length;
     const outcome = network.transmit(
@@ -60,13 +60,13 @@ export class OrderTraffic {
       to,
       now,
       (at, isDuplicate) => {
-        calmTracker.pass(at - now);
+        calmTracker.recordDelay(at - now);
         this.arriveAt(at, { from, to, sequence, isDuplicate, bytes });
       },
-      isTarget ? AIMED_LOSS : 0,
+      isTarget ? TARGETED_LOSS_RATE : 0,
       bytes.length + HEADER_BYTES,
     );
-    if (outcome === "lost" || outcome === "cut") calmTracker.disturb(now);
+    if (outcome === "lost" || outcome === "cut") calmTracker.recordFault(now);
     if (observer === null) return;
     const receiver = slots[to]!.number;
     const datagram = {
@@ -74,7 +74,7 @@ export class OrderTraffic {
       from: sender.number,
       to: receiver,
       bytes,
-      passage: outcome,
+      outcome,
     };
     observer.sent(datagram, now / 1000);
   }
@@ -85,7 +85,7 @@ export class OrderTraffic {
 
   #arrive(packet: Packet): void {
     const { to, from, sequence, bytes } = packet;
-    const { places: slots, counts, time, options } = this.#world;
+    const { slots, counts, time, options } = this.#world;
     traceEvent(time, "arrive", to);
     const node = slots[to]!;
     if (node.gone) return this.drop(packet);
@@ -93,27 +93,27 @@ export class OrderTraffic {
     time.note(bytes.length);
     if (node.isSlow && time.now < options.faultPeriodMs * 1000) this.#bufferForSlow(node, packet);
     else if (node.pauses > 0) this.#bufferForPaused(node, packet);
-    else this.take(packet);
+    else this.deliver(packet);
   }
 
   /** Called when a slow receiver gets to a buffered packet. */
   #serve(packet: Packet): void {
     traceEvent(this.#world.time, "served", packet.to);
-    const node = this.#world.places[packet.to]!;
+    const node = this.#world.slots[packet.to]!;
     // The packet may have been buffered by an earlier process in this slot.
     node.waitingBytes = Math.max(0, node.waitingBytes - packet.bytes.length);
     if (node.gone) return this.drop(packet);
     if (node.pauses > 0) this.#bufferForPaused(node, packet);
-    else this.take(packet);
+    else this.deliver(packet);
   }
 
   /** Passes a packet to its receiver. */
-  take(packet: Packet): void {
-    const { places: slots, received: onReceived, time } = this.#world;
+  deliver(packet: Packet): void {
+    const { slots, onReceived, time } = this.#world;
     const { process, number } = slots[packet.to]!;
     this.#reportOutcome(packet, "arrived");
     const bytes = packet.bytes;
-    const answer = bytes[0] === PROBE_BEGINS ? answerProbe(bytes) : null;
+    const answer = bytes[0] === PROBE_FIRST_BYTE ? answerProbe(bytes) : null;
     if (answer !== null) return this.send(slots[packet.to]!, packet.from, answer, false);
     process.receive(bytes, time.nowMs);
     onReceived(number);
@@ -125,7 +125,7 @@ export class OrderTraffic {
   }
 
   /** Buffers a packet until the slow receiver has handled the earlier ones. */
-  #bufferForSlow(node: Body, packet: Packet): void {
+  #bufferForSlow(node: SimulatedNode, packet: Packet): void {
     if (!this.#reserve(node, packet)) return;
     const { time, options: { faults: { slowMs } } } = this.#world;
     node.busyUntil = Math.max(time.now, node.busyUntil) + Math.max(1, Math.round(slowMs * 1000));
@@ -133,28 +133,28 @@ export class OrderTraffic {
   }
 
   /** Buffers a packet for a paused process, as the kernel would. */
-  #bufferForPaused(node: Body, packet: Packet): void {
+  #bufferForPaused(node: SimulatedNode, packet: Packet): void {
     if (this.#reserve(node, packet)) node.waiting.push(packet);
   }
 
   /**
    * Reserves buffer space for a packet. Returns false, and counts the loss, if the buffer is full.
    */
-  #reserve(node: Body, packet: Packet): boolean {
-    const { options, counts, watch: calmTracker, time } = this.#world;
+  #reserve(node: SimulatedNode, packet: Packet): boolean {
+    const { options, counts, calmTracker, time } = this.#world;
     const length = packet.bytes.length;
     if (node.waitingBytes + length <= options.faults.bufferBytes) {
       node.waitingBytes += length;
       return true;
     }
     counts.overflowed++;
-    calmTracker.disturb(time.now);
+    calmTracker.recordFault(time.now);
     this.#reportOutcome(packet, "overflowed");
     return false;
   }
 
   /** Reports a packet's outcome to the observer. */
-  #reportOutcome({ sequence, isDuplicate }: Packet, fate: CopyFate): void {
+  #reportOutcome({ sequence, isDuplicate }: Packet, fate: CopyOutcome): void {
     this.#world.observer?.settled(sequence, isDuplicate, fate, this.#world.time.nowMs);
   }
 }

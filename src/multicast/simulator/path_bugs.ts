@@ -25,7 +25,7 @@ const BUGS: readonly PathBug[] = [
       "a process never has more than 32 messages in flight, whatever the delay, so it can't fill " +
       "a long path",
     caughtBy: "rate",
-    makeProcess: withLimits({ aheadLimit: 32 }),
+    makeProcess: withLimits({ reorderLimit: 32 }),
   },
   {
     name: "buffer-overrated",

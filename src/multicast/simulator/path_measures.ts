@@ -4,7 +4,7 @@ import type { Millis } from "../../core/protocol/process.ts";
 import type { PathState } from "../../core/protocol/path_state.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import type { FaultCounts } from "../../simulation/simulator/faults.ts";
-import { type FlowMeter, rateOf } from "./path_meter.ts";
+import { type FlowMeter, goodput } from "./path_meter.ts";
 import type { PathCounts, PathMeasures, PathOptions, PathSecond } from "./path_options.ts";
 
 /** The steady state begins after this share of the time before the cut. */
@@ -14,10 +14,10 @@ const WARM_UP_SHARE = 1 / 4;
 const REACHED_SHARE = 0.8;
 
 /** The interval at which the queue is sampled. */
-export const LOOK_EVERY_MS: Millis = 5;
+export const SAMPLE_INTERVAL_MS: Millis = 5;
 
 /** The raw samples of a run. */
-export interface PathNotes {
+export interface PathSamples {
   readonly own: FlowMeter;
   readonly other: FlowMeter;
   /** The queueing delay, sampled every {@linkcode LOOK_EVERY_MS}. */
@@ -31,28 +31,28 @@ export interface PathNotes {
   readonly told: PathState | null;
 }
 
-export function measurePath(options: PathOptions, samples: PathNotes): PathMeasures {
-  const { bytesPerSecond, lastsMs, cutMs, delayMs } = options;
-  const { own, other, waitsMs, busyMs, droppedShare, told } = samples;
-  const from = WARM_UP_SHARE * lastsMs;
+export function measurePath(options: PathOptions, samples: PathSamples): PathMeasures {
+  const { bytesPerSecond, durationMs, cutMs, delayMs } = options;
+  const { own, other, waitsMs, busyMs, droppedShare, told: estimate } = samples;
+  const from = WARM_UP_SHARE * durationMs;
   const windowMs = Math.max(100, 2 * delayMs);
-  const steady = sortedBetween(waitsMs, from, lastsMs);
-  const ownRate = rateOf([own], from, lastsMs);
-  const rejoined = lastsMs + cutMs;
+  const steady = sortedBetween(waitsMs, from, durationMs);
+  const ownRate = goodput([own], from, durationMs);
+  const rejoined = durationMs + cutMs;
   return {
     used: ownRate / bytesPerSecond,
-    bytesPerSecond: rateOf([own], 0, lastsMs),
-    usedByOther: rateOf([other], from, lastsMs) / bytesPerSecond,
-    reachedMs: timeToReach([own, other], 0, lastsMs, REACHED_SHARE * bytesPerSecond, windowMs),
+    bytesPerSecond: goodput([own], 0, durationMs),
+    usedByOther: goodput([other], from, durationMs) / bytesPerSecond,
+    reachedMs: timeToReach([own, other], 0, durationMs, REACHED_SHARE * bytesPerSecond, windowMs),
     queueMs: { median: quantile(steady, 0.5), p99: quantile(steady, 0.99) },
-    busy: busyMs / lastsMs,
+    busy: busyMs / durationMs,
     dropped: droppedShare,
-    told,
+    estimate,
     repeated: own.repeatedBytes / Math.max(1, own.bytes),
     recoveredMs: cutMs === 0 ? null : timeToReach(
       [own],
       rejoined,
-      waitsMs.length * LOOK_EVERY_MS,
+      waitsMs.length * SAMPLE_INTERVAL_MS,
       REACHED_SHARE * ownRate,
       windowMs,
     ),
@@ -60,23 +60,23 @@ export function measurePath(options: PathOptions, samples: PathNotes): PathMeasu
 }
 
 /** Returns the statistics of each second. */
-export function secondsOf(
+export function measureSeconds(
   { bytesPerSecond }: PathOptions,
-  { own, other, waitsMs }: PathNotes,
+  { own, other, waitsMs }: PathSamples,
 ): PathSecond[] {
-  const count = Math.floor(waitsMs.length * LOOK_EVERY_MS / 1000);
+  const count = Math.floor(waitsMs.length * SAMPLE_INTERVAL_MS / 1000);
   return Array.from({ length: count }, (_, second) => {
     const span = [second * 1000, (second + 1) * 1000] as const;
     return {
-      used: rateOf([own], ...span) / bytesPerSecond,
-      usedByOther: rateOf([other], ...span) / bytesPerSecond,
+      used: goodput([own], ...span) / bytesPerSecond,
+      usedByOther: goodput([other], ...span) / bytesPerSecond,
       queueMs: quantile(sortedBetween(waitsMs, ...span), 0.5),
     };
   });
 }
 
 function sortedBetween(waitsMs: readonly Millis[], from: Millis, to: Millis): Millis[] {
-  return waitsMs.slice(from / LOOK_EVERY_MS, to / LOOK_EVERY_MS).sort((a, b) => a - b);
+  return waitsMs.slice(from / SAMPLE_INTERVAL_MS, to / SAMPLE_INTERVAL_MS).sort((a, b) => a - b);
 }
 
 /** Returns the nearest-rank quantile. */
@@ -96,7 +96,7 @@ function timeToReach(
   windowMs: Millis,
 ): Millis {
   for (let at = from; at + windowMs <= to; at += 10) {
-    if (rateOf(flows, at, at + windowMs) >= bytesPerSecond) return at - from;
+    if (goodput(flows, at, at + windowMs) >= bytesPerSecond) return at - from;
   }
   return Infinity;
 }
@@ -107,7 +107,7 @@ function timeToReach(
 export function countPath(
   faults: FaultCounts,
   measures: PathMeasures,
-  { lastsMs }: PathOptions,
+  { durationMs }: PathOptions,
 ): PathCounts {
   const { used, usedByOther, busy, dropped, repeated, reachedMs, queueMs, recoveredMs } = measures;
   return {
@@ -118,11 +118,11 @@ export function countPath(
     busy: roundToTenth(100 * busy),
     dropped: roundToTenth(100 * dropped),
     repeated: roundToTenth(100 * repeated),
-    reachedMs: Math.min(reachedMs, lastsMs),
+    reachedMs: Math.min(reachedMs, durationMs),
     queueMedianMs: roundToTenth(queueMs.median),
     queueP99Ms: roundToTenth(queueMs.p99),
     cuts: recoveredMs === null ? 0 : 1,
-    recoveredMs: Math.min(recoveredMs ?? 0, lastsMs),
+    recoveredMs: Math.min(recoveredMs ?? 0, durationMs),
   };
 }
 
@@ -136,7 +136,7 @@ export const PATH_COSTS: Readonly<Record<string, string>> = {
   recovered: "ms from a cut to full speed",
 };
 
-export function costsOfPath(counts: PathCounts): Costs {
+export function computePathCosts(counts: PathCounts): Costs {
   const { used, usedByOther, reachedMs, queueMedianMs, queueP99Ms, repeated } = counts;
   return {
     unused: Math.max(0, 100 - used - usedByOther),

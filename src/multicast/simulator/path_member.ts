@@ -9,9 +9,9 @@ import { DeadlineTimer, type VirtualTime } from "../../simulation/simulator/virt
 import { type Frame, FrameKind, type GroupOutbox } from "../protocol/frame.ts";
 import { GroupProcess } from "../protocol/group_process.ts";
 import { headerBytes } from "../wire/datagram_writer.ts";
-import { answerProbe, PROBE_BEGINS } from "../wire/probe_datagram.ts";
+import { answerProbe, PROBE_FIRST_BYTE } from "../wire/probe_datagram.ts";
 import type { MakeProcess, PathOptions } from "./path_options.ts";
-import type { Use } from "./path_meter.ts";
+import type { DatagramUsage } from "./path_meter.ts";
 import {
   largerDatagrams,
   memberAt,
@@ -88,8 +88,8 @@ export class PathMember {
   }
 
   /** Handles a datagram, and classifies it for the flow meter. */
-  receive(bytes: Uint8Array, from: ProcessId): Use {
-    const answer = bytes[0] === PROBE_BEGINS ? answerProbe(bytes) : null;
+  receive(bytes: Uint8Array, from: ProcessId): DatagramUsage {
+    const answer = bytes[0] === PROBE_FIRST_BYTE ? answerProbe(bytes) : null;
     if (answer !== null) {
       this.#world.transmit(from, answer);
       return "new";
@@ -102,7 +102,7 @@ export class PathMember {
     return usage;
   }
 
-  #classify({ kind, from, firstSeq, times }: Frame): Use {
+  #classify({ kind, from, firstSeq, times }: Frame): DatagramUsage {
     if (times.length === 0) return kind === FrameKind.parity ? "spare" : "new";
     const end = firstSeq + times.length;
     const received = this.#received[from]!;

@@ -6,31 +6,31 @@ import type { Millis } from "../../core/protocol/process.ts";
 const BUCKET_MS: Millis = 10;
 
 /** Whether a datagram carried new data, a duplicate, or only FEC parity. */
-export type Use = "new" | "repeated" | "spare";
+export type DatagramUsage = "new" | "repeated" | "spare";
 
 export class FlowMeter {
   /** The new bytes received in each bucket. */
-  readonly spans: number[] = [];
+  readonly buckets: number[] = [];
   /** All bytes received. */
   bytes = 0;
   /** The bytes received as duplicates. */
   repeatedBytes = 0;
 
-  add(now: Millis, bytes: number, usage: Use = "new"): void {
+  add(now: Millis, bytes: number, usage: DatagramUsage = "new"): void {
     this.bytes += bytes;
     if (usage === "repeated") this.repeatedBytes += bytes;
     const bucket = Math.floor(now / BUCKET_MS);
-    while (this.spans.length <= bucket) this.spans.push(0);
-    if (usage === "new") this.spans[bucket]! += bytes;
+    while (this.buckets.length <= bucket) this.buckets.push(0);
+    if (usage === "new") this.buckets[bucket]! += bytes;
   }
 }
 
 /** Returns the combined goodput of the flows, in bytes per second. */
-export function rateOf(flows: readonly FlowMeter[], from: Millis, to: Millis): number {
+export function goodput(flows: readonly FlowMeter[], from: Millis, to: Millis): number {
   let bytes = 0;
   const first = Math.round(from / BUCKET_MS);
   const end = Math.round(to / BUCKET_MS);
-  for (const { spans: buckets } of flows) {
+  for (const { buckets } of flows) {
     for (let bucket = first; bucket < end; bucket++) bytes += buckets[bucket] ?? 0;
   }
   return bytes / (end - first) / BUCKET_MS * 1000;

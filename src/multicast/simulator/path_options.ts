@@ -36,10 +36,10 @@ import type { GroupOutbox } from "../protocol/frame.ts";
 import type { GroupOptions, GroupProcess } from "../protocol/group_process.ts";
 
 /** The kinds of cross traffic. */
-export const COMPANIONS = ["nothing", "tcp", "group"] as const;
+export const CROSS_TRAFFIC_KINDS = ["nothing", "tcp", "group"] as const;
 
 /** `tcp`: a TCP connection; `group`: another mpcomm group. */
-export type Companion = (typeof COMPANIONS)[number];
+export type CrossTraffic = (typeof CROSS_TRAFFIC_KINDS)[number];
 
 /** Creates a process, or a variant of it. */
 export type MakeProcess = (options: GroupOptions, outbox: GroupOutbox) => GroupProcess;
@@ -68,7 +68,7 @@ export const PATH_KNOBS = {
   lossRate: DELIVERY_KNOBS.lossRate,
   beside: setting(
     "--beside",
-    oneOf({ metavar: "FLOW", noun: "flow", known: COMPANIONS }),
+    oneOf({ metavar: "FLOW", noun: "flow", known: CROSS_TRAFFIC_KINDS }),
     "nothing",
     "Cross traffic on the path: nothing, tcp (a connection that always has data to send) or " +
       "group (another group)",
@@ -104,10 +104,10 @@ export const PATH_LOAD_KNOBS = {
     "How long the second process takes for each datagram; further datagrams wait in a buffer of " +
       "Linux's default size",
   ),
-  lastsMs: setting(
+  durationMs: setting(
     "--time",
     duration(10_000, HOUR_MS),
-    usualMs("nothing"),
+    defaultDurationMs("nothing"),
     "How long the processes multicast; the first quarter isn't measured (default: 20s, beside tcp " +
       "100s)",
   ),
@@ -135,18 +135,18 @@ export const PLAIN_PATH: Omit<PathOptions, "seed"> = Object.freeze({
 });
 
 /** Returns the default duration of a run. TCP needs longer to converge. */
-export function usualMs(beside: Companion): Millis {
+export function defaultDurationMs(beside: CrossTraffic): Millis {
   return beside === "tcp" ? 100_000 : 20_000;
 }
 
 /** Returns the path's bandwidth-delay product. */
-export function heldBytes({ bytesPerSecond, delayMs }: PathOptions): number {
+export function bandwidthDelayBytes({ bytesPerSecond, delayMs }: PathOptions): number {
   return bytesPerSecond * 2 * delayMs / 1000;
 }
 
 /** Returns the size of each link's queue, which by default holds at least 16 packets. */
-export function queueOf(run: PathOptions): number {
-  return run.queueBytes ?? Math.max(16 * run.mtuBytes, Math.round(heldBytes(run)));
+export function queueSizeBytes(run: PathOptions): number {
+  return run.queueBytes ?? Math.max(16 * run.mtuBytes, Math.round(bandwidthDelayBytes(run)));
 }
 
 /** The measurements of the path from the first process to the second. Shares are from 0 to 1. */
@@ -178,7 +178,7 @@ export interface PathMeasures {
    */
   readonly recoveredMs: Millis | null;
   /** The first process's estimate of the path at the end of the load; null if it has none. */
-  readonly told: PathState | null;
+  readonly estimate: PathState | null;
 }
 
 /** The measurements of one second: shares of the rate, and the median queueing delay. */

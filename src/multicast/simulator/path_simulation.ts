@@ -9,12 +9,18 @@ import { HEADER_BYTES } from "../../simulation/simulator/bottleneck.ts";
 import { noFaultCounts } from "../../simulation/simulator/faults.ts";
 import { SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
 import { Simulation } from "../../simulation/simulator/simulation.ts";
-import { streamOf } from "../../simulation/simulator/streams.ts";
+import { randomStream } from "../../simulation/simulator/streams.ts";
 import { SEGMENT_BYTES, TcpFlow } from "../../simulation/simulator/tcp_flow.ts";
 import { PathMember } from "./path_member.ts";
-import { costsOfPath, countPath, LOOK_EVERY_MS, measurePath, secondsOf } from "./path_measures.ts";
+import {
+  computePathCosts,
+  countPath,
+  measurePath,
+  measureSeconds,
+  SAMPLE_INTERVAL_MS,
+} from "./path_measures.ts";
 import { FlowMeter } from "./path_meter.ts";
-import { type PathOptions, type PathResult, queueOf } from "./path_options.ts";
+import { type PathOptions, type PathResult, queueSizeBytes } from "./path_options.ts";
 import { ReceiveBuffer } from "./receive_buffer.ts";
 import { SharedDatagrams } from "./simulated_channels.ts";
 
@@ -52,21 +58,21 @@ export class PathSimulation extends Simulation {
 
   constructor(options: PathOptions) {
     super();
-    const { processes, faults, delayMs, jitterMs, lastsMs, cutMs, beside, busyMs } = options;
+    const { processes, faults, delayMs, jitterMs, durationMs, cutMs, beside, busyMs } = options;
     this.#options = options;
-    this.#endMs = lastsMs + (cutMs === 0 ? 0 : cutMs + RECOVERY_MS);
+    this.#endMs = durationMs + (cutMs === 0 ? 0 : cutMs + RECOVERY_MS);
     const link = { delayMs, jitterMs, lossRate: 0, duplicateRate: 0, reorderRate: 0 };
     this.#network = new SimulatedNetwork({
       size: processes,
       faults,
       links: () => link,
-      capacity: { ...options, queueBytes: queueOf(options) },
-      random: streamOf(options, STREAM.links),
+      capacity: { ...options, queueBytes: queueSizeBytes(options) },
+      random: randomStream(options, STREAM.links),
       counts: this.#counts,
     });
     this.#buffer = busyMs === 0 ? null : new ReceiveBuffer(this.time, busyMs);
     const [first] = this.#createGroup(1, this.#own);
-    this.time.at(lastsMs - 1, () => {
+    this.time.at(durationMs - 1, () => {
       this.#estimate = first!.pathTo(1);
       this.#busyMs = this.#buffer?.busyMs ?? 0;
     });
@@ -74,9 +80,12 @@ export class PathSimulation extends Simulation {
     if (beside === "tcp") this.#startTcpFlow();
     this.#sampleQueue();
     if (cutMs > 0) {
-      this.time.at(lastsMs, () => this.#forEachCutLink((from, to) => this.#network.cut(from, to)));
       this.time.at(
-        lastsMs + cutMs,
+        durationMs,
+        () => this.#forEachCutLink((from, to) => this.#network.cut(from, to)),
+      );
+      this.time.at(
+        durationMs + cutMs,
         () => this.#forEachCutLink((from, to) => this.#network.join(from, to)),
       );
     }
@@ -101,9 +110,9 @@ export class PathSimulation extends Simulation {
     const faults = countPath(this.#counts, measures, this.#options);
     return {
       measures,
-      seconds: secondsOf(this.#options, samples),
+      seconds: measureSeconds(this.#options, samples),
       faults,
-      costs: costsOfPath(faults),
+      costs: computePathCosts(faults),
       events,
       virtualMs,
       traceHash,
@@ -112,7 +121,7 @@ export class PathSimulation extends Simulation {
 
   #createGroup(run: number, meter: FlowMeter): PathMember[] {
     const members: PathMember[] = [];
-    const random = streamOf(this.#options, STREAM.timers, run);
+    const random = randomStream(this.#options, STREAM.timers, run);
     for (let self = 0; self < this.#options.processes; self++) {
       members.push(
         new PathMember(self, {
@@ -128,7 +137,7 @@ export class PathSimulation extends Simulation {
               if (self === 0 && to === 1) meter.add(this.time.nowMs, size, usage);
             };
             const buffer = run === 1 && to === 1 ? this.#buffer : null;
-            const arrive = buffer === null ? read : () => buffer.take(bytes.length, read);
+            const arrive = buffer === null ? read : () => buffer.enqueue(bytes.length, read);
             if (to === self) this.time.after(0, arrive);
             else this.#send(self, to, size, arrive);
           },
@@ -165,6 +174,6 @@ export class PathSimulation extends Simulation {
   #sampleQueue(): void {
     const now = this.time.nowMs;
     this.#waitsMs.push(this.#network.waitMs(0, 1, Math.round(now * 1000)));
-    this.time.after(LOOK_EVERY_MS, () => this.#sampleQueue());
+    this.time.after(SAMPLE_INTERVAL_MS, () => this.#sampleQueue());
   }
 }

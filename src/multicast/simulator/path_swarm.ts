@@ -6,11 +6,11 @@
 import type { Order } from "../../core/protocol/process.ts";
 import { Random } from "../../core/protocol/random.ts";
 import {
-  type Companion,
-  heldBytes,
+  bandwidthDelayBytes,
+  type CrossTraffic,
+  defaultDurationMs,
   type PathOptions,
   PLAIN_PATH,
-  usualMs,
 } from "./path_options.ts";
 
 /** Distinct from the streams that the run itself uses. */
@@ -27,9 +27,9 @@ export function drawPath(seed: number, order: Order): PathOptions {
   // Rates and delays are roughly log-uniform.
   const mbit = roundToPositive(2 ** random.below(7) * random.between(1, 2));
   const delayMs = roundToPositive(2 ** random.below(7) * random.between(1, 2));
-  const beside: Companion = isOn(0.5) ? "nothing" : isOn(0.6) ? "tcp" : "group";
-  const lastsMs = usualMs(beside);
-  const bytesPerSecond = Math.min(mbit * 125_000, BYTES_MAX / lastsMs * 1000);
+  const beside: CrossTraffic = isOn(0.5) ? "nothing" : isOn(0.6) ? "tcp" : "group";
+  const durationMs = defaultDurationMs(beside);
+  const bytesPerSecond = Math.min(mbit * 125_000, BYTES_MAX / durationMs * 1000);
   const run: PathOptions = {
     ...PLAIN_PATH,
     seed,
@@ -40,7 +40,7 @@ export function drawPath(seed: number, order: Order): PathOptions {
     jitterMs: isOn(0.3) ? Math.floor(delayMs * random.between(0, 0.25)) : 0,
     faults: { ...PLAIN_PATH.faults, lossRate: isOn(0.3) ? (1 + random.below(10)) / 1000 : 0 },
     beside,
-    lastsMs,
+    durationMs,
     cutMs: isOn(0.25) ? 10_000 : 0,
     isCutOneWay: new Random([seed, CUT_STREAM]).chance(0.5),
   };
@@ -50,7 +50,7 @@ export function drawPath(seed: number, order: Order): PathOptions {
     return { ...run, busyMs: roundToPositive(1000 * packetMs * random.between(1.2, 5)) / 1000 };
   }
   const queueBytes = roundToPositive(
-    heldBytes(run) * 2 ** random.below(4) * random.between(0.5, 1),
+    bandwidthDelayBytes(run) * 2 ** random.below(4) * random.between(0.5, 1),
   );
   return isOn(0.5) ? run : { ...run, queueBytes: Math.max(20 * run.mtuBytes, queueBytes) };
 }

@@ -36,7 +36,7 @@ export class ReceiveBuffer {
   }
 
   /** Queues a datagram and calls `read` when its turn comes, or drops it if the buffer is full. */
-  take(bytes: number, read: () => void): void {
+  enqueue(bytes: number, read: () => void): void {
     const size = HEAD_BYTES + 2 ** (32 - Math.clz32(bytes + ADDED_BYTES - 1));
     if (this.#bytes + size > BUFFER_BYTES) {
       this.dropped++;

@@ -7,7 +7,7 @@ import type { ProcessId } from "../../core/protocol/process.ts";
 import type { Fault } from "../../simulation/simulator/fault_schedule.ts";
 import type { Micros, VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import { countDelivered, countMulticast } from "./delivery_log.ts";
-import type { Unfinished } from "./order_simulation_options.ts";
+import type { UnfinishedProcess } from "./order_simulation_options.ts";
 import type { SimulatedProcess } from "./simulated_process.ts";
 
 /** The code of each kind of event in the trace hash. */
@@ -34,7 +34,7 @@ export function traceEvent(time: VirtualTime, kind: keyof typeof EVENT_CODES, pr
 }
 
 /** A scheduled fault, membership change or phase of the run. */
-export type Occasion =
+export type ScheduledEvent =
   | { readonly kind: "fault" | "recover" | "reject" | "unreject"; readonly fault: Fault }
   /** `process` is a process number for "leave", and a slot otherwise. */
   | { readonly kind: "start" | "leave" | "strand"; readonly process: number }
@@ -61,15 +61,15 @@ export interface Packet {
 }
 
 /** A process, with the simulator's bookkeeping about it. */
-export interface Body {
+export interface SimulatedNode {
   readonly number: ProcessId;
   /** Identifies the address. A restarted process gets the same slot, unless it moves. */
-  readonly place: number;
+  readonly slot: number;
   readonly process: SimulatedProcess;
   readonly isSlow: boolean;
   crashed: boolean;
   /** The whole machine crashed, so no connection is reset or refused. */
-  vanished: boolean;
+  isSilentCrash: boolean;
   /** Cut off by a permanent fault: it needn't finish, and doesn't count towards a quorum. */
   isStranded: boolean;
   /** Crashed, stranded, complete, or no longer in the group. */
@@ -89,7 +89,7 @@ export interface Body {
 }
 
 /** Returns whether a process can take part once the network has healed. */
-export function isReachable({ gone, isStranded }: Body): boolean {
+export function isReachable({ gone, isStranded }: SimulatedNode): boolean {
   return !gone && !isStranded;
 }
 
@@ -97,7 +97,7 @@ export function isReachable({ gone, isStranded }: Body): boolean {
  * Lists the defects at a node that no network fault can explain: malformed datagrams, corrupted
  * payloads and dropped messages.
  */
-export function defectsOf({ process, crashed, number: p }: Body): string[] {
+export function findDefects({ process, crashed, number: p }: SimulatedNode): string[] {
   const { malformed, corrupted, dropped, group } = process;
   return [
     ...(malformed > 0 ? [`process ${p} got ${malformed} malformed datagrams`] : []),
@@ -112,7 +112,7 @@ export function defectsOf({ process, crashed, number: p }: Body): string[] {
 }
 
 /** Lists the processes that left before a remaining member had delivered all their messages. */
-export function defectsOfGoodbyes(nodes: readonly Body[]): string[] {
+export function findEarlyLeaves(nodes: readonly SimulatedNode[]): string[] {
   const staying = nodes.filter((node) => isReachable(node) && node.process.group.complete);
   return nodes.flatMap(({ number: p, crashed, process: { group, journal } }) => {
     if (!group.left || crashed) return [];
@@ -128,10 +128,10 @@ export function defectsOfGoodbyes(nodes: readonly Body[]): string[] {
  * Removes the processes that wait, directly or indirectly, for a crashed one. If a crashed sender's
  * message is missing somewhere and can't be retransmitted, the whole group blocks.
  */
-export function withoutBereaved(
+export function excludeBlockedByCrash(
   crashed: ReadonlySet<ProcessId>,
-  unfinished: readonly Unfinished[],
-): Unfinished[] {
+  unfinished: readonly UnfinishedProcess[],
+): UnfinishedProcess[] {
   const excused = new Set(crashed);
   for (let before = -1; before < excused.size;) {
     before = excused.size;
@@ -143,7 +143,7 @@ export function withoutBereaved(
 }
 
 /** Returns whether a process is trying to join, but all its contacts are unreachable. */
-export function isLost(p: ProcessId, nodes: readonly Body[]): boolean {
+export function hasNoContacts(p: ProcessId, nodes: readonly SimulatedNode[]): boolean {
   const { isOutside, waitingFor } = nodes[p]!.process.group;
   return isOutside && waitingFor.every((other) => !isReachable(nodes[other]!));
 }

@@ -8,7 +8,7 @@ import { DatagramReader } from "../wire/datagram_reader.ts";
 import { DatagramWriter } from "../wire/datagram_writer.ts";
 import { type Aim, isTarget } from "./aims.ts";
 import { ByteBlocks } from "../../core/wire/byte_blocks.ts";
-import { ViewDatagrams } from "./view_datagrams.ts";
+import { ViewMessageCache } from "./view_datagrams.ts";
 
 /**
  * Buffers and caches that all processes share, because creating them per process would dominate a
@@ -16,7 +16,7 @@ import { ViewDatagrams } from "./view_datagrams.ts";
  */
 export class SharedDatagrams {
   readonly blocks = new ByteBlocks();
-  readonly views = new ViewDatagrams();
+  readonly views = new ViewMessageCache();
 }
 
 /** Sends a datagram to a slot. The caller never modifies the bytes afterwards. */
@@ -41,13 +41,13 @@ export function largerDatagrams(
 }
 
 /** Returns the slot in which a member runs. */
-export function placeOf({ port }: Pick<Member, "port">): number {
+export function slotOf({ port }: Pick<Member, "port">): number {
   return port - 1;
 }
 
 /** Returns the member record of process `id` in `slot`. */
 export function memberAt(slot: number, id: number): Member {
-  return { id, life: 0, name: `p${id}`, host: "10.0.0.1", port: slot + 1 };
+  return { id, incarnation: 0, name: `p${id}`, host: "10.0.0.1", port: slot + 1 };
 }
 
 interface ChannelOptions {
@@ -78,7 +78,7 @@ export class SimulatedChannel implements FrameOutbox {
     const { run, members, self, order, maxDatagramBytes } = options;
     this.#options = options;
     this.run = run;
-    this.#slots = members.map(placeOf);
+    this.#slots = members.map(slotOf);
     this.#writer = new DatagramWriter(run, maxDatagramBytes);
     this.reader = new DatagramReader(run, self, members.length, highestSegmentKind(order));
     this.frame = new Frame(members.length);

@@ -12,9 +12,9 @@ import { type BallotEvent, type BallotMessage, isBallotMessage } from "../histor
 import { type Frame, FrameKind, type FrameOutbox } from "../protocol/frame.ts";
 import { GROUP_LIMITS, type GroupLimits } from "../protocol/limits.ts";
 import {
-  type GroupNews,
-  LastingGroup,
-  type LastingOutbox,
+  type ViewSyncEvent,
+  ViewSyncGroup,
+  type ViewSyncOutbox,
 } from "../protocol/views/lasting_group.ts";
 import type { Member } from "../protocol/views/view.ts";
 import type { ViewMessage } from "../protocol/views/view_messages.ts";
@@ -26,9 +26,9 @@ import type { Aim } from "./aims.ts";
 import { restoreDeliveries, saveDeliveries } from "./delivery_log.ts";
 import {
   largerDatagrams,
-  placeOf,
   type SharedDatagrams,
   SimulatedChannel,
+  slotOf,
   type Transmit,
 } from "./simulated_channels.ts";
 
@@ -39,16 +39,20 @@ const FRAGMENT_BYTES_MIN = 64;
 export const SIMULATED_RUN = 1;
 
 /** Creates one process's group endpoint. A planted bug supplies a variant. */
-export type MakeGroup = (self: Member, options: ViewOptions, outbox: LastingOutbox) => LastingGroup;
+export type MakeGroup = (
+  self: Member,
+  options: ViewOptions,
+  outbox: ViewSyncOutbox,
+) => ViewSyncGroup;
 
 /** The events that a process reports to the simulation, apart from datagrams. */
-export interface ProcessWatcher {
+export interface ProcessListener {
   /** The process has opened liveness connections to `members`. */
   connected(process: ProcessId, members: readonly Member[]): void;
   /** The process has installed a view or has been excluded. */
-  moved(process: ProcessId, event: GroupNews): void;
+  viewChanged(process: ProcessId, event: ViewSyncEvent): void;
   /** The process is sending a Paxos message to `slot`. Returns whether to transmit it. */
-  votes(slot: number, message: BallotMessage, bytes: Uint8Array): boolean;
+  sendingBallot(slot: number, message: BallotMessage, bytes: Uint8Array): boolean;
 }
 
 export interface SimulatedProcessOptions extends WorkloadOptions {
@@ -71,17 +75,17 @@ export interface SimulatedProcessOptions extends WorkloadOptions {
   readonly aims: readonly Aim[];
   readonly datagrams: SharedDatagrams;
   readonly transmit: Transmit;
-  readonly watcher: ProcessWatcher;
+  readonly watcher: ProcessListener;
   /** The log of all processes' Paxos messages. */
   readonly ballots: BallotEvent[];
 }
 
-export class SimulatedProcess implements LastingOutbox {
+export class SimulatedProcess implements ViewSyncOutbox {
   readonly #options: SimulatedProcessOptions;
   readonly #self: ProcessId;
   /** Newest first, because nearly all frames belong to the newest channel. */
   #channels: readonly SimulatedChannel[] = [];
-  readonly #group: LastingGroup;
+  readonly #group: ViewSyncGroup;
   readonly #workload: Workload;
   #isInProtocol = false;
   /** The virtual time of the latest call into the protocol. */
@@ -105,7 +109,15 @@ export class SimulatedProcess implements LastingOutbox {
   malformed = 0;
 
   constructor(options: SimulatedProcessOptions) {
-    const { member, size, order, maxDatagramBytes, mtuBytes, limits, patienceMs } = options;
+    const {
+      member,
+      size,
+      order,
+      maxDatagramBytes,
+      mtuBytes,
+      limits,
+      patienceMs: failureTimeoutMs,
+    } = options;
     const makeGroup = options.makeGroup ?? makeRealGroup;
     this.#options = options;
     this.#self = member.id;
@@ -117,7 +129,7 @@ export class SimulatedProcess implements LastingOutbox {
       order,
       fragmentBytes,
       limits,
-      patienceMs,
+      failureTimeoutMs,
       // Without an MTU there is nothing to probe.
       largerDatagrams: mtuBytes === undefined
         ? []
@@ -129,7 +141,7 @@ export class SimulatedProcess implements LastingOutbox {
   /** A read-only view of the protocol. */
   get group(): Readonly<
     Pick<
-      LastingGroup,
+      ViewSyncGroup,
       | "ready"
       | "writable"
       | "state"
@@ -148,8 +160,8 @@ export class SimulatedProcess implements LastingOutbox {
   }
 
   /** Starts the group with these initial members. */
-  found(members: readonly Member[]): void {
-    this.#group.found(SIMULATED_RUN, members, 0);
+  bootstrap(members: readonly Member[]): void {
+    this.#group.create(SIMULATED_RUN, members, 0);
   }
 
   /** Asks `contacts` to admit this process. */
@@ -176,9 +188,9 @@ export class SimulatedProcess implements LastingOutbox {
   }
 
   /** Reports proof that `member` has exited. */
-  end(member: Member, now: Millis): void {
+  confirmExit(member: Member, now: Millis): void {
     this.#enter(now);
-    this.#group.end(member);
+    this.#group.markDead(member);
     this.#isInProtocol = false;
   }
 
@@ -204,7 +216,7 @@ export class SimulatedProcess implements LastingOutbox {
       const result = reader.read(bytes, frame);
       if (result === "other run") continue;
       if (result !== "frame" || !this.#group.receiveFrame(run, frame, now)) return false;
-      if (frame.kind === FrameKind.loose) this.#checkBestEffort(frame);
+      if (frame.kind === FrameKind.bestEffort) this.#checkBestEffort(frame);
       return true;
     }
     return true;
@@ -214,12 +226,12 @@ export class SimulatedProcess implements LastingOutbox {
    * Checks that an unfragmented best-effort message was delivered, unless it was too old for
    * duplicate detection.
    */
-  #checkBestEffort({ from, looseSeq, fragments }: Frame): void {
+  #checkBestEffort({ from, bestEffortSeq, fragments }: Frame): void {
     if (fragments > 1) return;
-    const { rememberedLimit = GROUP_LIMITS.rememberedLimit } = this.#options.limits;
-    const isOld = looseSeq <= this.#latest[from]! - rememberedLimit;
-    this.#latest[from] = Math.max(this.#latest[from]!, looseSeq);
-    const name = `${from}:${looseSeq}`;
+    const { dedupWindow = GROUP_LIMITS.dedupWindow } = this.#options.limits;
+    const isOld = bestEffortSeq <= this.#latest[from]! - dedupWindow;
+    this.#latest[from] = Math.max(this.#latest[from]!, bestEffortSeq);
+    const name = `${from}:${bestEffortSeq}`;
     if (!isOld && !this.#delivered.has(name)) this.dropped ??= name;
   }
 
@@ -287,15 +299,15 @@ export class SimulatedProcess implements LastingOutbox {
     this.#channels = this.#channels.filter((channel) => channel.run !== run);
   }
 
-  tell(to: Member, message: ViewMessage): void {
-    const isTarget = message.news.type === "decided" && this.#options.aims.includes("decisions");
+  sendViewMessage(to: Member, message: ViewMessage): void {
+    const isTarget = message.body.type === "decided" && this.#options.aims.includes("decisions");
     const { transmit, datagrams, ballots, watcher } = this.#options;
     const bytes = datagrams.views.encode(message);
     if (isBallotMessage(message)) {
       ballots.push({ kind: "sent", message });
-      if (!watcher.votes(placeOf(to), message, bytes)) return;
+      if (!watcher.sendingBallot(slotOf(to), message, bytes)) return;
     }
-    transmit(placeOf(to), bytes, isTarget);
+    transmit(slotOf(to), bytes, isTarget);
   }
 
   multicasted(seq: number, time: number, sizeBytes: number): void {
@@ -325,11 +337,14 @@ export class SimulatedProcess implements LastingOutbox {
     this.#restored = restoreDeliveries(this.journal, state);
   }
 
-  news(event: GroupNews): void {
-    this.#options.watcher.moved(this.#self, event);
+  onEvent(event: ViewSyncEvent): void {
+    this.#options.watcher.viewChanged(this.#self, event);
     if (event.type === "outside") {
       const { self } = this.#group;
-      this.#options.ballots.push({ kind: "ended", member: { ...self, life: self.life - 1 } });
+      this.#options.ballots.push({
+        kind: "ended",
+        member: { ...self, incarnation: self.incarnation - 1 },
+      });
     }
     if (event.type !== "view" || this.#options.patienceMs === Infinity) return;
     this.journal.view({
@@ -345,8 +360,8 @@ export class SimulatedProcess implements LastingOutbox {
   }
 }
 
-function makeRealGroup(...group: Parameters<MakeGroup>): LastingGroup {
-  return new LastingGroup(...group);
+function makeRealGroup(...group: Parameters<MakeGroup>): ViewSyncGroup {
+  return new ViewSyncGroup(...group);
 }
 
 /** Payloads up to this size are slices of `BYTE_PATTERN`. */

@@ -1,23 +1,23 @@
 /** Planted bugs in view-synchronous groups. Each is a small variant of the real protocol. */
 
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
-import { LastingGroup } from "../protocol/views/lasting_group.ts";
-import { Succession } from "../protocol/views/succession.ts";
+import { ViewSyncGroup } from "../protocol/views/lasting_group.ts";
+import { ViewChange } from "../protocol/views/succession.ts";
 import { VIEW_PARTS, type ViewParts } from "../protocol/views/view_parts.ts";
 import {
-  BlendingSuccession,
-  FutureSuccession,
-  HastyGroup,
-  makeDefiantGroup,
-  makeOutdatedGroup,
-  makeRestlessGroup,
-  makeStaleAnswerSuccession,
-  negligentProcesses,
-  PatchyGroup,
-  PresentSuccession,
-  RepetitiveGroup,
-  StubbornSuccession,
-  TimelessGroup,
+  DoubleFlushGroup,
+  makeExcludedDeliveryGroup,
+  makeNoFreezeGroup,
+  makeNoResendFactory,
+  makeStaleReplyViewChange,
+  makeStaleStateGroup,
+  MixedProposalViewChange,
+  NextViewQuorumViewChange,
+  NoFlushGroup,
+  NoQuorumViewChange,
+  OwnProposalViewChange,
+  PartialMessageGroup,
+  SingleRunGroup,
 } from "./buggy_views.ts";
 import type { Bug } from "./planted_bug.ts";
 import type { MakeGroup } from "./simulated_process.ts";
@@ -33,7 +33,7 @@ export const VIEW_BUGS: readonly Bug[] = [
       "a member keeps acknowledging after it has reported which messages it has, so an excluded " +
       "member may deliver a message that the others never get",
     caughtBy: "views",
-    makeGroup: makeRestlessGroup,
+    makeGroup: makeNoFreezeGroup,
   },
   {
     // correct: repeat the accepted proposal with the highest ballot among the replies
@@ -44,7 +44,7 @@ export const VIEW_BUGS: readonly Bug[] = [
       "a new coordinator makes a proposal of its own although another one may have been " +
       "decided, so there may be two next views",
     caughtBy: "views",
-    makeGroup: withViewParts({ makeSuccession: (...part) => new StubbornSuccession(...part) }),
+    makeGroup: withViewParts({ makeViewChange: (...part) => new OwnProposalViewChange(...part) }),
   },
   {
     // correct: repeat an accepted proposal unchanged
@@ -55,7 +55,7 @@ export const VIEW_BUGS: readonly Bug[] = [
       "a new coordinator repeats the cut of an accepted proposal, but with members of its " +
       "own choice, so there may be two next views",
     caughtBy: "views",
-    makeGroup: withViewParts({ makeSuccession: (...part) => new BlendingSuccession(...part) }),
+    makeGroup: withViewParts({ makeViewChange: (...part) => new MixedProposalViewChange(...part) }),
   },
   {
     // correct: on frozen b: count it if b is the current ballot
@@ -67,7 +67,7 @@ export const VIEW_BUGS: readonly Bug[] = [
       "that has been accepted since",
     caughtBy: "paxos",
     makeGroup: withViewParts({
-      makeSuccession: (...part) => makeStaleAnswerSuccession("frozen", ...part),
+      makeViewChange: (...part) => makeStaleReplyViewChange("frozen", ...part),
     }),
   },
   {
@@ -80,7 +80,7 @@ export const VIEW_BUGS: readonly Bug[] = [
       "majority has accepted",
     caughtBy: "paxos",
     makeGroup: withViewParts({
-      makeSuccession: (...part) => makeStaleAnswerSuccession("accept", ...part),
+      makeViewChange: (...part) => makeStaleReplyViewChange("accept", ...part),
     }),
   },
   {
@@ -92,7 +92,7 @@ export const VIEW_BUGS: readonly Bug[] = [
       "the members that can reach each other decide, however few they are, so after a partition " +
       "there are two groups",
     caughtBy: "views",
-    makeGroup: withViewParts({ makeSuccession: (...part) => new PresentSuccession(...part) }),
+    makeGroup: withViewParts({ makeViewChange: (...part) => new NoQuorumViewChange(...part) }),
   },
   {
     // correct: one of two members continues alone when the other has provably exited
@@ -104,9 +104,9 @@ export const VIEW_BUGS: readonly Bug[] = [
       "continues alone",
     caughtBy: "views",
     makeGroup: withViewParts({
-      makeSuccession: (view, self, context, absences) => {
-        const isDead = (p: number) => absences.isUnheard(p);
-        return new Succession(view, self, context, withOverrides(absences, { isDead }));
+      makeViewChange: (view, self, context, absences) => {
+        const isDead = (p: number) => absences.isUnreachable(p);
+        return new ViewChange(view, self, context, withOverrides(absences, { isDead }));
       },
     }),
   },
@@ -120,8 +120,8 @@ export const VIEW_BUGS: readonly Bug[] = [
       "members' connections to each other, each continues alone",
     caughtBy: "views",
     makeGroup: (...parts) => {
-      const group = new LastingGroup(...parts);
-      return withOverrides(group, { suspect: (member) => group.end(member) });
+      const group = new ViewSyncGroup(...parts);
+      return withOverrides(group, { suspect: (member) => group.markDead(member) });
     },
   },
   {
@@ -133,7 +133,9 @@ export const VIEW_BUGS: readonly Bug[] = [
       "the members of the next view decide on it alone, so after a partition each side continues " +
       "with its own view",
     caughtBy: "views",
-    makeGroup: withViewParts({ makeSuccession: (...part) => new FutureSuccession(...part) }),
+    makeGroup: withViewParts({
+      makeViewChange: (...part) => new NextViewQuorumViewChange(...part),
+    }),
   },
   {
     // correct: the cut is the minimum that the surviving members hold
@@ -158,7 +160,7 @@ export const VIEW_BUGS: readonly Bug[] = [
       "a member installs the next view without flushing the old one, so it never delivers " +
       "messages that others have delivered",
     caughtBy: "views",
-    makeGroup: withViewParts({ makeProcess: (...process) => new HastyGroup(...process) }),
+    makeGroup: withViewParts({ makeProcess: (...process) => new NoFlushGroup(...process) }),
   },
   {
     // correct: a sender resends its messages that the old view didn't deliver
@@ -169,7 +171,7 @@ export const VIEW_BUGS: readonly Bug[] = [
       "messages that the old view didn't deliver are never resent, so their sender waits for " +
       "them forever",
     caughtBy: "liveness",
-    makeGroup: (...group) => withViewParts({ makeProcess: negligentProcesses() })(...group),
+    makeGroup: (...group) => withViewParts({ makeProcess: makeNoResendFactory() })(...group),
   },
   {
     // correct: flushed messages aren't resent
@@ -180,7 +182,7 @@ export const VIEW_BUGS: readonly Bug[] = [
       "messages that were delivered at the end of a view are resent in the next one, so the " +
       "other members deliver them twice",
     caughtBy: "integrity",
-    makeGroup: withViewParts({ makeProcess: (...process) => new RepetitiveGroup(...process) }),
+    makeGroup: withViewParts({ makeProcess: (...process) => new DoubleFlushGroup(...process) }),
   },
   {
     // correct: a message whose last fragment isn't in the view is resent as a whole
@@ -191,7 +193,7 @@ export const VIEW_BUGS: readonly Bug[] = [
       "if only the first fragments of a message belong to the old view, they are delivered as if " +
       "they were the whole message",
     caughtBy: "defect",
-    makeGroup: withViewParts({ makeProcess: (...process) => new PatchyGroup(...process) }),
+    makeGroup: withViewParts({ makeProcess: (...process) => new PartialMessageGroup(...process) }),
   },
   {
     // correct: each view has a run number, and frames of other runs are ignored
@@ -202,7 +204,7 @@ export const VIEW_BUGS: readonly Bug[] = [
       "frames don't identify their view, so late frames of the previous view are treated as new " +
       "messages",
     caughtBy: "defect",
-    makeGroup: (...group) => new TimelessGroup(...group),
+    makeGroup: (...group) => new SingleRunGroup(...group),
   },
   {
     // correct: a restarted process is a new member, and has no vote in the old view
@@ -214,12 +216,15 @@ export const VIEW_BUGS: readonly Bug[] = [
       "under its old name, so there may be two next views",
     caughtBy: "views",
     makeGroup: withViewParts({
-      makeSuccession: (view, self, context, ...rest) => {
+      makeViewChange: (view, self, context, ...rest) => {
         const forgetfulContext = withOverrides(context, {
-          tell: (to, event) =>
-            context.tell(to, event.type === "frozen" ? { ...event, accepted: null } : event),
+          sendViewMessage: (to, event) =>
+            context.sendViewMessage(
+              to,
+              event.type === "frozen" ? { ...event, accepted: null } : event,
+            ),
         });
-        return new StubbornSuccession(view, self, forgetfulContext, ...rest);
+        return new OwnProposalViewChange(view, self, forgetfulContext, ...rest);
       },
     }),
   },
@@ -232,7 +237,7 @@ export const VIEW_BUGS: readonly Bug[] = [
       "an excluded member delivers the messages that it still has, although the group delivers " +
       "them later or never",
     caughtBy: "views",
-    makeGroup: makeDefiantGroup,
+    makeGroup: makeExcludedDeliveryGroup,
   },
   {
     // correct: a joiner gets the state from the start of its view
@@ -243,7 +248,7 @@ export const VIEW_BUGS: readonly Bug[] = [
       "a joiner gets the group's state from one view earlier, so it never delivers the messages " +
       "in between",
     caughtBy: "views",
-    makeGroup: makeOutdatedGroup,
+    makeGroup: makeStaleStateGroup,
   },
   {
     // correct: accept a proposal once all messages up to its cut have arrived
@@ -255,8 +260,8 @@ export const VIEW_BUGS: readonly Bug[] = [
       "crash, the rest wait forever",
     caughtBy: "liveness",
     makeGroup: withViewParts({
-      makeSuccession: (view, self, context, ...rest) =>
-        new Succession(view, self, withOverrides(context, { obtain: () => true }), ...rest),
+      makeViewChange: (view, self, context, ...rest) =>
+        new ViewChange(view, self, withOverrides(context, { obtain: () => true }), ...rest),
     }),
   },
   {
@@ -278,5 +283,5 @@ export const VIEW_BUGS: readonly Bug[] = [
 /** Returns a factory for the real group, with some view-change parts replaced. */
 export function withViewParts(parts: Partial<ViewParts>): MakeGroup {
   return (self, options, outbox) =>
-    new LastingGroup(self, options, outbox, { ...VIEW_PARTS, ...parts });
+    new ViewSyncGroup(self, options, outbox, { ...VIEW_PARTS, ...parts });
 }

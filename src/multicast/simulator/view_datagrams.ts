@@ -11,7 +11,7 @@ interface EncodedMessage {
   readonly bytes: Uint8Array;
 }
 
-export class ViewDatagrams {
+export class ViewMessageCache {
   /** The latest encoded message for each cache key. */
   readonly #encoded = new WeakMap<object, EncodedMessage>();
   readonly #decoded = new WeakMap<Uint8Array, ViewMessage>();
@@ -37,7 +37,7 @@ export class ViewDatagrams {
 
 /** Returns an immutable object that, together with the type, determines the message's payload. */
 function cacheKey(message: ViewMessage): object {
-  const payload = message.news;
+  const payload = message.body;
   switch (payload.type) {
     case "alive":
       return message.from;

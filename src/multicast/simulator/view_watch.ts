@@ -1,10 +1,10 @@
 /** Tracks the view of each simulated process, and whether the group still has a quorum. */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
-import type { GroupNews } from "../protocol/views/lasting_group.ts";
+import type { ViewSyncEvent } from "../protocol/views/lasting_group.ts";
 import type { Member } from "../protocol/views/view.ts";
 
-type InstalledView = Extract<GroupNews, { readonly type: "view" }>;
+type InstalledView = Extract<ViewSyncEvent, { readonly type: "view" }>;
 
 /**
  * What became of a member. It has `ended` only if the others can prove that. A member that they
@@ -21,7 +21,7 @@ function mustMakeProgress(size: number, survivors: number, dead: number): boolea
   return 2 * survivors > size || (size === 2 && survivors === 1 && dead === 1);
 }
 
-export class ViewWatch {
+export class ViewTracker {
   readonly #current = new Map<ProcessId, InstalledView>();
   #newest: InstalledView | null = null;
 
@@ -37,7 +37,7 @@ export class ViewWatch {
    * Records that a process has installed a view or has been excluded. Returns whether it is the
    * first process to install that view after a view change.
    */
-  moved(process: ProcessId, event: GroupNews): boolean {
+  record(process: ProcessId, event: ViewSyncEvent): boolean {
     if (event.type === "outside") {
       this.#current.delete(process);
       this.excluded++;
@@ -50,7 +50,7 @@ export class ViewWatch {
   }
 
   /** Returns whether these processes are all in the same view. */
-  areTogether(reachable: readonly ProcessId[]): boolean {
+  areInSameView(reachable: readonly ProcessId[]): boolean {
     return new Set(reachable.map((p) => this.#current.get(p)?.number)).size <= 1;
   }
 
@@ -61,7 +61,7 @@ export class ViewWatch {
    * If the newest view was installed only by processes that have since died, the members of the
    * previous view have to decide it again. A member that is leaving may also leave too few behind.
    */
-  canGoOn(
+  canMakeProgress(
     reachable: readonly ProcessId[],
     fateOf: (member: Member, view: readonly Member[]) => Fate,
   ): boolean {

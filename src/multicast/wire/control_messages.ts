@@ -9,7 +9,7 @@
  * this peer's retransmissions are no longer needed. `quit` makes the process exit.
  */
 
-import { GROUP_STATES, type GroupState, MAX_GROUP_SIZE } from "../protocol/frame.ts";
+import { MAX_GROUP_SIZE, PROCESS_PHASES, type ProcessPhase } from "../protocol/frame.ts";
 import { type Order, ORDERS, type ProcessId } from "../../core/protocol/process.ts";
 import type { WorkloadOptions } from "../protocol/workload.ts";
 import type { Address } from "../../core/protocol/address.ts";
@@ -149,11 +149,11 @@ export interface Accepted {
 }
 
 /** A process's measurements of its path to another one. */
-export type ToldPath = Omit<RunPath, "from">;
+export type ReportedPath = Omit<RunPath, "from">;
 
 export interface Progress {
   readonly type: "progress";
-  readonly state: GroupState;
+  readonly state: ProcessPhase;
   /** Messages multicast so far. */
   readonly multicast: number;
   /** Messages delivered so far. */
@@ -163,7 +163,7 @@ export interface Progress {
   /** The unreachable members, while this process has no quorum; otherwise omitted. */
   readonly haltedBy?: readonly ProcessId[];
   /** The paths to the others so far. Peers that measure them send them periodically. */
-  readonly paths?: readonly ToldPath[];
+  readonly paths?: readonly ReportedPath[];
 }
 
 /** Part of the journal: the columns of history/journal.ts as bytes of little-endian arrays, all
@@ -185,7 +185,7 @@ export interface Log {
 }
 
 /** A view was installed, after all journal events sent so far. */
-export interface ViewBegun extends ViewRecord {
+export interface ViewInstalled extends ViewRecord {
   readonly type: "view";
 }
 
@@ -214,7 +214,7 @@ export interface End {
    */
   readonly clockJumpMs?: number;
   /** The paths to the others. Older peers omit them. */
-  readonly paths?: readonly ToldPath[];
+  readonly paths?: readonly ReportedPath[];
   /**
    * Datagrams dropped by a full receive buffer, because the peer was too busy to read them. Older
    * peers omit it.
@@ -230,7 +230,7 @@ export type ControlReply =
   | { readonly type: "refused"; readonly reason: string }
   | Progress
   | Log
-  | ViewBegun
+  | ViewInstalled
   | End
   /** The run failed at this process. */
   | { readonly type: "error"; readonly reason: string };
@@ -239,8 +239,8 @@ const count = integer(0, Number.MAX_SAFE_INTEGER);
 const processId = integer(0, MAX_GROUP_SIZE - 1);
 const processIds: Check<readonly ProcessId[]> = array(processId, MAX_GROUP_SIZE);
 const interval = number(0, MAX_INTERVAL_MS);
-const paths: Check<readonly ToldPath[]> = array(
-  record<ToldPath>({
+const paths: Check<readonly ReportedPath[]> = array(
+  record<ReportedPath>({
     to: processId,
     roundTripMs: nullable(number(0, Number.MAX_VALUE)),
     bytesPerSecond: number(0, Number.MAX_VALUE),
@@ -320,7 +320,7 @@ export const decodeControlReply: (value: unknown) => ControlReply = messages<Con
   },
   refused: { reason },
   progress: {
-    state: oneOf(GROUP_STATES),
+    state: oneOf(PROCESS_PHASES),
     multicast: count,
     delivered: count,
     waitingFor: processIds,

@@ -4,14 +4,14 @@
  */
 
 import {
-  fitsKind,
   type Frame,
   FrameFlag,
   FrameKind,
+  isValidPayload,
   MAX_FRAGMENTS,
   MAX_GAPS,
-  MAX_ROW,
   MAX_SEQ,
+  MAX_STRIPE_DATAGRAMS,
   MAX_TIME,
   SegmentKind,
 } from "../protocol/frame.ts";
@@ -19,16 +19,16 @@ import type { ProcessId } from "../../core/protocol/process.ts";
 import { MsgpackReader } from "../../core/wire/msgpack_reader.ts";
 import { DATAGRAM_VERSION } from "../../core/wire/tuples.ts";
 import { decodeNotice } from "./notice_datagram.ts";
-import { ParityUser } from "./parity.ts";
-import { decodeSizeAnswer, PROBE_BEGINS } from "./probe_datagram.ts";
+import { ParityDecoder } from "./parity.ts";
+import { decodeSizeAnswer, PROBE_FIRST_BYTE } from "./probe_datagram.ts";
 
 /** The most segments in a datagram. Each takes at least four bytes. */
 const MAX_COUNT = 2 ** 14;
 
-const ALL_FLAGS = FrameFlag.replyWanted | FrameFlag.done;
+const ALL_FLAGS = FrameFlag.replyRequested | FrameFlag.done;
 
 /** The result of {@linkcode DatagramReader.read}. */
-export type Reading = "frame" | "other run" | "malformed";
+export type ReadResult = "frame" | "other run" | "malformed";
 
 /** Reads the datagrams of one run. */
 export class DatagramReader {
@@ -38,7 +38,7 @@ export class DatagramReader {
   readonly #highestKind: number;
   readonly #reader = new MsgpackReader();
   /** The FEC decoder for each sender. */
-  readonly #parity: readonly ParityUser[];
+  readonly #parity: readonly ParityDecoder[];
 
   /** @param highestKind The highest segment kind that the group's order uses. */
   constructor(run: number, self: ProcessId, size: number, highestKind: number = SegmentKind.stop) {
@@ -46,16 +46,16 @@ export class DatagramReader {
     this.#self = self;
     this.#size = size;
     this.#highestKind = highestKind;
-    this.#parity = Array.from({ length: size }, () => new ParityUser());
+    this.#parity = Array.from({ length: size }, () => new ParityDecoder());
   }
 
   /**
    * Decodes a datagram into `frame`. Its payloads are views of `bytes`, which must not be reused.
    * Unless the result is "frame", the contents of `frame` are undefined.
    */
-  read(bytes: Uint8Array, frame: Frame): Reading {
+  read(bytes: Uint8Array, frame: Frame): ReadResult {
     frame.clear();
-    if (bytes[0] === PROBE_BEGINS) return this.#readText(bytes, frame);
+    if (bytes[0] === PROBE_FIRST_BYTE) return this.#readText(bytes, frame);
     const reader = this.#reader.begin(bytes, 0, bytes.length);
     const elements = reader.array();
     if (reader.uint(255) !== DATAGRAM_VERSION) return "malformed";
@@ -68,7 +68,7 @@ export class DatagramReader {
     if (frame.from === this.#self) return "malformed";
     if (frame.kind === FrameKind.data && elements === 11) this.#readData(frame, bytes);
     else if (frame.kind === FrameKind.hello && elements === 7) this.#readHello(frame);
-    else if (frame.kind === FrameKind.loose && elements === 9) this.#readBestEffort(frame);
+    else if (frame.kind === FrameKind.bestEffort && elements === 9) this.#readBestEffort(frame);
     else if (frame.kind === FrameKind.parity && elements === 10) this.#readParity(frame);
     else return "malformed";
     return reader.isDone ? "frame" : "malformed";
@@ -78,7 +78,7 @@ export class DatagramReader {
    * Reads a text datagram: a notice, or the answer to a size probe. Any other text is meant for
    * another reader.
    */
-  #readText(bytes: Uint8Array, frame: Frame): Reading {
+  #readText(bytes: Uint8Array, frame: Frame): ReadResult {
     const notice = decodeNotice(bytes);
     const answer = notice === null ? decodeSizeAnswer(bytes, this.#run) : null;
     const from = notice?.from ?? answer?.from ?? Infinity;
@@ -99,12 +99,12 @@ export class DatagramReader {
 
   #readBestEffort(frame: Frame): void {
     const reader = this.#reader;
-    frame.looseSeq = reader.uint(MAX_SEQ);
+    frame.bestEffortSeq = reader.uint(MAX_SEQ);
     frame.fragment = reader.uint(MAX_FRAGMENTS);
     frame.fragments = reader.uint(MAX_FRAGMENTS);
     const payload = reader.binary();
     if (payload !== null) frame.payloads.push(payload);
-    if (frame.looseSeq === 0 || frame.fragment >= frame.fragments) reader.fail();
+    if (frame.bestEffortSeq === 0 || frame.fragment >= frame.fragments) reader.fail();
   }
 
   #readData(frame: Frame, bytes: Uint8Array): void {
@@ -121,7 +121,7 @@ export class DatagramReader {
     const last = frame.firstSeq + count - 1;
     if (count > 0 && (frame.firstSeq === 0 || last > frame.sent)) reader.fail();
     const parity = this.#parity[frame.from]!;
-    if (parity.isUsed && reader.isOk && count > 0) {
+    if (parity.isActive && reader.isOk && count > 0) {
       parity.add(frame.firstSeq, count, bytes.subarray(at));
     }
   }
@@ -132,7 +132,7 @@ export class DatagramReader {
     frame.clock = reader.uint(MAX_TIME);
     frame.firstSeq = frame.sent = reader.uint(MAX_SEQ);
     const count = reader.array();
-    if (frame.firstSeq === 0 || count === 0 || count > MAX_ROW) reader.fail();
+    if (frame.firstSeq === 0 || count === 0 || count > MAX_STRIPE_DATAGRAMS) reader.fail();
     frame.counts.length = frame.datagrams = 0;
     for (let i = 0; i < count && reader.isOk; i++) {
       frame.counts.push(reader.uint(MAX_COUNT));
@@ -140,11 +140,16 @@ export class DatagramReader {
       frame.sent += frame.counts[i]!;
     }
     frame.sent--;
-    frame.parity = reader.uint(MAX_ROW - 1);
+    frame.parity = reader.uint(MAX_STRIPE_DATAGRAMS - 1);
     const bytes = reader.binary();
     if (!reader.isDone || bytes === null || frame.sent > MAX_SEQ) return void reader.fail();
     const { firstSeq, counts, parity: index } = frame;
-    const restored = this.#parity[frame.from]!.use({ firstSeq, counts: [...counts], index, bytes });
+    const restored = this.#parity[frame.from]!.recover({
+      firstSeq,
+      counts: [...counts],
+      index,
+      bytes,
+    });
     if (restored === null) return;
     frame.firstSeq = restored.firstSeq;
     frame.datagrams = restored.parts.length;
@@ -168,7 +173,7 @@ export class DatagramReader {
       if (frame.times.length > 0 && time < frame.times.at(-1)!) reader.fail();
       const kind = reader.uint(this.#highestKind);
       const payload = reader.binary();
-      if (payload === null || !fitsKind(kind, payload, this.#size)) return void reader.fail();
+      if (payload === null || !isValidPayload(kind, payload, this.#size)) return void reader.fail();
       frame.push(time, kind, payload);
     }
   }

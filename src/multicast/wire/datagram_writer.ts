@@ -10,7 +10,7 @@ import { DATAGRAM_VERSION, MAX_DATAGRAM_BYTES } from "../../core/wire/tuples.ts"
 import { MsgpackWriter } from "../../core/wire/msgpack_writer.ts";
 import { type Frame, FrameKind } from "../protocol/frame.ts";
 import { encodeNotice } from "./notice_datagram.ts";
-import { ParityMaker } from "./parity.ts";
+import { ParityEncoder } from "./parity.ts";
 import { encodeSizeProbe } from "./probe_datagram.ts";
 
 /**
@@ -37,7 +37,7 @@ const PARITY_OVERHEAD_FRACTION = 1 / 16;
 export class DatagramWriter {
   readonly #run: number;
   readonly #maxDatagramBytes: number;
-  readonly #parity = new ParityMaker();
+  readonly #parity = new ParityEncoder();
 
   /**
    * @param maxDatagramBytes Exceeded only if a frame allows more, or a single segment is larger.
@@ -73,7 +73,7 @@ export class DatagramWriter {
 
   #writeParities(frame: Frame, transmit: (datagram: Uint8Array) => void): void {
     for (
-      const { firstSeq, counts, index, bytes } of this.#parity.parities(frame.row, frame.parity)
+      const { firstSeq, counts, index, bytes } of this.#parity.parities(frame.stripe, frame.parity)
     ) {
       this.#writeHeader(frame, 10);
       out.uint(frame.clock);
@@ -94,7 +94,7 @@ export class DatagramWriter {
 
   #writeBestEffort(frame: Frame): void {
     this.#writeHeader(frame, 9);
-    out.uint(frame.looseSeq);
+    out.uint(frame.bestEffortSeq);
     out.uint(frame.fragment);
     out.uint(frame.fragments);
     this.#binary(frame.payloads[0]!);
@@ -123,7 +123,7 @@ export class DatagramWriter {
    * first that wasn't written.
    */
   #writeSegments(frame: Frame, first: number): number {
-    const { firstSeq, row: stripe } = frame;
+    const { firstSeq, stripe } = frame;
     const maxBytes = Math.max(this.#maxDatagramBytes, frame.datagramBytes);
     const limit = stripe === 0 ? maxBytes : (1 - PARITY_OVERHEAD_FRACTION) * maxBytes;
     const countAt = out.length;

@@ -5,7 +5,7 @@
 
 import { MAX_GROUP_SIZE } from "../protocol/frame.ts";
 import type {
-  DigestSighting,
+  DigestDelivery,
   DigestSummary,
   SenderSummary,
 } from "../../core/protocol/digest_summary.ts";
@@ -13,10 +13,10 @@ import {
   array,
   type Check,
   integer,
+  invalidField,
   nullable,
   number,
   record,
-  wrong,
 } from "../../core/wire/validation.ts";
 
 const count = integer(0, Number.MAX_SAFE_INTEGER);
@@ -25,12 +25,12 @@ const time = nullable(number(0, Number.MAX_SAFE_INTEGER));
 
 const hash: Check<string> = (value, field) => {
   if (typeof value !== "string" || !/^[0-9a-f]{16}$/.test(value)) {
-    throw wrong(field, "16 hexadecimal digits");
+    throw invalidField(field, "16 hexadecimal digits");
   }
   return value;
 };
 
-const sighting: Check<DigestSighting | null> = nullable(record<DigestSighting>({
+const sighting: Check<DigestDelivery | null> = nullable(record<DigestDelivery>({
   sender: integer(0, MAX_GROUP_SIZE - 1),
   seq,
   position: count,

@@ -48,7 +48,7 @@ function multiplyAdd(to: Uint8Array, factor: number, from: Uint8Array): void {
 }
 
 /** Returns parity j of this data, which is as long as the longest block. */
-export function parityOf(data: readonly Uint8Array[], j: number): Uint8Array {
+export function computeParity(data: readonly Uint8Array[], j: number): Uint8Array {
   const parity = new Uint8Array(Math.max(...data.map(({ length }) => length)));
   data.forEach((block, i) => multiplyAdd(parity, factor(i, j), block));
   return parity;

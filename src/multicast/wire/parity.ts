@@ -4,7 +4,7 @@
  * the same however often, and in whichever datagram, they are sent.
  */
 
-import { MAX_BLOCKS, parityOf, restore } from "./erasure_code.ts";
+import { computeParity, MAX_BLOCKS, restore } from "./erasure_code.ts";
 
 /** The fields of a parity datagram, besides its clock. */
 export interface Parity {
@@ -24,7 +24,7 @@ interface Stripe {
   readonly parts: Uint8Array[];
 }
 
-export class ParityMaker {
+export class ParityEncoder {
   /**
    * The latest two stripes, by number. A stripe is split into several if it is too long or has a
    * gap.
@@ -32,7 +32,7 @@ export class ParityMaker {
   readonly #stripes = new Map<number, Stripe[]>();
   #nextSeq = 0;
   /** Caches the latest parities, since several receivers may need them. */
-  #cache: { readonly row: number; readonly index: number; readonly parities: Parity[] } | null =
+  #cache: { readonly stripe: number; readonly index: number; readonly parities: Parity[] } | null =
     null;
 
   /** Adds an outgoing datagram's segments to the stripe with this number. */
@@ -51,14 +51,14 @@ export class ParityMaker {
 
   /** Returns the parities with this index for the stripe with this number. */
   parities(number: number, index: number): readonly Parity[] {
-    if (this.#cache?.row !== number || this.#cache.index !== index) {
+    if (this.#cache?.stripe !== number || this.#cache.index !== index) {
       const parities = (this.#stripes.get(number) ?? []).map(({ firstSeq, counts, parts }) => ({
         firstSeq,
         counts,
         index,
-        bytes: parityOf(parts, index),
+        bytes: computeParity(parts, index),
       }));
-      this.#cache = { row: number, index, parities };
+      this.#cache = { stripe: number, index, parities };
     }
     return this.#cache.parities;
   }
@@ -72,7 +72,7 @@ const KEPT_STRIPES = 16;
 const MAX_DATAGRAMS_WITHOUT_PARITY = 1024;
 
 /** The reconstructed segments, and any received ones between them. */
-export interface Restored {
+export interface RecoveredSegments {
   readonly firstSeq: number;
   readonly parts: readonly Uint8Array[];
   /** The number of segments that each part should have. */
@@ -86,14 +86,14 @@ interface Parities {
 }
 
 /** Reconstructs one sender's lost datagrams. */
-export class ParityUser {
+export class ParityDecoder {
   /** The recent datagrams, by their first segment. */
   readonly #parts = new Map<number, { readonly count: number; readonly part: Uint8Array }>();
   readonly #stripes = new Map<number, Parities>();
   #datagramsUntilIdle = 0;
 
   /** Whether parities have arrived recently. */
-  get isUsed(): boolean {
+  get isActive(): boolean {
     return this.#datagramsUntilIdle > 0;
   }
 
@@ -114,7 +114,7 @@ export class ParityUser {
    * Handles a parity. Returns the segments that it reconstructs, or null if none are missing or
    * more parities are needed.
    */
-  use({ firstSeq, counts, index, bytes }: Parity): Restored | null {
+  recover({ firstSeq, counts, index, bytes }: Parity): RecoveredSegments | null {
     this.#datagramsUntilIdle = MAX_DATAGRAMS_WITHOUT_PARITY;
     const firsts = counts.map((_, i) => counts.slice(0, i).reduce((sum, n) => sum + n, firstSeq));
     const parts = counts.map((count, i) => {

@@ -21,7 +21,7 @@ export interface Probe {
 }
 
 const PROBE = "mpcomm probe ";
-export const PROBE_BEGINS = PROBE.charCodeAt(0);
+export const PROBE_FIRST_BYTE = PROBE.charCodeAt(0);
 /**
  * An answer is as long as its probe, so a forged source address gains no amplification. Answers
  * aren't answered.

@@ -6,7 +6,7 @@
 
 import { MAX_GROUP_SIZE, MAX_SEQ, MAX_TIME } from "../protocol/frame.ts";
 import type { Member, Successor } from "../protocol/views/view.ts";
-import type { Accepted, ViewMessage, ViewNews } from "../protocol/views/view_messages.ts";
+import type { Accepted, ViewMessage, ViewMessageBody } from "../protocol/views/view_messages.ts";
 import { decodeValue, encodeValue } from "../../core/wire/msgpack.ts";
 import { type Codec, DATAGRAM_VERSION, MessageTuples, Tuple } from "../../core/wire/tuples.ts";
 import {
@@ -15,8 +15,8 @@ import {
   type Check,
   integer,
   inUtf8,
+  invalidField,
   text,
-  wrong,
 } from "../../core/wire/validation.ts";
 
 /** The wire codes of membership messages, distinct from other protocols'. */
@@ -35,7 +35,7 @@ export const ViewKind = {
   want: 59,
   ask: 60,
   terms: 61,
-} as const satisfies Readonly<Record<ViewNews["type"], number>>;
+} as const satisfies Readonly<Record<ViewMessageBody["type"], number>>;
 
 const KINDS: ReadonlySet<unknown> = new Set(Object.values(ViewKind));
 
@@ -53,12 +53,12 @@ const host: Check<string> = (value, field) => {
   if (typeof value === "string" && value.length <= MAX_MEMBER_HOST && /^[\w.:%-]+$/.test(value)) {
     return value;
   }
-  throw wrong(field, `a host of 1 to ${MAX_MEMBER_HOST} characters`);
+  throw invalidField(field, `a host of 1 to ${MAX_MEMBER_HOST} characters`);
 };
 
 const member = new Tuple<Member>({
   id,
-  life: id,
+  incarnation: id,
   name: inUtf8(text(1, 64)),
   host,
   port: integer(1, 65_535),
@@ -71,13 +71,13 @@ const members: Codec<readonly Member[]> = {
     const read = array((each) => member.read(elements(each, member.length)), MAX_GROUP_SIZE);
     const all = read(value, field);
     if (all.length > 0 && new Set(all.map((each) => each.id)).size === all.length) return all;
-    throw wrong(field, "different members");
+    throw invalidField(field, "different members");
   },
 };
 
 const successor = new Tuple<Successor>({
   members,
-  newcomers: positionList,
+  joiners: positionList,
   left: positionList,
   cut: uint32List,
   time,
@@ -94,13 +94,13 @@ const accepted: Codec<Accepted | null> = {
 };
 
 /** The fields that precede those of each kind. */
-const envelope = new Tuple<Omit<ViewMessage, "news">>({
+const envelope = new Tuple<Omit<ViewMessage, "body">>({
   group: integer(0, 2 ** 48 - 1),
   view: id,
   from: member,
 });
 
-const body = new MessageTuples<ViewNews>(ViewKind, {
+const body = new MessageTuples<ViewMessageBody>(ViewKind, {
   alive: {},
   missed: { silent: positionList, ended: positionList },
   freeze: { ballot },
@@ -121,9 +121,9 @@ const body = new MessageTuples<ViewNews>(ViewKind, {
 const FIELDS_AT = 2;
 
 export function encodeViewMessage(message: ViewMessage): Uint8Array {
-  const kind = ViewKind[message.news.type];
+  const kind = ViewKind[message.body.type];
   const head = envelope.write(message, [DATAGRAM_VERSION, kind]);
-  return encodeValue(body.write(message.news, head)).slice(); // The library reuses its buffer.
+  return encodeValue(body.write(message.body, head)).slice(); // The library reuses its buffer.
 }
 
 /** Whether a datagram claims to be a membership message rather than a frame. */
@@ -141,27 +141,27 @@ export function isViewDatagram(bytes: Uint8Array): boolean {
 export function decodeViewMessage(bytes: Uint8Array): ViewMessage {
   const value = decodeValue(bytes);
   if (!Array.isArray(value) || value.length < FIELDS_AT + envelope.length) {
-    throw wrong("message", "an array with all its fields");
+    throw invalidField("message", "an array with all its fields");
   }
   const message = {
     ...envelope.read(value, FIELDS_AT),
-    news: body.read(value[1], value, FIELDS_AT + envelope.length),
+    body: body.read(value[1], value, FIELDS_AT + envelope.length),
   };
-  check(message.news);
+  check(message.body);
   return message;
 }
 
 /** Checks the constraints between fields. */
-function check(body: ViewNews): void {
+function check(body: ViewMessageBody): void {
   if (body.type === "decided" || body.type === "propose") checkSuccessor(body.successor);
   if (body.type === "frozen" && body.accepted !== null) checkSuccessor(body.accepted.successor);
 }
 
-function checkSuccessor({ members: all, newcomers }: Successor): void {
-  if (newcomers.some((p) => p >= all.length)) throw wrong("newcomers", "places of members");
+function checkSuccessor({ members: all, joiners }: Successor): void {
+  if (joiners.some((p) => p >= all.length)) throw invalidField("newcomers", "places of members");
 }
 
 function elements(value: unknown, length: number): readonly unknown[] {
   if (Array.isArray(value) && value.length === length) return value;
-  throw wrong("value", `an array of ${length} elements`);
+  throw invalidField("value", `an array of ${length} elements`);
 }

@@ -14,7 +14,7 @@ import { Timelines } from "../history/timelines.ts";
 import { PERSISTENT_PROPERTIES, type PersistentViolation, violationAt } from "./verdict.ts";
 
 /** Returns at most one violation per property. */
-export function judgePersistent(history: PersistentHistory): PersistentViolation[] {
+export function checkPersistent(history: PersistentHistory): PersistentViolation[] {
   const timelines = new Timelines(history.events);
   const found = [
     checkDurable(history, timelines),
@@ -86,7 +86,7 @@ function checkDurable(
   for (const event of events) {
     if (event.event !== "acknowledged") continue;
     const { member, request, seq } = event;
-    const messages = timelines.numbered(seq);
+    const messages = timelines.withSeq(seq);
     if (messages.some((message) => message.sender === member && message.request === request)) {
       continue;
     }

@@ -15,11 +15,11 @@
  */
 
 import type {
-  Logged,
+  LoggedEvent,
   MemberNumber,
   PersistentHistory,
-  Remarked,
-  Stored,
+  RemarkedEvent,
+  StoredEvent,
 } from "../history/persistent_history.ts";
 import type { KnownRestore, Timelines } from "../history/timelines.ts";
 import { type PersistentProperty, type PersistentViolation, violationAt } from "./verdict.ts";
@@ -27,10 +27,10 @@ import { type PersistentProperty, type PersistentViolation, violationAt } from "
 /** An error in a log. `problem` completes the sentence "the log of A ...". */
 interface LogError {
   readonly property: PersistentProperty;
-  readonly what: string;
+  readonly problem: string;
   readonly seq: number;
   /** Defaults to the latest message with number `seq`. */
-  readonly message?: Stored;
+  readonly message?: StoredEvent;
   readonly otherSeq?: number;
 }
 
@@ -38,9 +38,9 @@ interface LogError {
 class LogChecker {
   readonly #timelines: Timelines;
   /** The log's messages in its current timeline. */
-  readonly #messages: Stored[] = [];
+  readonly #messages: StoredEvent[] = [];
   /** Every message that the log ever had, and whether a remark has since marked it as lost. */
-  readonly #isMarked = new Map<Stored, boolean>();
+  readonly #isMarked = new Map<StoredEvent, boolean>();
   #store: string | null = null;
   /** When the log first named a store, and when it last got a `restored` remark. */
   #firstStoreIndex = Infinity;
@@ -53,16 +53,20 @@ class LogChecker {
   }
 
   /** Checks the next message. */
-  append({ seq, at, sender, text }: Logged, index: number): LogError | null {
+  append({ seq, at, sender, text }: LoggedEvent, index: number): LogError | null {
     const timelines = this.#timelines;
     const message = timelines.find(index, seq, at, text);
     if (message?.sender !== sender) {
-      return timelines.numbered(seq).length === 0
-        ? { property: "durable", what: `has message ${seq} which is not stored`, seq }
-        : { property: "order", what: `has message ${seq} that differs from the stored one`, seq };
+      return timelines.withSeq(seq).length === 0
+        ? { property: "durable", problem: `has message ${seq} which is not stored`, seq }
+        : {
+          property: "order",
+          problem: `has message ${seq} that differs from the stored one`,
+          seq,
+        };
     }
     const isMarked = this.#isMarked.get(message);
-    if (isMarked === false) return { property: "once", what: `has message ${seq} twice`, seq };
+    if (isMarked === false) return { property: "once", problem: `has message ${seq} twice`, seq };
     const error =
       this.#switchTimeline((earlier) => timelines.precedes(earlier, message), seq, index) ??
         this.#checkRestoreRemark(timelines.knownBefore(message), seq);
@@ -76,7 +80,7 @@ class LogChecker {
    *
    * @param deleted The numbers of the messages that have been deleted so far.
    */
-  remark({ remark }: Remarked, index: number, deleted: ReadonlySet<number>): LogError | null {
+  remark({ remark }: RemarkedEvent, index: number, deleted: ReadonlySet<number>): LogError | null {
     const seq = this.#messages.at(-1)?.seq ?? 0;
     switch (remark.type) {
       case "store": {
@@ -86,7 +90,7 @@ class LogChecker {
         this.#firstStoreIndex = Math.min(this.#firstStoreIndex, index);
         this.#mayRenameStore = false;
         if (!isRenamed || isExplained) return null;
-        return { property: "loss", what: "names another store, but no restore", seq };
+        return { property: "loss", problem: "names another store, but no restore", seq };
       }
       case "restored":
         this.#remarkedIndex = index;
@@ -96,7 +100,7 @@ class LogChecker {
           if (isNamed && this.#timelines.wasLost(message, index)) this.#isMarked.set(message, true);
         }
         if (this.#timelines.firstRestoreIndex < index) return null;
-        return { property: "loss", what: "records a restore, but there was none", seq };
+        return { property: "loss", problem: "records a restore, but there was none", seq };
       case "replaced":
         this.#remarkedIndex = index;
         this.#mayRenameStore = true;
@@ -104,7 +108,7 @@ class LogChecker {
           if (this.#timelines.wasLost(message, index)) this.#isMarked.set(message, true);
         }
         if (this.#timelines.wasEmptied(index)) return null;
-        return { property: "loss", what: "takes its own store for another one", seq };
+        return { property: "loss", problem: "takes its own store for another one", seq };
       case "deleted":
         return this.#checkSkipped(remark.first, remark.last, index, deleted);
       case "deregistered":
@@ -129,7 +133,7 @@ class LogChecker {
    * timeline only if a restore lost them.
    */
   #switchTimeline(
-    isInTimeline: (message: Stored) => boolean,
+    isInTimeline: (message: StoredEvent) => boolean,
     next: number,
     index: number,
   ): LogError | null {
@@ -143,12 +147,12 @@ class LogChecker {
         // At the end, this means that the number was stored twice, which `checkSequence` reports.
         if (next === Infinity) return null;
         const problem = `has message ${next} after message ${seq}`;
-        return { property: "order", what: problem, seq: next, otherSeq: seq };
+        return { property: "order", problem, seq: next, otherSeq: seq };
       }
       if (this.#isMarked.get(last)) continue;
       return {
         property: "loss",
-        what: `doesn't record that a restore lost its message ${seq}`,
+        problem: `doesn't record that a restore lost its message ${seq}`,
         seq,
         message: last,
       };
@@ -159,7 +163,7 @@ class LogChecker {
   #checkRestoreRemark(known: KnownRestore | undefined, seq: number): LogError | null {
     if (known === undefined || known.restoredIndex < this.#firstStoreIndex) return null;
     if (known.restoredIndex < this.#remarkedIndex) return null;
-    return { property: "loss", what: "doesn't record a restore that the store knows of", seq };
+    return { property: "loss", problem: "doesn't record a restore that the store knows of", seq };
   }
 
   #checkSkipped(
@@ -174,7 +178,7 @@ class LogChecker {
       );
       if (deleted.has(seq) && !isLogged) continue;
       const reason = isLogged ? "has it" : "it wasn't";
-      return { property: "loss", what: `skips message ${seq} as deleted, but ${reason}`, seq };
+      return { property: "loss", problem: `skips message ${seq} as deleted, but ${reason}`, seq };
     }
     return null;
   }
@@ -192,7 +196,7 @@ export function checkLogs(history: PersistentHistory, timelines: Timelines): Per
     if (error === null) return;
     const message = error.message ?? timelines.find(index, error.seq);
     const key = message === undefined ? error.seq : timelines.keyOf(message);
-    const witness = `the log of ${members[member]} ${error.what}`;
+    const witness = `the log of ${members[member]} ${error.problem}`;
     const violation = violationAt(error.property, witness, key, member);
     const { otherSeq } = error;
     found.getOrInsert(

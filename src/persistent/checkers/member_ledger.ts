@@ -31,8 +31,8 @@
 import type {
   MemberNumber,
   MembershipChange,
-  Remarked,
-  Stored,
+  RemarkedEvent,
+  StoredEvent,
 } from "../history/persistent_history.ts";
 import type { KnownRestore } from "../history/timelines.ts";
 
@@ -49,18 +49,18 @@ interface LastRequest {
 /** One member, across all timelines. */
 export class MemberLedger {
   /** The messages in the logs of all the member's processes. */
-  readonly logged = new Set<Stored>();
+  readonly logged = new Set<StoredEvent>();
   /** The messages that were due before a later message, or at the end, but weren't logged. */
-  readonly missed: Stored[] = [];
+  readonly overdue: StoredEvent[] = [];
   /** The messages that the member may get, but is no longer owed. */
-  readonly waived = new Set<Stored>();
+  readonly waived = new Set<StoredEvent>();
   /** The messages stored while it wasn't a member. Only tracked if the run has restores. */
-  readonly outside = new Set<Stored>();
+  readonly storedWhileAbsent = new Set<StoredEvent>();
   /** According to the latest change, even if a restore has undone that change. */
   isMember = false;
-  contact: LastRequest | null = null;
+  lastRequest: LastRequest | null = null;
   /** For each log: its last message, or the number of the last message that it doesn't need. */
-  readonly ends = new Map<MemberNumber, Stored | number>();
+  readonly ends = new Map<MemberNumber, StoredEvent | number>();
   /** For each log: whether it records a membership. A new log has no entry. */
   readonly #claims = new Map<MemberNumber, boolean>();
 
@@ -68,8 +68,8 @@ export class MemberLedger {
   readonly #claimsAtRequest = new Map<MemberNumber, boolean | undefined>();
 
   /** The first message that the member was owed and never got. */
-  get missing(): Stored | undefined {
-    return this.missed.find((message) => !this.logged.has(message) && !this.waived.has(message));
+  get missing(): StoredEvent | undefined {
+    return this.overdue.find((message) => !this.logged.has(message) && !this.waived.has(message));
   }
 
   /** Returns whether the latest request from `log` may have carried the claim `isMember`. */
@@ -82,26 +82,26 @@ export class MemberLedger {
    * change.
    */
   isKnownTo(log: MemberNumber): boolean {
-    return this.contact?.log === log && this.#claims.get(log) === this.isMember &&
+    return this.lastRequest?.log === log && this.#claims.get(log) === this.isMember &&
       this.#claimsAtRequest.get(log) === this.isMember;
   }
 
   /** Records that the process with this log has sent a request. */
-  asked(log: MemberNumber): void {
+  recordRequest(log: MemberNumber): void {
     this.#claimsAtRequest.set(log, this.#claims.get(log));
   }
 
   /** Records a granted membership change. */
-  changed({ event }: MembershipChange, lastRequest: LastRequest): void {
-    this.contact = lastRequest;
+  recordChange({ event }: MembershipChange, lastRequest: LastRequest): void {
+    this.lastRequest = lastRequest;
     this.isMember = event !== "deregister";
   }
 
   /** Makes it a member again, in a case where the store can't know since when. */
   revive(): void {
     this.isMember = true;
-    for (const message of this.outside) this.waived.add(message);
-    this.outside.clear();
+    for (const message of this.storedWhileAbsent) this.waived.add(message);
+    this.storedWhileAbsent.clear();
   }
 
   /**
@@ -109,7 +109,7 @@ export class MemberLedger {
    *
    * @param deleted The messages that have been deleted so far.
    */
-  remarked({ member: log, remark }: Remarked, deleted: ReadonlySet<Stored>): void {
+  recordRemark({ member: log, remark }: RemarkedEvent, deleted: ReadonlySet<StoredEvent>): void {
     if (remark.type === "deleted") this.#waive(deleted, remark.first, remark.last);
     if (remark.type === "deregistered") this.#claims.set(log, false);
     if (remark.type !== "store") return;
@@ -118,7 +118,7 @@ export class MemberLedger {
     this.ends.set(log, remark.after);
   }
 
-  #waive(messages: ReadonlySet<Stored>, first: number, last: number): void {
+  #waive(messages: ReadonlySet<StoredEvent>, first: number, last: number): void {
     for (const message of messages) {
       if (first <= message.seq && message.seq <= last) this.waived.add(message);
     }

@@ -14,19 +14,19 @@ import type {
   MembershipChange,
   PersistentEvent,
   PersistentHistory,
-  Stored,
+  StoredEvent,
 } from "../history/persistent_history.ts";
 import type { MemberLedger } from "./member_ledger.ts";
 
 /** Whether a member must, may or must not get a message. */
-export type Right = "must" | "may" | "never";
+export type Entitlement = "must" | "may" | "never";
 
 /** The state of the td rule for one member. */
 export class Membership {
   readonly #tdMs: number;
   readonly #silenceMs: number;
   readonly #giveUpMs: number;
-  readonly #stored: ReadonlyMap<number, Stored>;
+  readonly #stored: ReadonlyMap<number, StoredEvent>;
   readonly #ledger: MemberLedger;
   /** The member gets messages above this number; null if it never registered. */
   #from: number | null = null;
@@ -35,7 +35,7 @@ export class Membership {
   /** The last message of the membership, once that has ended. */
   #until = Infinity;
   /** The messages that the rule has downgraded from "must". */
-  #entitlements = new Map<number, Right>();
+  #entitlements = new Map<number, Entitlement>();
   #session = "";
   /** The log of the member's current process. */
   log: MemberNumber;
@@ -54,7 +54,7 @@ export class Membership {
 
   constructor(
     { tdMs, silenceMs, giveUpMs = tdMs }: PersistentHistory,
-    stored: ReadonlyMap<number, Stored>,
+    stored: ReadonlyMap<number, StoredEvent>,
     member: MemberNumber,
     ledger: MemberLedger,
   ) {
@@ -71,7 +71,7 @@ export class Membership {
     return this.#from !== null && this.#until === Infinity;
   }
 
-  right(seq: number): Right {
+  entitlement(seq: number): Entitlement {
     if (this.#from === null || seq <= this.#from || seq > this.#until) return "never";
     return this.#entitlements.get(seq) ?? "must";
   }
@@ -85,12 +85,12 @@ export class Membership {
       const next = ++this.#checkedUpTo;
       const message = this.#stored.get(next);
       if (message === undefined || this.#ledger.logged.has(message)) continue;
-      if (this.right(next) === "must") this.#ledger.missed.push(message);
+      if (this.entitlement(next) === "must") this.#ledger.overdue.push(message);
     }
   }
 
   /** Returns whether `session` is the member's current session. */
-  isServing(session: string): boolean {
+  isCurrentSession(session: string): boolean {
     return this.isOnline && session === this.#session;
   }
 
@@ -124,7 +124,7 @@ export class Membership {
         this.#until = event.lastSeq;
         return;
       case "alive":
-        if (!this.isServing(event.session)) return;
+        if (!this.isCurrentSession(event.session)) return;
         this.#isLost = this.#isUncertain = false;
         this.#earliest = this.#latest = event.at;
         if (!event.isUnsaved) this.#saved = event.at;
@@ -160,7 +160,7 @@ export class Membership {
   }
 
   /** Returns whether a process replaces a live one without asking to take over. */
-  isIntruder(event: PersistentEvent): boolean {
+  isUnaskedTakeover(event: PersistentEvent): boolean {
     if (event.event !== "register" && event.event !== "reconnect") return false;
     const { member, log = member, takeOver = true, at } = event;
     return !takeOver && log !== this.log && this.#isSurelyAlive(at);
@@ -173,7 +173,7 @@ export class Membership {
 
   /** Returns whether the coordinator ends a session that is still current. */
   isDismissedWrongly(event: PersistentEvent): boolean {
-    return event.event === "dismissed" && this.isServing(event.session);
+    return event.event === "dismissed" && this.isCurrentSession(event.session);
   }
 
   /** Returns whether a request comes from a process that had been replaced. */

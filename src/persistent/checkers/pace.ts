@@ -1,9 +1,9 @@
 /** Checks that no wait was longer than the run's delays and faults explain. */
 
-import type { Awaited, PersistentHistory, Wait } from "../history/persistent_history.ts";
+import type { PersistentHistory, Wait, WaitKind } from "../history/persistent_history.ts";
 import type { PersistentViolation } from "./verdict.ts";
 
-const AWAITED: Readonly<Record<Exclude<Awaited, "pause">, string>> = {
+const AWAITED: Readonly<Record<Exclude<WaitKind, "pause">, string>> = {
   message: "the next message",
   connection: "the next attempt to connect to it",
   answer: "an answer",

@@ -10,8 +10,8 @@ import type {
   MembershipChange,
   PersistentEvent,
   PersistentHistory,
-  Reconciled,
-  Stored,
+  ReconciledEvent,
+  StoredEvent,
 } from "../history/persistent_history.ts";
 import { MemberLedger } from "./member_ledger.ts";
 import { Membership } from "./membership.ts";
@@ -39,7 +39,7 @@ class TdChecker {
   readonly #ledgers: readonly MemberLedger[];
   /** The state of each member in each timeline so far. */
   readonly #memberships = new Map<Timeline, readonly Membership[]>();
-  readonly #deleted = new Set<Stored>();
+  readonly #deleted = new Set<StoredEvent>();
   readonly #violations = new Map<PersistentProperty, PersistentViolation>();
   #timeline!: Timeline;
   /** The restores that are recorded in the current timeline, oldest first. */
@@ -90,9 +90,9 @@ class TdChecker {
         return this.#onLogged(event.member, message ?? this.#timeline.messages.get(event.seq));
       }
       case "remarked":
-        return this.#ledgers[this.#ownerOf(event.member)]!.remarked(event, this.#deleted);
+        return this.#ledgers[this.#ownerOf(event.member)]!.recordRemark(event, this.#deleted);
       case "asked":
-        return this.#ledgers[this.#ownerOf(event.member)]!.asked(event.member);
+        return this.#ledgers[this.#ownerOf(event.member)]!.recordRequest(event.member);
       case "refused":
       case "acknowledged":
         return; // These don't change what a member is owed.
@@ -122,7 +122,7 @@ class TdChecker {
   #report(
     property: PersistentProperty,
     member: MemberNumber,
-    message: Stored | number,
+    message: StoredEvent | number,
     describe: (name: string) => string,
   ): void {
     const witness = describe(this.#history.members[member]!);
@@ -133,7 +133,7 @@ class TdChecker {
   }
 
   /** A number refers to that message in the current timeline. */
-  #keyOf(message: Stored | number): string {
+  #keyOf(message: StoredEvent | number): string {
     const stored = typeof message === "number" ? this.#timeline.messages.get(message) : message;
     return stored === undefined ? String(message) : this.#timelines.keyOf(stored);
   }
@@ -141,7 +141,7 @@ class TdChecker {
   // --- deliveries
 
   /** Returns a member's state in the latest timeline that contains `message`. */
-  #membershipFor(log: MemberNumber, message: Stored | undefined): Membership {
+  #membershipFor(log: MemberNumber, message: StoredEvent | undefined): Membership {
     const isCurrent = message === undefined || this.#timeline.messages.get(message.seq) === message;
     const timeline = isCurrent
       ? this.#timeline
@@ -151,13 +151,13 @@ class TdChecker {
     return this.#memberships.get(timeline ?? this.#timeline)![this.#ownerOf(log)]!;
   }
 
-  #onTaken(log: MemberNumber, seq: number, message: Stored | undefined): void {
+  #onTaken(log: MemberNumber, seq: number, message: StoredEvent | undefined): void {
     const membership = this.#membershipFor(log, message);
     // A replaced process may still be reading messages that were sent to it earlier.
     if (membership.log !== log) return;
     const wasAbsent = message !== undefined &&
-      this.#ledgers[this.#ownerOf(log)]!.outside.has(message);
-    if (membership.right(seq) !== "never" && !wasAbsent) return;
+      this.#ledgers[this.#ownerOf(log)]!.storedWhileAbsent.has(message);
+    if (membership.entitlement(seq) !== "never" && !wasAbsent) return;
     this.#report(
       "forbidden",
       log,
@@ -166,7 +166,7 @@ class TdChecker {
     );
   }
 
-  #onLogged(log: MemberNumber, message: Stored | undefined): void {
+  #onLogged(log: MemberNumber, message: StoredEvent | undefined): void {
     if (message === undefined) return;
     const ledger = this.#ledgers[this.#ownerOf(log)]!;
     ledger.logged.add(message);
@@ -186,13 +186,13 @@ class TdChecker {
     switch (event.event) {
       case "stored":
         if (this.#timelines.firstRestoreIndex === Infinity) return;
-        for (const { isMember, outside: storedWhileAbsent } of this.#ledgers) {
+        for (const { isMember, storedWhileAbsent } of this.#ledgers) {
           if (!isMember) storedWhileAbsent.add(event);
         }
         return;
       case "alive":
         // The member's process still has the session that is in the backup.
-        if (!ledger.isMember && membership.isServing(event.session)) ledger.revive();
+        if (!ledger.isMember && membership.isCurrentSession(event.session)) ledger.revive();
         return;
       case "readmitted":
       case "removed":
@@ -202,7 +202,11 @@ class TdChecker {
       case "disconnect":
       case "deregister":
         if (membership.isOnline) this.#onSessionStart(event, index);
-        return ledger.changed(event, { index, log: membership.log, known: this.#known.at(-1) });
+        return ledger.recordChange(event, {
+          index,
+          log: membership.log,
+          known: this.#known.at(-1),
+        });
     }
   }
 
@@ -216,7 +220,7 @@ class TdChecker {
       if (this.#timelines.indexOf(message) > index) continue;
       for (const [member, membership] of this.#current.entries()) {
         const isStillOwed = this.#forgotten.has(member) && this.#ledgers[member]!.isMember;
-        if (membership.right(seq) !== "must" && !isStillOwed) {
+        if (membership.entitlement(seq) !== "must" && !isStillOwed) {
           this.#ledgers[member]!.waived.add(message);
         }
       }
@@ -260,7 +264,10 @@ class TdChecker {
    */
   #allowRestoredMessages(ledger: MemberLedger, { messages, restores }: Timeline): void {
     for (const message of messages.values()) {
-      if (this.#timelines.wasLost(message, restores.at(-1)!) && ledger.outside.delete(message)) {
+      if (
+        this.#timelines.wasLost(message, restores.at(-1)!) &&
+        ledger.storedWhileAbsent.delete(message)
+      ) {
         ledger.waived.add(message);
       }
     }
@@ -283,12 +290,12 @@ class TdChecker {
   #findDetectableRestore(member: MemberNumber, log: MemberNumber): KnownRestore | undefined {
     const ledger = this.#ledgers[member]!;
     if (!ledger.isKnownTo(log)) return undefined;
-    const first = this.#timeline.restores.find((index) => index > ledger.contact!.index);
+    const first = this.#timeline.restores.find((index) => index > ledger.lastRequest!.index);
     return this.#known.find(({ restoredIndex }) => restoredIndex === first);
   }
 
   /** Checks a readmission or removal that the coordinator made because of a participant's log. */
-  #onReconciled(event: Reconciled, index: number): void {
+  #onReconciled(event: ReconciledEvent, index: number): void {
     const { member, log, lastSeq } = event;
     const ledger = this.#ledgers[member]!;
     const isReadmitted = event.event === "readmitted";
@@ -300,7 +307,7 @@ class TdChecker {
     for (const message of this.#storedBefore(index)) {
       if (!kept.has(message)) ledger.waived.add(message);
     }
-    const { contact: lastRequest } = ledger;
+    const { lastRequest } = ledger;
     const earlier = this.#known.findLast(({ knownIndex }) =>
       knownIndex < (lastRequest?.index ?? 0)
     );
@@ -321,7 +328,7 @@ class TdChecker {
       message.at >= at - this.#history.tdMs && !this.#deleted.has(message) &&
       !ledger.logged.has(message)
     );
-    if (owed === undefined || this.#current[member]!.right(owed.seq) !== "never") return;
+    if (owed === undefined || this.#current[member]!.entitlement(owed.seq) !== "never") return;
     this.#report(
       "promised",
       member,
@@ -334,7 +341,7 @@ class TdChecker {
    * Returns the messages that the store must have kept for a member that it has forgotten. The
    * caller applies td.
    */
-  #retainedFor(member: MemberNumber, log: MemberNumber, index: number): Stored[] {
+  #retainedFor(member: MemberNumber, log: MemberNumber, index: number): StoredEvent[] {
     const { isMember, ends } = this.#ledgers[member]!;
     const known = isMember ? this.#findDetectableRestore(member, log) : undefined;
     if (known === undefined) return [];
@@ -352,7 +359,7 @@ class TdChecker {
     return isTooLate ? [] : kept;
   }
 
-  #storedBefore(index: number): Stored[] {
+  #storedBefore(index: number): StoredEvent[] {
     return [...this.#timeline.messages.values()]
       .filter((message) => this.#timelines.indexOf(message) < index);
   }
@@ -385,7 +392,7 @@ function describeSessionViolation(
   if (membership.isDismissedWrongly(event)) {
     return `${name} was told that its session had ended, but it hadn't`;
   }
-  if (!membership.isIntruder(event)) return null;
+  if (!membership.isUnaskedTakeover(event)) return null;
   return `another process took the place of ${name}, which was alive`;
 }
 

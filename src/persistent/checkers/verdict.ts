@@ -1,6 +1,6 @@
 /** The guarantees of persistent multicast, and the format of a violation. */
 
-import type { BreachPlace } from "../../core/history/breach_place.ts";
+import type { ViolationLocation } from "../../core/history/breach_place.ts";
 import type { MemberNumber } from "../history/persistent_history.ts";
 
 /**
@@ -43,7 +43,7 @@ export interface PersistentViolation {
   /** One sentence without a full stop. */
   readonly witness: string;
   /** Where a report should highlight the violation. */
-  readonly place: BreachPlace;
+  readonly place: ViolationLocation;
   /** The second message that the witness names, if any. */
   readonly otherSeq?: number;
 }

@@ -1,8 +1,8 @@
 /** Runs `mpcomm coordinator status` and `mpcomm coordinator remove`. */
 
-import { openDoor, type SecretOptions } from "../../core/cli/secret_option.ts";
+import { createAuthenticator, type SecretOptions } from "../../core/cli/secret_option.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import type { Coordinators } from "../host/coordinator_choice.ts";
 import { CoordinatorClient, newRequestId } from "../host/coordinator_client.ts";
 import type { MemberId } from "../protocol/messages.ts";
@@ -23,12 +23,12 @@ export interface CoordinatorStatusOptions extends SecretOptions, OutputOptions {
 export async function removeMember(
   coordinator: Coordinators,
   id: MemberId,
-  door: Door,
+  authenticator: Authenticator,
   terminal: Terminal,
 ): Promise<boolean> {
   const request = newRequestId();
-  const reply = await new CoordinatorClient(coordinator, door)
-    .ask({ type: "deregister", request, id }, { patienceMs: patienceFor(coordinator) });
+  const reply = await new CoordinatorClient(coordinator, authenticator)
+    .send({ type: "deregister", request, id }, { timeoutMs: totalTimeoutMs(coordinator) });
   if (reply.type === "ok") return true;
   terminal.error(reply.reason.replace(/: register first$/, ""));
   return false;
@@ -41,7 +41,7 @@ const TIMEOUT_MS = 3000;
 const INTERVAL_MS = 1000;
 
 /** Returns a timeout that allows each of these coordinators to be tried. */
-export function patienceFor(coordinators: Coordinators): number {
+export function totalTimeoutMs(coordinators: Coordinators): number {
   return TIMEOUT_MS * [coordinators].flat().length;
 }
 
@@ -50,14 +50,13 @@ export async function runCoordinatorStatus(
   options: CoordinatorStatusOptions,
   terminal: Terminal,
 ): Promise<number> {
-  const door = await openDoor(options, terminal);
-  const client = new CoordinatorClient(options.coordinator, door);
-  const timeoutMs = patienceFor(options.coordinator);
+  const authenticator = await createAuthenticator(options, terminal);
+  const client = new CoordinatorClient(options.coordinator, authenticator);
+  const timeoutMs = totalTimeoutMs(options.coordinator);
   if (options.watch) {
-    const fetchStatus = (signal: AbortSignal) =>
-      client.status({ patienceMs: timeoutMs, isOnce: true, signal });
+    const fetchStatus = (signal: AbortSignal) => client.status({ timeoutMs, isOnce: true, signal });
     return await watchStatus(fetchStatus, options.interval ?? INTERVAL_MS, terminal);
   }
-  reportStatus(await client.status({ patienceMs: timeoutMs }), terminal);
+  reportStatus(await client.status({ timeoutMs }), terminal);
   return 0;
 }

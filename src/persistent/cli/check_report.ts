@@ -2,11 +2,11 @@
 
 import { nameList, oneLine } from "../../core/cli/quote.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { affectedBy, type Lost, type Outcome } from "../host/repair/findings.ts";
+import { affectedMembers, type CheckOutcome, type LostData } from "../host/repair/findings.ts";
 import { describeRange } from "../protocol/messages.ts";
 
 /** Prints the details, then the verdict. */
-export function reportCheck(terminal: Terminal, store: string, outcome: Outcome): void {
+export function reportCheck(terminal: Terminal, store: string, outcome: CheckOutcome): void {
   const { result, findings, original } = outcome;
   const { problems, lost, state, messages, answers } = findings;
   for (const problem of problems) {
@@ -14,20 +14,20 @@ export function reportCheck(terminal: Terminal, store: string, outcome: Outcome)
     terminal.result(`Problem: ${oneLine(problem)}`);
   }
   for (const loss of lost) {
-    const members = affectedBy(loss, state);
+    const members = affectedMembers(loss, state);
     terminal.event({ event: "lost", ...loss, affected: members });
     terminal.result(describeLoss(loss, members));
   }
   for (const { first, last } of state?.history.deletions ?? []) {
-    const affected = affectedBy({ what: "messages", first, last }, state);
+    const affected = affectedMembers({ what: "messages", first, last }, state);
     terminal.event({ event: "recorded", what: "deletion", first, last, affected });
     const rest = affected.length === 0 ? "" : `; not yet notified: ${nameList(affected)}`;
-    terminal.say(`Recorded earlier: the loss of ${describeRange(first, last)}${rest}`);
+    terminal.print(`Recorded earlier: the loss of ${describeRange(first, last)}${rest}`);
   }
   for (const { after, upTo, at } of state?.history.restores ?? []) {
     terminal.event({ event: "recorded", what: "restore", after, upTo, at });
     const rest = upTo > after ? `, which lost at least ${describeRange(after + 1, upTo)}` : "";
-    terminal.say(`Recorded earlier: a restore to message ${after}${rest}`);
+    terminal.print(`Recorded earlier: a restore to message ${after}${rest}`);
   }
   if (result === "whole" && findings.hasChecksums === false) {
     terminal.notice(
@@ -54,7 +54,7 @@ export function reportCheck(terminal: Terminal, store: string, outcome: Outcome)
 }
 
 function formatVerdict(
-  { result, findings: { lost, state }, original }: Outcome,
+  { result, findings: { lost, state }, original }: CheckOutcome,
   counts: string,
 ): string {
   if (result === "whole") return `is whole (${counts})`;
@@ -68,7 +68,7 @@ function formatVerdict(
   return `is repaired, ${how} (saved: ${counts})${kept}`;
 }
 
-function describeLoss(loss: Lost, affected: readonly string[]): string {
+function describeLoss(loss: LostData, affected: readonly string[]): string {
   switch (loss.what) {
     case "messages":
       return `Lost: ${describeRange(loss.first, loss.last)}, needed by ` +

@@ -9,7 +9,7 @@ import { maybe, outputOptions, toggle } from "../../core/cli/options.ts";
 import { secretOptions } from "../../core/cli/secret_option.ts";
 import { connectAddresses } from "../../core/cli/values/address.ts";
 import { file } from "../../core/cli/values/path.ts";
-import { DEFAULT_STORE, storePlace } from "./store_option.ts";
+import { DEFAULT_STORE, storeLocation } from "./store_option.ts";
 import type { CoordinatorBackupOptions } from "./run_copy.ts";
 
 const parser = merge(
@@ -17,7 +17,7 @@ const parser = merge(
   object("Options", {
     store: maybe(
       "--store",
-      storePlace(),
+      storeLocation(),
       `The store to back up: a file, or nats://HOST:PORT,... (default: ${DEFAULT_STORE})`,
     ),
     coordinator: maybe(

@@ -6,17 +6,17 @@ import { UsageError } from "../../core/cli/exit_codes.ts";
 import { maybe, maybeArgument, outputOptions, toggle } from "../../core/cli/options.ts";
 import { secretOptions } from "../../core/cli/secret_option.ts";
 import { connectAddresses } from "../../core/cli/values/address.ts";
-import { DEFAULT_STORE, storePlace } from "./store_option.ts";
+import { DEFAULT_STORE, storeLocation } from "./store_option.ts";
 import type { CoordinatorCheckOptions } from "./run_check.ts";
 
 const parser = merge(
   object("Arguments", {
-    argument: maybeArgument(storePlace(), "The same as --store"),
+    argument: maybeArgument(storeLocation(), "The same as --store"),
   }),
   object("Options", {
     store: maybe(
       "--store",
-      storePlace(),
+      storeLocation(),
       `The store or backup to check: a file, or nats://HOST:PORT,... (default: ${DEFAULT_STORE})`,
     ),
     coordinator: maybe(

@@ -14,7 +14,7 @@ import { file } from "../../core/cli/values/path.ts";
 import { connectAddresses, listenAddress } from "../../core/cli/values/address.ts";
 import { seconds } from "../../core/cli/values/numbers.ts";
 import { word } from "../../core/cli/values/words.ts";
-import { DEFAULT_STORE, storePlace } from "./store_option.ts";
+import { DEFAULT_STORE, storeLocation } from "./store_option.ts";
 import type { CoordinatorOptions } from "./run_coordinator.ts";
 
 const parser = merge(
@@ -34,7 +34,7 @@ const parser = merge(
     td: maybe("--td", seconds(), "The persistence threshold in seconds, such as 60, 0.5 or 2m"),
     store: defaulted(
       "--store",
-      storePlace(),
+      storeLocation(),
       DEFAULT_STORE,
       "Where messages and members are stored: a file, created if it doesn't exist; " +
         "nats://HOST:PORT,HOST:PORT,... for NATS JetStream, which several coordinators " +

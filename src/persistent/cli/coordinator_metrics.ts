@@ -1,30 +1,30 @@
 /** The Prometheus metrics of a coordinator. */
 
 import { SERVER_METRICS } from "../../core/cli/common_metrics.ts";
-import { counter, each, gauge, type Metrics } from "../../core/host/metrics.ts";
-import { shownState } from "../host/coordinator_client.ts";
-import type { CoordinatorFigures } from "../host/coordinator_news.ts";
+import { counter, gauge, labeled, type Metrics } from "../../core/host/metrics.ts";
+import { displayState } from "../host/coordinator_client.ts";
+import type { CoordinatorStats } from "../host/coordinator_news.ts";
 
 const STATES = ["online", "offline"] as const;
 
 /** With a replicated store, only the leader reports the members and messages. */
-export const COORDINATOR_METRICS: Metrics<CoordinatorFigures> = {
+export const COORDINATOR_METRICS: Metrics<CoordinatorStats> = {
   ...SERVER_METRICS,
   mpcomm_coordinator_leading: gauge(
     "1 if this coordinator is the leader or has a file store",
     ({ status }) => Number(status !== null),
   ),
-  mpcomm_coordinator_members: each(
+  mpcomm_coordinator_members: labeled(
     "state",
     "gauge",
     "Members by their state",
     ({ status }) =>
       status === null ? [] : STATES.map((state) => [
         state,
-        status.members.filter((member) => shownState(member) === state).length,
+        status.members.filter((member) => displayState(member) === state).length,
       ]),
   ),
-  mpcomm_coordinator_backlog_messages: each(
+  mpcomm_coordinator_backlog_messages: labeled(
     "state",
     "gauge",
     "The largest backlog of any member in this state",
@@ -33,7 +33,7 @@ export const COORDINATOR_METRICS: Metrics<CoordinatorFigures> = {
         state,
         Math.max(
           0,
-          ...status.members.filter((member) => shownState(member) === state).map(({ backlog }) =>
+          ...status.members.filter((member) => displayState(member) === state).map(({ backlog }) =>
             backlog
           ),
         ),

@@ -7,13 +7,13 @@
 import { merge, object } from "@optique/core/constructs";
 import type { Command } from "../../core/cli/command.ts";
 import { outputOptions, required, toggle } from "../../core/cli/options.ts";
-import { storePlace } from "./store_option.ts";
+import { storeLocation } from "./store_option.ts";
 import type { CoordinatorMigrateOptions } from "./run_copy.ts";
 
 const parser = merge(
   object("Options", {
-    from: required("--from", storePlace(), "The store to copy: a file, or nats://HOST:PORT,..."),
-    to: required("--to", storePlace(), "Where to copy it: nats://HOST:PORT,..., or a file"),
+    from: required("--from", storeLocation(), "The store to copy: a file, or nats://HOST:PORT,..."),
+    to: required("--to", storeLocation(), "Where to copy it: nats://HOST:PORT,..., or a file"),
     fresh: toggle(["--fresh"], "Replace a store that is already there, instead of refusing"),
   }),
   outputOptions,

@@ -10,7 +10,7 @@ import { text } from "@optique/core/message";
 import { argument } from "@optique/core/primitives";
 import type { Command } from "../../core/cli/command.ts";
 import { outputOptions, required } from "../../core/cli/options.ts";
-import { openDoor, secretOptions } from "../../core/cli/secret_option.ts";
+import { createAuthenticator, secretOptions } from "../../core/cli/secret_option.ts";
 import { connectAddresses } from "../../core/cli/values/address.ts";
 import { memberId } from "./persistent_config.ts";
 
@@ -42,11 +42,11 @@ export const command: Command<CoordinatorRemoveOptions> = {
   },
   async run(options, terminal) {
     const { id, coordinator } = options;
-    const door = await openDoor(options, terminal);
+    const authenticator = await createAuthenticator(options, terminal);
     const { removeMember } = await import("./ask_coordinator.ts");
-    if (!await removeMember(coordinator, id, door, terminal)) return 1;
+    if (!await removeMember(coordinator, id, authenticator, terminal)) return 1;
     terminal.event({ event: "ok", command: "remove", id });
-    terminal.say(`${id} is no longer a member`);
+    terminal.print(`${id} is no longer a member`);
     return 0;
   },
 };

@@ -6,7 +6,7 @@ import { argument } from "@optique/core/primitives";
 import type { Command } from "../../core/cli/command.ts";
 import { defaulted, outputOptions, toggle } from "../../core/cli/options.ts";
 import { file } from "../../core/cli/values/path.ts";
-import { DEFAULT_STORE, storePlace } from "./store_option.ts";
+import { DEFAULT_STORE, storeLocation } from "./store_option.ts";
 import type { CoordinatorRestoreOptions } from "./run_copy.ts";
 
 const parser = merge(
@@ -14,7 +14,7 @@ const parser = merge(
   object("Options", {
     store: defaulted(
       "--store",
-      storePlace(),
+      storeLocation(),
       DEFAULT_STORE,
       "The store to write: a file, or nats://HOST:PORT,...",
     ),

@@ -6,7 +6,7 @@ import { formatSeconds } from "../../core/cli/values/numbers.ts";
 import { describeRefusals } from "../../core/cli/warnings.ts";
 import { formatAddress } from "../../core/protocol/address.ts";
 import { formatTable } from "../../report/table.ts";
-import { shownMember, shownState } from "../host/coordinator_client.ts";
+import { displayState, memberToJson } from "../host/coordinator_client.ts";
 import type {
   Acknowledgement,
   CoordinatorEvent,
@@ -28,11 +28,11 @@ export function reportEvent(event: CoordinatorEvent, tdMs: number, terminal: Ter
   switch (event.type) {
     case "leading":
       terminal.event({ event: "role", role: "leader", leader: null });
-      return terminal.say("This coordinator leads");
+      return terminal.print("This coordinator leads");
     case "following": {
       const leader = formatAddress(event.leader);
       terminal.event({ event: "role", role: "follower", leader });
-      terminal.say(`The coordinator at ${leader} leads; this one relays requests to it`);
+      terminal.print(`The coordinator at ${leader} leads; this one relays requests to it`);
       if (event.tdMs === tdMs) return;
       const reason = `the leader has td ${formatSeconds(event.tdMs)} s, and this coordinator ` +
         `${formatSeconds(tdMs)} s: the leader's td applies`;
@@ -42,17 +42,17 @@ export function reportEvent(event: CoordinatorEvent, tdMs: number, terminal: Ter
       return warn(event.reason, terminal);
     case "leaderless":
       terminal.event({ event: "role", role: "follower", leader: null });
-      return terminal.say("No coordinator is known to lead");
+      return terminal.print("No coordinator is known to lead");
     case "acknowledgement":
       terminal.event({ event: "acknowledgement", ...event.acknowledgement });
-      return tellAcknowledgement(event.acknowledgement, terminal);
+      return reportAcknowledgement(event.acknowledgement, terminal);
     case "connected":
       terminal.event({ event: "link", id: event.id, state: "connected" });
-      terminal.say(`${event.id} is connected`);
+      terminal.print(`${event.id} is connected`);
       return;
     case "lost":
       terminal.event({ event: "link", id: event.id, state: "lost", reason: event.reason });
-      terminal.say(
+      terminal.print(
         event.isOutbound
           ? `The connection from ${event.id} has ended (${event.reason}); waiting for a new one`
           : `${event.id} can't be reached (${event.reason}); trying again`,
@@ -60,7 +60,7 @@ export function reportEvent(event: CoordinatorEvent, tdMs: number, terminal: Ter
       return;
     case "store":
       terminal.event({ event: "store", works: event.failure === null, reason: event.failure });
-      if (event.failure === null) terminal.say("The store works again");
+      if (event.failure === null) terminal.print("The store works again");
       else terminal.warn(`messages can't be stored at the moment: ${event.failure}`);
       return;
     case "restored": {
@@ -71,7 +71,7 @@ export function reportEvent(event: CoordinatorEvent, tdMs: number, terminal: Ter
     default: {
       const [change, text] = CHANGES[event.type];
       terminal.event({ event: "member", id: event.id, change });
-      terminal.say(`${event.id} ${text}`);
+      terminal.print(`${event.id} ${text}`);
     }
   }
 }
@@ -107,9 +107,9 @@ export function describeAcknowledgement({ means, servers, why }: Acknowledgement
 }
 
 /** Prints the durability, as a warning unless messages are on disk. */
-export function tellAcknowledgement(acknowledgement: Acknowledgement, terminal: Terminal): void {
+export function reportAcknowledgement(acknowledgement: Acknowledgement, terminal: Terminal): void {
   const sentence = describeAcknowledgement(acknowledgement);
-  if (acknowledgement.means === "disk") terminal.say(capitalize(sentence));
+  if (acknowledgement.means === "disk") terminal.print(capitalize(sentence));
   else terminal.warn(sentence);
 }
 
@@ -122,7 +122,7 @@ export function reportStatus(status: CoordinatorStatus, terminal: Terminal): voi
   terminal.event({
     event: "status",
     ...status,
-    members: status.members.map(shownMember),
+    members: status.members.map(memberToJson),
   });
   const { tdMs, lastSeq, kept, rates, members, acknowledgement, leader } = status;
   const means = acknowledgement === undefined ? "" : `; acknowledged: ${acknowledgement.means}`;
@@ -145,8 +145,8 @@ export function reportStatus(status: CoordinatorStatus, terminal: Terminal): voi
     ["member", "state", "address", "connected", "backlog", "in flight", "heard"],
     members.map((member) => [
       member.id,
-      shownState(member),
-      shownMember(member).outbound ? "outbound" : formatAddress(member.address),
+      displayState(member),
+      memberToJson(member).outbound ? "outbound" : formatAddress(member.address),
       member.connected ? "yes" : "no",
       String(member.backlog),
       String(member.inFlight),

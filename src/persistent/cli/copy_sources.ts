@@ -1,7 +1,7 @@
 /** Opens the source store of a backup, restore or migration. */
 
 import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
-import { openDoor, type SecretOptions } from "../../core/cli/secret_option.ts";
+import { createAuthenticator, type SecretOptions } from "../../core/cli/secret_option.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { TransientError } from "../../core/host/transient_error.ts";
 import type { Address } from "../../core/protocol/address.ts";
@@ -11,15 +11,15 @@ import { FileSource } from "../host/copy/file_source.ts";
 import { DamagedSource, type StoreHead, type StoreSource } from "../host/copy/store_copy.ts";
 import { ReplicatedStore } from "../host/copy/stream_source.ts";
 import { JetStream } from "../host/replication/jet_stream.ts";
-import type { NatsPlace } from "../host/replication/nats_connection.ts";
-import { Unusable } from "../host/replication/nats_errors.ts";
+import type { NatsLocation } from "../host/replication/nats_connection.ts";
+import { UnusableStoreError } from "../host/replication/nats_errors.ts";
 import { repairCommand } from "../host/sqlite_errors.ts";
 import { IN_MEMORY } from "../host/sqlite_schema.ts";
-import { patienceFor } from "./ask_coordinator.ts";
-import { atServers, serverError, whyInUse } from "./open_replica.ts";
-import { formatNatsPlace, parseNatsPlace } from "./store_option.ts";
+import { totalTimeoutMs } from "./ask_coordinator.ts";
+import { serverError, whyInUse, withServerErrors } from "./open_replica.ts";
+import { formatNatsUrl, parseNatsUrl } from "./store_option.ts";
 
-export interface Source extends AsyncDisposable {
+export interface CopySource extends AsyncDisposable {
   /** The path, or the URL without credentials. */
   readonly name: string;
   /** Null for a replicated store. */
@@ -31,7 +31,7 @@ export interface Source extends AsyncDisposable {
   readonly lostUpTo: number | null;
   readonly read: StoreSource;
   /** Converts a read failure into the error to report. */
-  blame(error: Error): Error;
+  wrapError(error: Error): Error;
 }
 
 export interface SourceOptions {
@@ -51,8 +51,8 @@ export async function openSource(
   option: string | undefined,
   text: string,
   options: SourceOptions,
-): Promise<Source> {
-  const natsLocation = option === undefined ? null : parseNatsPlace(option, text);
+): Promise<CopySource> {
+  const natsLocation = option === undefined ? null : parseNatsUrl(option, text);
   if (natsLocation !== null) return await openReplicated(option!, natsLocation, options);
   const wrapError = (error: Error) =>
     inputError(
@@ -70,7 +70,7 @@ export async function openSource(
       path: text,
       lostUpTo: file.loss?.upTo ?? null,
       read: (sink) => file.copyTo(sink, options.signal),
-      blame: wrapError,
+      wrapError,
       [Symbol.asyncDispose]: () => Promise.resolve(file[Symbol.dispose]()),
     };
   } catch (error) {
@@ -80,15 +80,19 @@ export async function openSource(
 
 async function openReplicated(
   option: string,
-  natsLocation: NatsPlace,
+  natsLocation: NatsLocation,
   { mayRun, signal, terminal }: SourceOptions,
-): Promise<Source> {
-  const name = formatNatsPlace(natsLocation);
+): Promise<CopySource> {
+  const name = formatNatsUrl(natsLocation);
   await using undo = new AsyncDisposableStack();
-  const jetStream = await atServers(option, natsLocation, () => JetStream.connect(natsLocation));
+  const jetStream = await withServerErrors(
+    option,
+    natsLocation,
+    () => JetStream.connect(natsLocation),
+  );
   undo.defer(() => jetStream.close());
   const store = new ReplicatedStore(jetStream, signal);
-  await atServers(option, natsLocation, async () => {
+  await withServerErrors(option, natsLocation, async () => {
     if (!await store.isUsed()) throw new UsageError(`${option}: there is no store at ${name}`);
     if (!mayRun) await refuseIfInUse(store);
   });
@@ -102,12 +106,12 @@ async function openReplicated(
       if (!mayRun) await refuseIfInUse(store); // A coordinator may have started in the meantime.
       return state;
     },
-    blame: (error) =>
+    wrapError: (error) =>
       serverError(
         option,
         natsLocation,
         error instanceof DamagedSource
-          ? new Unusable(`${error.message}; ${REPAIR_STREAM} saves the rest`)
+          ? new UnusableStoreError(`${error.message}; ${REPAIR_STREAM} saves the rest`)
           : error,
       ),
     [Symbol.asyncDispose]: () => jetStream.close(),
@@ -117,7 +121,7 @@ async function openReplicated(
 /** @throws {Unusable} with a transient cause if the store has a live leader. */
 export async function refuseIfInUse(store: ReplicatedStore): Promise<void> {
   const reason = await whyInUse(store);
-  if (reason !== null) throw new Unusable(reason, { cause: new TransientError(reason) });
+  if (reason !== null) throw new UnusableStoreError(reason, { cause: new TransientError(reason) });
 }
 
 /**
@@ -129,15 +133,15 @@ export async function openSourceOfCoordinator(
   secret: SecretOptions,
   terminal: Terminal,
   signal: AbortSignal,
-): Promise<Source> {
-  const status = await askForLocation(coordinators, secret, terminal, signal);
+): Promise<CopySource> {
+  const status = await fetchStoreLocation(coordinators, secret, terminal, signal);
   const { location } = status;
   const advice = "run this on the coordinator's machine, or name the store with --store";
   const source = await openSource("--coordinator", location, { mayRun: true, signal, terminal })
     .catch((error: Error) => {
       const reason = error.message.replace(/^--coordinator: /, "");
       // A NATS login problem can be fixed on this machine, as its error explains.
-      const remedy = error.cause instanceof Unusable ? "" : `: ${advice}`;
+      const remedy = error.cause instanceof UnusableStoreError ? "" : `: ${advice}`;
       const message = `--coordinator: its store can't be read from here (${reason})${remedy}`;
       throw new (error instanceof UsageError ? UsageError : Error)(message, { cause: error });
     });
@@ -145,24 +149,24 @@ export async function openSourceOfCoordinator(
     ...source,
     async read(sink) {
       const state = await source.read(sink);
-      if (isDescribedBy(state, status)) return state;
+      if (matchesStatus(state, status)) return state;
       throw new UsageError(
         `--coordinator: here, ${location} isn't the store that it uses: ${advice}`,
       );
     },
-    blame: (error) => error instanceof UsageError ? error : source.blame(error),
+    wrapError: (error) => error instanceof UsageError ? error : source.wrapError(error),
   };
 }
 
 /** Returns the status of a coordinator whose store can be read by another process. */
-export async function askForLocation(
+export async function fetchStoreLocation(
   coordinators: readonly Address[],
   secret: SecretOptions,
   terminal: Terminal,
   signal: AbortSignal,
 ): Promise<CoordinatorStatus & { readonly location: string }> {
-  const client = new CoordinatorClient(coordinators, await openDoor(secret, terminal));
-  const status = await client.status({ patienceMs: patienceFor(coordinators), signal });
+  const client = new CoordinatorClient(coordinators, await createAuthenticator(secret, terminal));
+  const status = await client.status({ timeoutMs: totalTimeoutMs(coordinators), signal });
   const { location } = status;
   if (location === undefined) {
     throw new UsageError(
@@ -178,7 +182,7 @@ export async function askForLocation(
  * Whether a store is the one that an earlier status describes, rather than a different one or an
  * older copy.
  */
-export function isDescribedBy(
+export function matchesStatus(
   { store, lastSeq, history }: StoreHead,
   status: CoordinatorStatus,
 ): boolean {

@@ -9,8 +9,8 @@ import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { writeStoreFile } from "../host/copy/file_target.ts";
 import { ReplacedFile } from "../host/copy/replaced_file.ts";
 import {
-  type Copy,
   type CopyOptions,
+  type CopyResult,
   lostUpTo,
   type StoreHead,
   type StoreSource,
@@ -18,14 +18,14 @@ import {
 import { ReplicatedStore } from "../host/copy/stream_source.ts";
 import { writeReplicatedStore } from "../host/copy/stream_target.ts";
 import { JetStream } from "../host/replication/jet_stream.ts";
-import type { NatsPlace } from "../host/replication/nats_connection.ts";
-import { fileUnder } from "../host/sqlite_open.ts";
+import type { NatsLocation } from "../host/replication/nats_connection.ts";
+import { fileIdentity } from "../host/sqlite_open.ts";
 import { IN_MEMORY } from "../host/sqlite_schema.ts";
-import { refuseIfInUse, type Source } from "./copy_sources.ts";
-import { atServers, serverError } from "./open_replica.ts";
-import { formatNatsPlace, parseNatsPlace } from "./store_option.ts";
+import { type CopySource, refuseIfInUse } from "./copy_sources.ts";
+import { serverError, withServerErrors } from "./open_replica.ts";
+import { formatNatsUrl, parseNatsUrl } from "./store_option.ts";
 
-export interface Target extends AsyncDisposable {
+export interface CopyTarget extends AsyncDisposable {
   /** The path, or the URL without credentials. */
   readonly name: string;
   /** Whether a copy has started replacing the target and hasn't finished. */
@@ -34,15 +34,15 @@ export interface Target extends AsyncDisposable {
    * Returns the highest sequence number that is known to be lost if `state` replaces the target.
    */
   lostUpTo(state: StoreHead): number;
-  write(source: StoreSource, options: CopyOptions): Promise<Copy>;
+  write(source: StoreSource, options: CopyOptions): Promise<CopyResult>;
   /** Removes as much of an unfinished copy as possible, synchronously. */
   abandon(): void;
   /** Converts a write failure into the error to report. */
-  blame(error: Error): Error;
+  wrapError(error: Error): Error;
 }
 
 export interface TargetOptions {
-  readonly source: Source;
+  readonly source: CopySource;
   /** Whether an existing store may be replaced. */
   readonly isFresh: boolean;
   readonly signal: AbortSignal;
@@ -56,8 +56,8 @@ export async function openTarget(
   option: string,
   text: string,
   options: TargetOptions,
-): Promise<Target> {
-  const location = parseNatsPlace(option, text);
+): Promise<CopyTarget> {
+  const location = parseNatsUrl(option, text);
   if (location !== null) return await openReplicated(option, location, options);
   return openFile(option, text, options.source, false, (replaced) => {
     replaced.requireStore();
@@ -66,7 +66,7 @@ export async function openTarget(
 }
 
 /** Opens the destination of a backup. */
-export function openBackupTarget(path: string, source: Source, isFresh: boolean): Target {
+export function openBackupTarget(path: string, source: CopySource, isFresh: boolean): CopyTarget {
   return openFile(undefined, path, source, true, (replaced) => {
     if (replaced.isBackup || isFresh) return;
     throw new Error(`${path} already exists and isn't a backup; --fresh replaces it`);
@@ -77,10 +77,10 @@ export function openBackupTarget(path: string, source: Source, isFresh: boolean)
 function openFile(
   option: string | undefined,
   path: string,
-  source: Source,
+  source: CopySource,
   isBackup: boolean,
   allow: (replaced: ReplacedFile) => void,
-): Target {
+): CopyTarget {
   const wrapError = (error: Error) => inputError(error, option);
   using resources = new DisposableStack();
   let replaced: ReplacedFile;
@@ -105,14 +105,14 @@ function openFile(
         ...options,
         isBackup,
         beforeChange: () => replaced.release(),
-        onDraft: (given) => discard = given,
+        onTempFile: (given) => discard = given,
       });
       // The marker's information is now in the new store's history.
       if (!isBackup) rmSync(`${realpathSync(path)}-marker`, { force: true });
       return copy;
     },
     abandon: () => discard(),
-    blame: wrapError,
+    wrapError,
     [Symbol.asyncDispose]: () => Promise.resolve(replaced[Symbol.dispose]()),
   };
 }
@@ -120,29 +120,29 @@ function openFile(
 /** Whether `path` refers to one of a store's files, or to a name that one may get. */
 function isPartOf(store: string, path: string): boolean {
   const realStore = realpathSync(store);
-  const hasFolder = fileUnder(dirname(path)) !== null;
+  const hasFolder = fileIdentity(dirname(path)) !== null;
   const realPath = hasFolder ? join(realpathSync(dirname(path)), basename(path)) : null;
-  const file = fileUnder(path);
+  const file = fileIdentity(path);
   return STORE_SUFFIXES.map((suffix) => realStore + suffix)
-    .some((part) => part === realPath || (file !== null && fileUnder(part) === file));
+    .some((part) => part === realPath || (file !== null && fileIdentity(part) === file));
 }
 
 async function openReplicated(
   option: string,
-  location: NatsPlace,
+  location: NatsLocation,
   { isFresh, signal }: TargetOptions,
-): Promise<Target> {
-  const name = formatNatsPlace(location);
+): Promise<CopyTarget> {
+  const name = formatNatsUrl(location);
   await using undo = new AsyncDisposableStack();
-  const jetStream = await atServers(option, location, () => JetStream.connect(location));
+  const jetStream = await withServerErrors(option, location, () => JetStream.connect(location));
   undo.defer(() => jetStream.close());
   const store = new ReplicatedStore(jetStream, signal);
   const refuseIfOccupied = async () => {
     if (!isFresh && await store.isUsed()) throw inputError(storeExistsError(name), option);
     await refuseIfInUse(store);
   };
-  await atServers(option, location, refuseIfOccupied);
-  const replaced = await atServers(option, location, () => store.head());
+  await withServerErrors(option, location, refuseIfOccupied);
+  const replaced = await withServerErrors(option, location, () => store.head());
   undo.move();
   let isIncomplete = false;
   return {
@@ -162,7 +162,7 @@ async function openReplicated(
       return copy;
     },
     abandon: () => {}, // An incomplete copy stays, so that no coordinator starts with an empty store.
-    blame: (error) => serverError(option, location, error),
+    wrapError: (error) => serverError(option, location, error),
     [Symbol.asyncDispose]: () => jetStream.close(),
   };
 }

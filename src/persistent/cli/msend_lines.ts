@@ -4,7 +4,7 @@
  */
 
 import { Buffer } from "node:buffer";
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import type { Coordinators } from "../host/coordinator_choice.ts";
 import { newRequestId } from "../host/coordinator_client.ts";
 import { MAX_TEXT_BYTES } from "../protocol/messages.ts";
@@ -19,9 +19,9 @@ export interface MsendOptions {
   readonly id: string;
   readonly coordinator: Coordinators;
   /** Fail after this time without an acknowledgement. */
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
   /** Encrypts the connection if the group is closed. */
-  readonly door?: Door | undefined;
+  readonly authenticator?: Authenticator | undefined;
 }
 
 /**
@@ -29,15 +29,15 @@ export interface MsendOptions {
  * the exit code.
  */
 export async function msendLines(
-  { id, coordinator, patienceMs: timeoutMs, door }: MsendOptions,
+  { id, coordinator, timeoutMs, authenticator }: MsendOptions,
   terminal: Terminal,
   signals: Signals,
 ): Promise<number> {
   const tracker = new SendTracker(terminal);
   const stream = new RequestStream(coordinator, {
-    patienceMs: timeoutMs,
-    door,
-    onTrouble: (reason) => tracker.warnOfRetry(reason),
+    timeoutMs,
+    authenticator,
+    onWarning: (reason) => tracker.warnOfRetry(reason),
     onCause: (cause) => tracker.warnOfRetry(cause),
   });
   const lines = new LineReader(terminal.input, MAX_TEXT_BYTES + 2, BYTE_DECODER);
@@ -46,7 +46,7 @@ export async function msendLines(
   const answers = new Set<Promise<void>>();
   let onlyLine = "";
   try {
-    for (let number = 1; !tracker.isOver; number++) {
+    for (let number = 1; !tracker.hasFailed; number++) {
       const text = await lines.next(signals.stop);
       if (text === null) break;
       onlyLine = number === 1 ? text : "";
@@ -55,10 +55,10 @@ export async function msendLines(
         tracker.fail(number, `a message has at most ${MAX_TEXT_BYTES} bytes`);
         break;
       }
-      await stream.untilRoom();
-      if (tracker.isOver) break;
+      await stream.waitForCapacity();
+      if (tracker.hasFailed) break;
       const request = `${prefix}-${number}`;
-      const answer = tracker.hear(number, stream.send({ type: "msend", request, id, payload }));
+      const answer = tracker.track(number, stream.send({ type: "msend", request, id, payload }));
       answers.add(answer);
       void answer.then(() => answers.delete(answer));
     }
@@ -71,7 +71,7 @@ export async function msendLines(
     clearInterval(timer);
     await stream.close();
   }
-  return signals.exitCode(tracker.conclude());
+  return signals.exitCode(tracker.finish());
 }
 
 /** Tracks and reports the outcomes of the lines. */
@@ -89,7 +89,7 @@ class SendTracker {
     this.#terminal = terminal;
   }
 
-  get isOver(): boolean {
+  get hasFailed(): boolean {
     return this.#failure !== null;
   }
 
@@ -99,7 +99,7 @@ class SendTracker {
   }
 
   /** Awaits and records the outcome of a line. */
-  async hear(line: number, answer: ReturnType<RequestStream["send"]>): Promise<void> {
+  async track(line: number, answer: ReturnType<RequestStream["send"]>): Promise<void> {
     try {
       const reply = await answer;
       if (reply.type === "error") return this.fail(line, reply.reason);
@@ -113,7 +113,7 @@ class SendTracker {
   }
 
   warnOfRetry(reason: string): void {
-    if (!this.isOver) this.#terminal.warn(`${reason}; trying again`);
+    if (!this.hasFailed) this.#terminal.warn(`${reason}; trying again`);
   }
 
   showProgress(): void {
@@ -123,7 +123,7 @@ class SendTracker {
   }
 
   /** Reports the result, and returns the exit code. */
-  conclude(): number {
+  finish(): number {
     this.#terminal.progress("");
     const messages = this.#acknowledged;
     const fields = { messages, first: this.#first, last: this.#last };
@@ -131,7 +131,7 @@ class SendTracker {
     const count = messages === 1 ? "1 message" : `${messages} messages`;
     if (this.#failure === null) {
       this.#terminal.event({ event: "ok", command: "msend", ...fields });
-      this.#terminal.say(`${this.#terminal.green("ok:")} ${count} stored${numbers}`);
+      this.#terminal.print(`${this.#terminal.green("ok:")} ${count} stored${numbers}`);
       return 0;
     }
     const unknown = this.#unknown === 0 ? "" : `; ${this.#unknown} more may or may not be stored`;

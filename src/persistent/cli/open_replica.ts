@@ -6,8 +6,8 @@
 import type { StreamInfo } from "@nats-io/jetstream";
 import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import type { Door } from "../../core/host/door.ts";
-import { outwardHosts } from "../../core/host/own_addresses.ts";
+import type { Authenticator } from "../../core/host/door.ts";
+import { externalHosts } from "../../core/host/own_addresses.ts";
 import { pause } from "../../core/host/pause.ts";
 import {
   type Address,
@@ -20,8 +20,8 @@ import type { Millis } from "../../core/protocol/process.ts";
 import type { Acknowledgement, CoordinatorEvent } from "../host/coordinator_news.ts";
 import { ReplicatedStore } from "../host/copy/stream_source.ts";
 import { JetStream } from "../host/replication/jet_stream.ts";
-import type { NatsPlace } from "../host/replication/nats_connection.ts";
-import { Unusable } from "../host/replication/nats_errors.ts";
+import type { NatsLocation } from "../host/replication/nats_connection.ts";
+import { UnusableStoreError } from "../host/replication/nats_errors.ts";
 import { ReplicaHost } from "../host/replication/replica_host.ts";
 import {
   findAcknowledgement,
@@ -30,7 +30,7 @@ import {
 } from "../host/replication/acknowledgement.ts";
 import { whyStuckWhenFull } from "../host/replication/stream_config.ts";
 import type { CoordinatorConfig } from "./persistent_config.ts";
-import { formatNatsPlace } from "./store_option.ts";
+import { formatNatsUrl } from "./store_option.ts";
 
 /** The NATS manual uses port 8222 for the monitoring endpoint of a server at 4222. */
 const MONITOR_OFFSET = 4000;
@@ -48,9 +48,9 @@ export interface ReplicaOptions {
   readonly monitor?: readonly Address[] | undefined;
 }
 
-export interface Surroundings {
+export interface StartupContext {
   readonly config: CoordinatorConfig;
-  readonly door: Door;
+  readonly authenticator: Authenticator;
   readonly terminal: Terminal;
   readonly stop: AbortSignal;
   readonly onEvent: (event: CoordinatorEvent) => void;
@@ -60,18 +60,18 @@ export interface Surroundings {
 
 /** Waits for the servers and starts listening. Returns null if it is stopped first. */
 export async function openReplica(
-  location: NatsPlace,
+  location: NatsLocation,
   options: ReplicaOptions,
-  { config, door, terminal, stop, onEvent, check }: Surroundings,
+  { config, authenticator, terminal, stop, onEvent, check }: StartupContext,
 ): Promise<ReplicaHost | null> {
   let lastWarning = "";
   const withRetries = async <T>(operation: () => Promise<T>): Promise<T | null> => {
     for (; !stop.aborted; await pause(RETRY_MS, stop)) {
       try {
-        return await atServers("--store", location, operation);
+        return await withServerErrors("--store", location, operation);
       } catch (error) {
         const { message, cause } = error as Error;
-        if (error instanceof UsageError || cause instanceof Unusable) throw error;
+        if (error instanceof UsageError || cause instanceof UnusableStoreError) throw error;
         if (message !== lastWarning) terminal.warn(`${lastWarning = message}; trying again`);
       }
     }
@@ -104,7 +104,7 @@ export async function openReplica(
   else if (needsDisk) acknowledgement = await findAndCheck(predictAcknowledgement);
   if (acknowledgement === null) return null;
   const isLocal = location.servers.every(({ host }) => isLoopback(host));
-  if (door.seal !== null && !jetStream.isEncrypted && !isLocal) {
+  if (authenticator.seal !== null && !jetStream.isEncrypted && !isLocal) {
     terminal.warn("the secret doesn't encrypt the traffic to the NATS servers: give them TLS");
   }
   const advertise = (listening: Address) =>
@@ -112,11 +112,11 @@ export async function openReplica(
   const host = await ReplicaHost.listen(config.listen, {
     tdMs: config.tdMs,
     jetStream,
-    location: formatNatsPlace(location),
+    location: formatNatsUrl(location),
     monitors,
     acknowledgement,
     advertise,
-    door,
+    authenticator,
     onEvent,
   });
   undo.defer(() => host.close());
@@ -139,7 +139,7 @@ async function inspect(jetStream: JetStream, isFresh: boolean): Promise<boolean>
   const { stream } = await jetStream.admin.inspect();
   const unsafe = jetStream.admin.unsafeSettings();
   if (isFresh) await refuseIfInUse(jetStream);
-  else if (unsafe !== null) throw new Unusable(unsafe);
+  else if (unsafe !== null) throw new UnusableStoreError(unsafe);
   await jetStream.requirePingAccess();
   return isFresh || stream === null;
 }
@@ -161,9 +161,9 @@ function fullStoreWarnings(stream: StreamInfo | null, { servers = [] }: Acknowle
 }
 
 /** Runs an operation on the servers, and adds their URL to any error. */
-export async function atServers<T>(
+export async function withServerErrors<T>(
   option: string,
-  location: NatsPlace,
+  location: NatsLocation,
   operation: () => Promise<T>,
 ): Promise<T> {
   try {
@@ -174,10 +174,10 @@ export async function atServers<T>(
 }
 
 /** Adds the servers' URL to an error. */
-export function serverError(option: string, location: NatsPlace, error: Error): Error {
+export function serverError(option: string, location: NatsLocation, error: Error): Error {
   if (error instanceof UsageError) return error;
-  const message = `${formatNatsPlace(location)}: ${error.message}`;
-  return error instanceof Unusable
+  const message = `${formatNatsUrl(location)}: ${error.message}`;
+  return error instanceof UnusableStoreError
     ? inputError(error, option, message)
     : new Error(message, { cause: error });
 }
@@ -196,7 +196,7 @@ async function refuseIfInUse(jetStream: JetStream): Promise<void> {
   if (reason !== null) throw new UsageError(`--fresh: ${reason}`);
 }
 
-function defaultMonitors({ servers }: NatsPlace): Address[] {
+function defaultMonitors({ servers }: NatsLocation): Address[] {
   return servers.map(({ host, port }) => ({ host, port: port + MONITOR_OFFSET }))
     .filter(({ port }) => port < 2 ** 16);
 }
@@ -213,6 +213,6 @@ function chooseAdvertisedAddress(
 ): Address {
   if (given !== undefined) return advertisedAddress(listening, given);
   if (!isUnspecified(listening.host)) return listening;
-  const host = seen !== "" && !isLoopback(seen) ? seen : outwardHosts()[0] ?? "127.0.0.1";
+  const host = seen !== "" && !isLoopback(seen) ? seen : externalHosts()[0] ?? "127.0.0.1";
   return { host, port: listening.port };
 }

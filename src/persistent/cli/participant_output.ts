@@ -8,8 +8,8 @@ import type {
   ParticipantHost,
   ParticipantStatus,
 } from "../host/participant_host.ts";
-import { shownMember, shownState } from "../host/coordinator_client.ts";
-import { describeLoss, type LossRemark } from "../host/log_remarks.ts";
+import { displayState, memberToJson } from "../host/coordinator_client.ts";
+import { describeLoss, type LossMarker } from "../host/log_remarks.ts";
 import { describeRange } from "../protocol/messages.ts";
 import { decodeUtf8 } from "../host/participant_log_line.ts";
 import { describeQueued } from "../host/participant_news.ts";
@@ -31,7 +31,7 @@ export function messageEvent({ seq, sender, payload, at }: Message): Record<stri
 }
 
 /** Returns the JSON event for messages that the store has lost. */
-export function lossEvent(loss: LossRemark): Record<string, unknown> {
+export function lossEvent(loss: LossMarker): Record<string, unknown> {
   return loss.type === "restored"
     ? { event: "restored", after: loss.after, upTo: loss.upTo }
     : { event: "deleted", first: loss.first, last: loss.last };
@@ -47,9 +47,9 @@ export class ParticipantOutput extends SessionOutput {
 
   /** Prints the initial state. */
   ready(
-    { state, lastSeq: logged, queued, logTaken: lockError }: Pick<
+    { state, lastSeq: logged, queued, logLockError: lockError }: Pick<
       ParticipantHost,
-      "state" | "lastSeq" | "queued" | "logTaken"
+      "state" | "lastSeq" | "queued" | "logLockError"
     >,
     log: string,
   ): void {
@@ -77,7 +77,7 @@ export class ParticipantOutput extends SessionOutput {
       case "sent": {
         const { seq, payload, waiting } = event;
         this.event({ event: "sent", seq, text: decoder.decode(payload), waiting });
-        this.terminal.say(`message ${seq} is stored, from the queue`);
+        this.terminal.print(`message ${seq} is stored, from the queue`);
         return;
       }
       case "listening":
@@ -157,7 +157,7 @@ export class ParticipantOutput extends SessionOutput {
       queued,
       coordinator: coordinator === null ? null : {
         ...coordinator,
-        members: coordinator.members.map(shownMember),
+        members: coordinator.members.map(memberToJson),
       },
       ...(status.cause === undefined ? {} : { cause: status.cause }),
     });
@@ -182,7 +182,7 @@ export class ParticipantOutput extends SessionOutput {
   #message({ seq, sender, payload }: Message): void {
     const prefix = `${seq} `;
     const text = decoder.decode(payload);
-    this.terminal.result(prefix + this.spoken(sender, text, prefix.length));
+    this.terminal.result(prefix + this.formatChatLine(sender, text, prefix.length));
   }
 
   #changed({ state, why }: ParticipantEvent & { readonly type: "changed" }): void {
@@ -224,7 +224,7 @@ function describeStatus(id: string, status: ParticipantStatus): string {
   if (status.cause !== undefined) return `${own}. ${printable(status.cause)}`;
   if (coordinator === null) return `${own}; the coordinator doesn't answer`;
   const { lastSeq, tdMs, members } = coordinator;
-  const online = members.filter((member) => shownState(member) === "online").length;
+  const online = members.filter((member) => displayState(member) === "online").length;
   const backlog = members.find((member) => member.id === id)?.backlog ?? 0;
   return `${own}; the coordinator has messages up to ${lastSeq}, of which ${backlog} are still to ` +
     `come, td ${tdMs / 1000} s, ${online} of ${members.length} members online`;

@@ -21,7 +21,7 @@ const QUIT_TIMEOUT_MS = 5000;
 const PORT_MAX = 65_535;
 
 /** The part of the participant's host that a session uses. */
-export type ParticipantPort = Pick<
+export type SessionHost = Pick<
   ParticipantHost,
   | "state"
   | "queued"
@@ -35,7 +35,7 @@ export type ParticipantPort = Pick<
   | "deregister"
   | "msend"
   | "status"
-  | "giveUp"
+  | "cancel"
   | "stopRetryingLog"
 >;
 
@@ -43,12 +43,12 @@ export const PARTICIPANT_COMMANDS: SessionCommands<ParticipantSession> = new Ses
   join: {
     takes: "[port]",
     does: "become a member, or come back",
-    run: (session, rest) => session.listen("join", rest),
+    run: (session, rest) => session.goOnline("join", rest),
   },
   register: {
     takes: "[port]",
     does: "start a new membership",
-    run: (session, rest) => session.listen("register", rest),
+    run: (session, rest) => session.goOnline("register", rest),
   },
   deregister: { does: "end the membership", run: (session) => session.deregister() },
   disconnect: {
@@ -58,7 +58,7 @@ export const PARTICIPANT_COMMANDS: SessionCommands<ParticipantSession> = new Ses
   reconnect: {
     takes: "[port]",
     does: "come back, and get what was missed",
-    run: (session, rest) => session.listen("reconnect", rest),
+    run: (session, rest) => session.goOnline("reconnect", rest),
   },
   msend: {
     takes: "[message]",
@@ -75,7 +75,7 @@ export const PARTICIPANT_COMMANDS: SessionCommands<ParticipantSession> = new Ses
 
 export class ParticipantSession {
   readonly output: ParticipantOutput;
-  readonly #port: ParticipantPort;
+  readonly #port: SessionHost;
   readonly #encoder = new TextEncoder();
   readonly #quit = Promise.withResolvers<void>();
   #last: Promise<unknown> = Promise.resolve();
@@ -89,7 +89,7 @@ export class ParticipantSession {
   /** Whether the input has ended. The session then continues only while messages may arrive. */
   #isInputEnded = false;
 
-  constructor(port: ParticipantPort, output: ParticipantOutput) {
+  constructor(port: SessionHost, output: ParticipantOutput) {
     this.#port = port;
     this.output = output;
   }
@@ -100,7 +100,7 @@ export class ParticipantSession {
   }
 
   /** Handles an event from the participant's host. */
-  follow(event: ParticipantEvent): void {
+  handleEvent(event: ParticipantEvent): void {
     if (event.type === "listening") this.#route = describeRoute(event.address);
     if (event.type === "outbound") this.#route = describeRoute(null);
     this.output.report(event);
@@ -115,9 +115,9 @@ export class ParticipantSession {
     // wait.
     if (line.trim() === "quit") {
       this.#port.stopRetryingLog();
-      if (this.#isWaiting) this.#port.giveUp();
+      if (this.#isWaiting) this.#port.cancel();
     }
-    return this.#enqueue(() => PARTICIPANT_COMMANDS.obey(line, this));
+    return this.#enqueue(() => PARTICIPANT_COMMANDS.execute(line, this));
   }
 
   /** Handles the end of the input. Quits unless messages may still arrive. */
@@ -128,7 +128,7 @@ export class ParticipantSession {
       if (this.output.refused > 0) {
         this.output.warn(`${this.output.self} isn't online, and there are no more commands`);
       }
-      await this.goodbye();
+      await this.disconnectAndQuit();
     });
   }
 
@@ -136,14 +136,14 @@ export class ParticipantSession {
   async stop(): Promise<void> {
     this.#hasEnded = true;
     this.#port.stopRetryingLog();
-    this.#port.giveUp();
+    this.#port.cancel();
     await this.#last;
     this.#hasEnded = false;
-    await this.goodbye();
+    await this.disconnectAndQuit();
   }
 
   /** Runs `join`, `register` or `reconnect`. */
-  async listen(command: "join" | "register" | "reconnect", rest: string): Promise<void> {
+  async goOnline(command: "join" | "register" | "reconnect", rest: string): Promise<void> {
     const port = parsePort(rest);
     this.#isWaiting = true;
     const outcome = await this.#port[command](port).finally(() => this.#isWaiting = false);
@@ -174,7 +174,7 @@ export class ParticipantSession {
   /** Multicasts the text after one space verbatim, or an empty message if there is none. */
   async msend(rest: string): Promise<void> {
     // After a tab, it would be ambiguous whether the tab is part of the message.
-    if (!/^( |$)/.test(rest)) throw new UsageError(PARTICIPANT_COMMANDS.unknown("msend"));
+    if (!/^( |$)/.test(rest)) throw new UsageError(PARTICIPANT_COMMANDS.describeUnknown("msend"));
     const payload = this.#encoder.encode(rest.slice(1));
     if (payload.length > MAX_TEXT_BYTES) {
       throw new UsageError(`a message has at most ${MAX_TEXT_BYTES} bytes`);
@@ -197,7 +197,7 @@ export class ParticipantSession {
   /** Quits after a last attempt to send the queued messages. */
   async leave(): Promise<void> {
     const hasQueued = this.#port.state === "online" && this.#port.queued > 0;
-    await this.goodbye(hasQueued ? await this.#port.sendQueued() : null);
+    await this.disconnectAndQuit(hasQueued ? await this.#port.sendQueued() : null);
   }
 
   /**
@@ -205,7 +205,7 @@ export class ParticipantSession {
    *
    * @param failure The error to respond with instead of ok.
    */
-  async goodbye(failure: string | null = null): Promise<void> {
+  async disconnectAndQuit(failure: string | null = null): Promise<void> {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
     this.#port.stopRetryingLog();
@@ -229,7 +229,7 @@ export class ParticipantSession {
    */
   async #goOnlineAgain(): Promise<void> {
     if (this.#port.state === "online") return;
-    if (this.#isJoined) await this.listen("join", "");
+    if (this.#isJoined) await this.goOnline("join", "");
     else await this.#resume();
   }
 

@@ -3,13 +3,13 @@
 import { counted } from "../../report/model/formats.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
-import { type FinishedRun, hiddenViolations } from "../../simulation/cli/finished_run.ts";
+import { type FinishedRun, simulatorViolations } from "../../simulation/cli/finished_run.ts";
 import { serveRuns } from "../../simulation/cli/run_server.ts";
-import { faultPeriodOf } from "../../simulation/simulator/faults.ts";
-import { reportCampaign, type RunDocument } from "../../simulation/cli/simulation_document.ts";
-import { judgePersistent } from "../checkers/judge_persistent.ts";
+import { defaultFaultPeriodMs } from "../../simulation/simulator/faults.ts";
+import { reportCampaign, type RunReporter } from "../../simulation/cli/simulation_document.ts";
+import { checkPersistent } from "../checkers/judge_persistent.ts";
 import { persistentReport } from "../report/persistent_report.ts";
-import { PERSISTENT_LANDMARKS, REPLICATION_LANDMARKS } from "../protocol/landmarks.ts";
+import { PERSISTENT_COVERAGE_POINTS, REPLICATION_COVERAGE_POINTS } from "../protocol/landmarks.ts";
 import { PERSISTENT_BUGS, type PersistentBug } from "../simulator/persistent_bugs.ts";
 import {
   noPersistentFaultCounts,
@@ -54,26 +54,36 @@ const PERSISTENT_COSTS = {
 type PersistentRun = FinishedRun<PersistentSimulationOptions, PersistentSimulationResult>;
 
 /** Returns the plan for these command-line options. */
-export function planMulticasts(options: SimulatePersistentOptions): CampaignPlan<PersistentRun> {
+export function planPersistentCampaign(
+  options: SimulatePersistentOptions,
+): CampaignPlan<PersistentRun> {
   const bug = PERSISTENT_BUGS.get(options.bug ?? "") ?? null;
-  const isDefault = !PERSISTENT_KNOBS.isAnyTurned(options);
+  const isDefault = !PERSISTENT_KNOBS.isAnySet(options);
   const isSwarm = options.swarm || isDefault;
   return {
     protocol: "persistent",
-    worlds: "persistent multicast",
+    subject: "persistent multicast",
     bug,
     isSwarm,
     isDefault,
-    settings: [...(isSwarm ? ["--swarm"] : []), ...PERSISTENT_KNOBS.formatTurned(options)],
-    spelling: {
+    settings: [...(isSwarm ? ["--swarm"] : []), ...PERSISTENT_KNOBS.toArgs(options)],
+    commandLine: {
       knobs: PERSISTENT_KNOBS,
       sizes: PERSISTENT_SIZES,
       describe: ({ participants, messages }) =>
         `${counted(participants, "participant")}, ${counted(messages, "message")} each`,
       plan: (overrides) =>
-        planMulticasts({ ...options, swarm: false, ...PERSISTENT_KNOBS.none(), ...overrides }),
+        planPersistentCampaign({
+          ...options,
+          swarm: false,
+          ...PERSISTENT_KNOBS.unsetAll(),
+          ...overrides,
+        }),
     },
-    landmarks: [...Object.values(PERSISTENT_LANDMARKS), ...Object.values(REPLICATION_LANDMARKS)],
+    coveragePoints: [
+      ...Object.values(PERSISTENT_COVERAGE_POINTS),
+      ...Object.values(REPLICATION_COVERAGE_POINTS),
+    ],
     source: { module: import.meta.url, data: options },
     run(seed) {
       const base = baseRun(
@@ -81,16 +91,16 @@ export function planMulticasts(options: SimulatePersistentOptions): CampaignPlan
         isSwarm,
         hasServers(options, bug) ?? (isSwarm && isDrawnReplicated(seed)),
       );
-      const overrides = PERSISTENT_KNOBS.turn(base, options);
+      const overrides = PERSISTENT_KNOBS.apply(base, options);
       const run = bug === null ? overrides : { ...overrides, makers: bug.makers };
       if (isSwarm || options["--fault-period"] !== undefined) return run;
-      return { ...run, faultPeriodMs: faultPeriodOf(run) };
+      return { ...run, faultPeriodMs: defaultFaultPeriodMs(run) };
     },
     simulate: (run) => new PersistentSimulation(run),
-    judge: (_, result) => ({ violations: findPersistentViolations(result), notDemanded: [] }),
-    keep: (kept, terminal) => reportCampaign(kept, PERSISTENT_DOCUMENT, terminal),
+    check: (_, result) => ({ violations: findPersistentViolations(result), notDemanded: [] }),
+    writeArtifacts: (kept, terminal) => reportCampaign(kept, PERSISTENT_REPORTER, terminal),
     costs: PERSISTENT_COSTS,
-    noCounts: noPersistentFaultCounts(),
+    zeroCounts: noPersistentFaultCounts(),
     rows: (faults) => [
       ["connections broken", faults.broken],
       ["  with neither side being told", faults.halfOpen],
@@ -131,13 +141,13 @@ export function planMulticasts(options: SimulatePersistentOptions): CampaignPlan
       ["restores from snapshots", faults.snapshotRestores],
       ["size limits of the stream", faults.sizeLimits],
     ],
-    isUneventful: ({ returnsAtTd: _, ...faults }) =>
+    hadNoFaults: ({ returnsAtTd: _, ...faults }) =>
       Object.values(faults).every((times) => times === 0),
-    eventfulOptions: "--swarm or --breaks 5%",
+    suggestedFaultOptions: "--swarm or --breaks 5%",
   };
 }
 
-serveRuns(planMulticasts);
+serveRuns(planPersistentCampaign);
 
 /**
  * Returns whether the store is on servers; undefined if neither the options nor the bug determine
@@ -166,10 +176,10 @@ function baseRun(
 export function findPersistentViolations(
   result: PersistentSimulationResult,
 ): readonly FoundViolation[] {
-  return [...judgePersistent(result.history), ...hiddenViolations(result)];
+  return [...checkPersistent(result.history), ...simulatorViolations(result)];
 }
 
-export const PERSISTENT_DOCUMENT: RunDocument<PersistentRun> = {
+export const PERSISTENT_REPORTER: RunReporter<PersistentRun> = {
   title: ({ options: { participants, seed } }) =>
     `Persistent multicast among ${counted(participants, "participant")}, seed ${seed}`,
   part: ({ options, result, verdict: { violations } }, campaign) => ({
@@ -179,7 +189,7 @@ export const PERSISTENT_DOCUMENT: RunDocument<PersistentRun> = {
       endAt: result.virtualMs,
       spans: result.spans,
       healedAt: options.faultPeriodMs,
-      momentMs: normalDelayMs(options),
+      immediateMs: normalDelayMs(options),
       violations,
       campaign,
     }),

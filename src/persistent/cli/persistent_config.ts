@@ -17,13 +17,13 @@
  */
 
 import type { ValueParser } from "@optique/core/valueparser";
-import { quote, refuseDamaged } from "../../core/cli/quote.ts";
-import { type Entry, FileKind } from "../../core/cli/typed_files/file_kind.ts";
+import { checkValidUtf8, quote } from "../../core/cli/quote.ts";
+import { type Entry, FileSchema } from "../../core/cli/typed_files/file_kind.ts";
 import { readSettings, type Warn } from "../../core/cli/typed_files/typed_file.ts";
 import {
   parseAddress,
-  parseTypedAddress,
-  parseTypedAddresses,
+  parseLenientAddress,
+  parseLenientAddresses,
 } from "../../core/cli/values/address.ts";
 import { parseSeconds } from "../../core/cli/values/numbers.ts";
 import { parsePath } from "../../core/cli/values/path.ts";
@@ -41,7 +41,7 @@ const COORDINATOR_SYNONYMS = ["ip", "ip address", "host", "host name"].map((word
   `coordinator ${word}`
 );
 
-const COORDINATOR = new FileKind({
+const COORDINATOR = new FileSchema({
   fields: {
     port: ["coordinator port", "server port", "listen port", "tcp port"],
     td: [
@@ -70,7 +70,7 @@ const COORDINATOR = new FileKind({
   expected: "the port and td",
 });
 
-const PARTICIPANT = new FileKind({
+const PARTICIPANT = new FileSchema({
   fields: {
     id: [
       "participant id",
@@ -150,7 +150,7 @@ export async function parseCoordinatorConfig(
     "the port",
     (text) => {
       if (host === undefined && /^\d+$/.test(text)) return parseAddress(`0.0.0.0:${text}`);
-      return parseTypedAddress(withPort(text, host && config.find("port")), 0);
+      return parseLenientAddress(withPort(text, host && config.find("port")), 0);
     },
   );
   return { listen, tdMs: readSetting(config, path, "td", "td in seconds", parseSeconds) };
@@ -184,7 +184,7 @@ export async function parseParticipantConfig(
       path,
       "coordinator",
       "the coordinator's HOST PORT",
-      (text) => parseTypedAddresses(withPort(text, config.find("port"))),
+      (text) => parseLenientAddresses(withPort(text, config.find("port"))),
     ),
   };
 }
@@ -214,7 +214,7 @@ function readSetting<Field extends string, T>(
  * @throws {SyntaxError} If the text is invalid. The message quotes it.
  */
 export function parseMemberId(text: string): string {
-  refuseDamaged(text);
+  checkValidUtf8(text);
   if (isMemberId(text) && !text.startsWith("-")) return text;
   throw new SyntaxError(
     `expected an ID of 1 to ${MAX_ID} characters, without spaces or a hyphen at the start, got ${

@@ -4,7 +4,7 @@ import { inputError } from "../../core/cli/exit_codes.ts";
 import { printable } from "../../core/cli/quote.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { type LogEntry, readLog, UnreadableLog } from "../host/log_reader.ts";
-import { describeLoss, type LossRemark } from "../host/log_remarks.ts";
+import { describeLoss, type LossMarker } from "../host/log_remarks.ts";
 import { describeRange, type Message } from "../protocol/messages.ts";
 import { lossEvent, messageEvent } from "./participant_output.ts";
 
@@ -17,7 +17,7 @@ export async function printLog(path: string, terminal: Terminal): Promise<number
   try {
     for await (const entries of readLog(path)) {
       printer.print(entries);
-      await terminal.room(closed);
+      await terminal.waitForRoom(closed);
       if (closed.aborted) break;
     }
   } catch (error) {
@@ -79,7 +79,7 @@ class LogPrinter {
   }
 
   /** Reports a loss, so that the `store` marker that follows needs no separate warning. */
-  #reportLoss(loss: LossRemark): void {
+  #reportLoss(loss: LossMarker): void {
     if (loss.type === "restored") {
       this.#store = null;
     } else if (this.#store !== null) {

@@ -13,16 +13,16 @@ import { type CopyOptions, SourceError } from "../host/copy/store_copy.ts";
 import { ReplicatedStore } from "../host/copy/stream_source.ts";
 import { checkFile } from "../host/repair/file_check.ts";
 import { repairFile } from "../host/repair/file_repair.ts";
-import { type Outcome, outcomeOf } from "../host/repair/findings.ts";
+import { type CheckOutcome, checkOutcome } from "../host/repair/findings.ts";
 import { checkStream, repairStream } from "../host/repair/stream_check.ts";
 import { JetStream } from "../host/replication/jet_stream.ts";
-import type { NatsPlace } from "../host/replication/nats_connection.ts";
+import type { NatsLocation } from "../host/replication/nats_connection.ts";
 import { fileError } from "../host/sqlite_errors.ts";
 import { IN_MEMORY } from "../host/sqlite_schema.ts";
 import { reportCheck } from "./check_report.ts";
-import { askForLocation, isDescribedBy, refuseIfInUse } from "./copy_sources.ts";
-import { atServers } from "./open_replica.ts";
-import { DEFAULT_STORE, formatNatsPlace, parseNatsPlace } from "./store_option.ts";
+import { fetchStoreLocation, matchesStatus, refuseIfInUse } from "./copy_sources.ts";
+import { withServerErrors } from "./open_replica.ts";
+import { DEFAULT_STORE, formatNatsUrl, parseNatsUrl } from "./store_option.ts";
 import type { OutputOptions } from "../../core/cli/options.ts";
 import type { SecretOptions } from "../../core/cli/secret_option.ts";
 import type { Address } from "../../core/protocol/address.ts";
@@ -48,21 +48,21 @@ export async function runCheck(
   };
   try {
     const status = coordinator &&
-      await askForLocation(coordinator, options, terminal, signals.stop);
+      await fetchStoreLocation(coordinator, options, terminal, signals.stop);
     const option = status ? "--coordinator" : store === undefined ? "STORE" : "--store";
     const text = status?.location ?? argument ?? store ?? DEFAULT_STORE;
     if (text === IN_MEMORY) throw new UsageError(`${option}: a store in memory can't be checked`);
-    const location = parseNatsPlace(option, text);
+    const location = parseNatsUrl(option, text);
     const outcome = location === null
       ? await checkFileStore(text, repair, copyOptions)
       : await checkNatsStore(option, location, repair, copyOptions);
     const { state } = outcome.findings;
-    if (status && outcome.result === "whole" && !isDescribedBy(state!, status)) {
+    if (status && outcome.result === "whole" && !matchesStatus(state!, status)) {
       throw new UsageError(
         `--coordinator: here, ${text} isn't the store that it uses: run this on the coordinator's machine`,
       );
     }
-    reportCheck(terminal, location === null ? text : formatNatsPlace(location), outcome);
+    reportCheck(terminal, location === null ? text : formatNatsUrl(location), outcome);
     return exitCodeFor(outcome);
   } catch (error) {
     if (!signals.stop.aborted) throw error;
@@ -73,7 +73,7 @@ export async function runCheck(
   }
 }
 
-function exitCodeFor({ result, findings }: Outcome): number {
+function exitCodeFor({ result, findings }: CheckOutcome): number {
   if (result === "damaged") return EXIT_USAGE;
   return findings.lost.length === 0 ? EXIT_SUCCESS : EXIT_VIOLATED;
 }
@@ -82,11 +82,11 @@ async function checkFileStore(
   path: string,
   isRepair: boolean,
   copyOptions: CopyOptions,
-): Promise<Outcome> {
+): Promise<CheckOutcome> {
   try {
     return isRepair
       ? await repairFile(path, copyOptions)
-      : outcomeOf((await checkFile(path, copyOptions)).findings);
+      : checkOutcome((await checkFile(path, copyOptions)).findings);
   } catch (error) {
     throw inputError(fileError(error instanceof SourceError ? error.cause : error, path));
   }
@@ -94,14 +94,14 @@ async function checkFileStore(
 
 function checkNatsStore(
   option: string,
-  location: NatsPlace,
+  location: NatsLocation,
   isRepair: boolean,
   copyOptions: CopyOptions,
-): Promise<Outcome> {
-  return atServers(option, location, async () => {
+): Promise<CheckOutcome> {
+  return withServerErrors(option, location, async () => {
     const jetStream = await JetStream.connect(location);
     try {
-      if (!isRepair) return outcomeOf(await checkStream(jetStream, copyOptions));
+      if (!isRepair) return checkOutcome(await checkStream(jetStream, copyOptions));
       await refuseIfInUse(new ReplicatedStore(jetStream, copyOptions.signal));
       return await repairStream(jetStream, copyOptions);
     } finally {

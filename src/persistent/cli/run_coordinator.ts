@@ -1,7 +1,7 @@
 /** Runs `mpcomm coordinator`. */
 
 import { resolve } from "node:path";
-import { openDoor, type SecretOptions } from "../../core/cli/secret_option.ts";
+import { createAuthenticator, type SecretOptions } from "../../core/cli/secret_option.ts";
 import { serve, type ServiceOptions } from "../../core/cli/service.ts";
 import { isInBackground } from "../../core/cli/terminal/standard_input.ts";
 import { quote } from "../../core/cli/quote.ts";
@@ -9,7 +9,7 @@ import { catchSignals, surviveFileSizeLimit } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { formatSeconds } from "../../core/cli/values/numbers.ts";
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import { type Address, formatAddress, isUnspecified } from "../../core/protocol/address.ts";
 import { CoordinatorHost } from "../host/coordinator_host.ts";
 import { CoordinatorClient } from "../host/coordinator_client.ts";
@@ -25,19 +25,19 @@ import { ACKNOWLEDGEMENTS } from "../protocol/messages.ts";
 import { removeMember } from "./ask_coordinator.ts";
 import {
   describeAcknowledgement,
+  reportAcknowledgement,
   reportEvent,
   reportStatus,
-  tellAcknowledgement,
 } from "./coordinator_story.ts";
-import type { ReplicaOptions, Surroundings } from "./open_replica.ts";
-import { formatNatsPlace, parseNatsPlace } from "./store_option.ts";
+import type { ReplicaOptions, StartupContext } from "./open_replica.ts";
+import { formatNatsUrl, parseNatsUrl } from "./store_option.ts";
 import { type CoordinatorConfig, loadCoordinatorConfig } from "./persistent_config.ts";
 import { COORDINATOR_METRICS } from "./coordinator_metrics.ts";
 import {
   advertisedField,
-  tellReach,
+  printReachability,
+  warnAboutMalformed,
   warnIfExposed,
-  warnOfMalformed,
 } from "../../core/cli/warnings.ts";
 import type { OutputOptions } from "../../core/cli/options.ts";
 import type { Millis } from "../../core/protocol/process.ts";
@@ -61,8 +61,8 @@ export async function runCoordinator(
   using signals = catchSignals({ terminal });
   using _fileSizeLimit = surviveFileSizeLimit();
   const config = await resolveConfig(options);
-  const natsLocation = parseNatsPlace("--store", options.store);
-  const door = await openDoor(options, terminal);
+  const natsLocation = parseNatsUrl("--store", options.store);
+  const authenticator = await createAuthenticator(options, terminal);
   const check = (acknowledgement: Acknowledgement) => requireDurability(options, acknowledgement);
   const failed = Promise.withResolvers<never>();
   let storeFailure: string | null = null;
@@ -76,23 +76,23 @@ export async function runCoordinator(
       failed.reject(new Error((error as Error).message, { cause: error }));
     }
   };
-  const context = { config, door, terminal, stop: signals.stop, onEvent, check };
+  const context = { config, authenticator, terminal, stop: signals.stop, onEvent, check };
   const host = natsLocation === null
     ? await openFile(options, context)
     : await (await import("./open_replica.ts")).openReplica(natsLocation, options, context);
   if (host === null) return signals.exitCode(0);
   try {
-    const store = natsLocation === null ? options.store : formatNatsPlace(natsLocation);
+    const store = natsLocation === null ? options.store : formatNatsUrl(natsLocation);
     printStartup(host, store, config, options.advertise, terminal);
-    warnIfExposed(host.address.host, door, terminal);
+    warnIfExposed(host.address.host, authenticator, terminal);
     if ("begin" in host) host.begin();
-    serve(terminal, door, COORDINATOR_METRICS, () => host.figures);
-    const quit = runCommands(host, door, terminal, signals.stop);
+    serve(terminal, authenticator, COORDINATOR_METRICS, () => host.stats);
+    const quit = runCommands(host, authenticator, terminal, signals.stop);
     await Promise.race([signals.untilStopped(), quit, host.failed, failed.promise]);
   } finally {
     await host.close();
   }
-  warnOfMalformed(host.figures.malformed, terminal);
+  warnAboutMalformed(host.stats.malformed, terminal);
   if (storeFailure === null) return signals.exitCode(0);
   terminal.error(`the last write to the store failed: ${storeFailure}`);
   return signals.exitCode(1);
@@ -131,7 +131,7 @@ function requireDurability(
 
 async function openFile(
   { store, fresh, monitor }: CoordinatorOptions,
-  { config: { listen, tdMs }, door, onEvent, check }: Surroundings,
+  { config: { listen, tdMs }, authenticator, onEvent, check }: StartupContext,
 ): Promise<CoordinatorHost> {
   if (monitor !== undefined) {
     throw new UsageError(`--monitor: only works with --store nats://HOST:PORT`);
@@ -145,7 +145,7 @@ async function openFile(
     }
   };
   const location = store === IN_MEMORY ? store : resolve(store);
-  return await CoordinatorHost.listen(listen, { tdMs, log, location, door, onEvent });
+  return await CoordinatorHost.listen(listen, { tdMs, log, location, authenticator, onEvent });
 }
 
 function printStartup(
@@ -156,7 +156,7 @@ function printStartup(
   terminal: Terminal,
 ): void {
   const address = formatAddress(host.address);
-  const { acknowledgement, figures: { status } } = host;
+  const { acknowledgement, stats: { status } } = host;
   const storeName = store === IN_MEMORY ? "memory" : store;
   const contents = status === null
     ? ""
@@ -169,7 +169,7 @@ function printStartup(
     store,
     acknowledgement,
   });
-  terminal.say(
+  terminal.print(
     `Coordinator at ${address}, td ${formatSeconds(tdMs)} s, store ${storeName}${contents}; ` +
       "Ctrl-C stops it",
   );
@@ -177,19 +177,21 @@ function printStartup(
     terminal.warn(
       "nothing is stored on disk: members and messages are lost when this process ends",
     );
-  } else if (acknowledgement.servers !== undefined) tellAcknowledgement(acknowledgement, terminal);
-  tellReach(host.address, terminal, advertise);
+  } else if (acknowledgement.servers !== undefined) {
+    reportAcknowledgement(acknowledgement, terminal);
+  }
+  printReachability(host.address, terminal, advertise);
 }
 
 /** Executes commands from stdin until `quit`. Never resolves if stdin ends first. */
 async function runCommands(
   host: RunningCoordinator,
-  door: Door,
+  authenticator: Authenticator,
   terminal: Terminal,
   stop: AbortSignal,
 ): Promise<void> {
   // Reading from the terminal would suspend a background process.
-  if (!(terminal.typed && await isInBackground())) {
+  if (!(terminal.isStdinTerminal && await isInBackground())) {
     for (;;) {
       const line = await nextLine(terminal, stop);
       if (line === null) break;
@@ -197,10 +199,10 @@ async function runCommands(
       const [, id] = /^remove\s+(\S+)$/.exec(command) ?? [];
       if (command === "quit") return;
       try {
-        if (command === "status") reportStatus(await fetchStatus(host, door), terminal);
+        if (command === "status") reportStatus(await fetchStatus(host, authenticator), terminal);
         else if (command === "help") terminal.notice(COMMANDS);
         else if (id !== undefined) {
-          await removeMember(localAddress(host.address), id, door, terminal);
+          await removeMember(localAddress(host.address), id, authenticator, terminal);
         } else if (command !== "") {
           terminal.error(`unknown command ${quote(command)}: status, remove ID or quit`);
         }
@@ -213,9 +215,14 @@ async function runCommands(
 }
 
 /** A replicated coordinator sends a request like any client, so that the leader answers. */
-async function fetchStatus(host: RunningCoordinator, door: Door): Promise<CoordinatorStatus> {
+async function fetchStatus(
+  host: RunningCoordinator,
+  authenticator: Authenticator,
+): Promise<CoordinatorStatus> {
   if (host instanceof CoordinatorHost) return host.status();
-  return await new CoordinatorClient(localAddress(host.address), door).status({ isOnce: true });
+  return await new CoordinatorClient(localAddress(host.address), authenticator).status({
+    isOnce: true,
+  });
 }
 
 /** Returns the address at which this machine reaches the coordinator. */

@@ -6,10 +6,10 @@
 import { UsageError } from "../../core/cli/exit_codes.ts";
 import { catchSignals, surviveFileSizeLimit } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { type Copy, restored, SourceError } from "../host/copy/store_copy.ts";
-import { openSource, openSourceOfCoordinator, type Source } from "./copy_sources.ts";
-import { openBackupTarget, openTarget, type Target } from "./copy_targets.ts";
-import { DEFAULT_STORE, parseNatsPlace } from "./store_option.ts";
+import { type CopyResult, SourceError, withRestore } from "../host/copy/store_copy.ts";
+import { type CopySource, openSource, openSourceOfCoordinator } from "./copy_sources.ts";
+import { type CopyTarget, openBackupTarget, openTarget } from "./copy_targets.ts";
+import { DEFAULT_STORE, parseNatsUrl } from "./store_option.ts";
 import { describeRange } from "../protocol/messages.ts";
 import type { OutputOptions } from "../../core/cli/options.ts";
 import type { SecretOptions } from "../../core/cli/secret_option.ts";
@@ -40,8 +40,8 @@ export interface CoordinatorMigrateOptions extends OutputOptions {
 /** The source and target of one command. */
 interface Plan {
   readonly command: "backup" | "restore" | "migrate";
-  openSource(signal: AbortSignal): Promise<Source>;
-  openTarget(source: Source, signal: AbortSignal): Promise<Target>;
+  openSource(signal: AbortSignal): Promise<CopySource>;
+  openTarget(source: CopySource, signal: AbortSignal): Promise<CopyTarget>;
   /** Returns the message for a successful copy. */
   summary(from: string, to: string, contents: string): string;
 }
@@ -84,7 +84,7 @@ export function runMigration(
   terminal: Terminal,
 ): Promise<number> {
   // Two URLs may name the same stream, which --fresh would destroy.
-  if (parseNatsPlace("--from", from) !== null && parseNatsPlace("--to", to) !== null) {
+  if (parseNatsUrl("--from", from) !== null && parseNatsUrl("--to", to) !== null) {
     throw new UsageError("one of --from and --to must be a file: migrate to a file, and from that");
   }
   return runPlan({
@@ -97,12 +97,12 @@ export function runMigration(
 }
 
 function requireFile(path: string): void {
-  if (parseNatsPlace("FILE", path) === null) return;
+  if (parseNatsUrl("FILE", path) === null) return;
   throw new UsageError("a backup is a file: give the URL to --store");
 }
 
 async function runPlan(plan: Plan, terminal: Terminal): Promise<number> {
-  let target: Target | undefined;
+  let target: CopyTarget | undefined;
   using signals = catchSignals({ terminal, onSecond: () => target?.abandon() });
   using _fileSizeLimit = surviveFileSizeLimit();
   await using resources = new AsyncDisposableStack();
@@ -123,13 +123,13 @@ async function runPlan(plan: Plan, terminal: Terminal): Promise<number> {
 }
 
 /** A copy, and whether it was recorded as a restore. */
-interface Outcome extends Copy {
+interface Outcome extends CopyResult {
   readonly isRestore: boolean;
 }
 
 async function copyBetween(
-  source: Source,
-  target: Target,
+  source: CopySource,
+  target: CopyTarget,
   { command }: Plan,
   signal: AbortSignal,
   terminal: Terminal,
@@ -142,20 +142,28 @@ async function copyBetween(
       const upTo = Math.max(target.lostUpTo(state), source.lostUpTo ?? 0);
       // A migration is a restore too if it copies a backup, or replaces a later state of the store.
       isRestore = command === "restore" || source.lostUpTo !== null || upTo > state.lastSeq;
-      return isRestore ? restored(state, upTo) : state;
+      return isRestore ? withRestore(state, upTo) : state;
     }, {
       signal,
       onProgress: (step, messages) => terminal.progress(`${messages} messages ${step}`),
     });
     return { ...copy, isRestore };
   } catch (error) {
-    throw error instanceof SourceError ? source.blame(error.cause) : target.blame(error as Error);
+    throw error instanceof SourceError
+      ? source.wrapError(error.cause)
+      : target.wrapError(error as Error);
   } finally {
     terminal.progress("");
   }
 }
 
-function report(plan: Plan, source: Source, target: Target, outcome: Outcome, terminal: Terminal) {
+function report(
+  plan: Plan,
+  source: CopySource,
+  target: CopyTarget,
+  outcome: Outcome,
+  terminal: Terminal,
+) {
   const { state: { store, lastSeq, members, history }, messages, answers, isRestore } = outcome;
   const restore = isRestore ? history.restores.at(-1)! : undefined;
   terminal.event({
@@ -170,9 +178,9 @@ function report(plan: Plan, source: Source, target: Target, outcome: Outcome, te
     ...(restore === undefined ? {} : { lostUpTo: restore.upTo }),
   });
   const contents = `members: ${members.length}, messages: ${messages}`;
-  terminal.say(plan.summary(source.name, target.name, contents));
+  terminal.print(plan.summary(source.name, target.name, contents));
   if (restore === undefined) return;
-  terminal.say(
+  terminal.print(
     restore.upTo > lastSeq
       ? `This loses ${describeRange(lastSeq + 1, restore.upTo)}. Members will be notified.`
       : `Any messages after number ${lastSeq} are lost. Members will be notified.`,

@@ -1,17 +1,17 @@
 /** Runs `mpcomm participant`. */
 
 import { undoOnFailure } from "../../core/cli/rollback.ts";
-import { openDoor } from "../../core/cli/secret_option.ts";
+import { createAuthenticator } from "../../core/cli/secret_option.ts";
 import { serve } from "../../core/cli/service.ts";
 import { Prompt } from "../../core/cli/terminal/prompt.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { inputError } from "../../core/cli/exit_codes.ts";
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import { removerIfUnused } from "../../core/host/new_paths.ts";
 import { isOwnHost } from "../../core/host/own_addresses.ts";
 import { type Address, isLoopback } from "../../core/protocol/address.ts";
 import { ParticipantHost, type ParticipantHostOptions } from "../host/participant_host.ts";
-import { PATIENCE_MS } from "../host/coordinator_client.ts";
+import { REQUEST_TIMEOUT_MS } from "../host/coordinator_client.ts";
 import { msendLines } from "./msend_lines.ts";
 import { type ParticipantOptions, sendsLines, USE_EXEC } from "./participant_args.ts";
 import { ParticipantOutput } from "./participant_output.ts";
@@ -28,24 +28,26 @@ export async function runParticipant(
   using prompt = new Prompt(terminal);
   const { signals } = prompt;
   const config = await resolveConfig(options, terminal);
-  const door = await openDoor(options, terminal);
+  const authenticator = await createAuthenticator(options, terminal);
   if (sendsLines(options)) {
-    const { timeout: timeoutMs = PATIENCE_MS } = options;
-    return await msendLines({ ...config, patienceMs: timeoutMs, door }, terminal, signals);
+    const { timeout: timeoutMs = REQUEST_TIMEOUT_MS } = options;
+    return await msendLines({ ...config, timeoutMs, authenticator }, terminal, signals);
   }
   const output = new ParticipantOutput(terminal, config.id);
   let session: ParticipantSession | null = null;
   undoOnFailure(terminal, removerIfUnused(config.log));
-  const host = await openHost(options, config, door, (event) => {
-    if (event.type === "listening") warnOfAddress(event.address, options, config, door, terminal);
-    session?.follow(event);
+  const host = await openHost(options, config, authenticator, (event) => {
+    if (event.type === "listening") {
+      warnOfAddress(event.address, options, config, authenticator, terminal);
+    }
+    session?.handleEvent(event);
   });
   session = new ParticipantSession(host, output);
   for (const { path, bytes } of host.repairs) {
     terminal.warn(`${path}: removed an incomplete last line of ${bytes} bytes`);
   }
   output.ready(host, config.log);
-  serve(terminal, door, PARTICIPANT_METRICS, () => host);
+  serve(terminal, authenticator, PARTICIPANT_METRICS, () => host);
   const inputEnded = Promise.withResolvers<void>();
   let code = 0;
   try {
@@ -57,7 +59,7 @@ export async function runParticipant(
         output,
         feed: (line) => session.feed(line),
         onScriptEnd: () => {
-          if (host.logTaken === null) void session.endOfInput();
+          if (host.logLockError === null) void session.endOfInput();
           else inputEnded.resolve();
         },
       });
@@ -67,7 +69,7 @@ export async function runParticipant(
     prompt.close();
     if (signals.stop.aborted) await session.stop();
     await exec;
-    if (host.logTaken !== null) code = 1;
+    if (host.logLockError !== null) code = 1;
   } finally {
     prompt.close();
     await host.close();
@@ -83,10 +85,10 @@ function warnOfAddress(
   { host }: Address,
   { listen, advertise }: ParticipantOptions,
   { coordinator }: ParticipantConfig,
-  door: Door,
+  authenticator: Authenticator,
   terminal: Terminal,
 ): void {
-  warnIfExposed(host, door, terminal);
+  warnIfExposed(host, authenticator, terminal);
   // A coordinator on this machine reaches all of its addresses, and may be addressed by the
   // machine's name.
   const remote = coordinator.find(({ host }) => !isLoopback(host) && !isOwnHost(host));
@@ -117,7 +119,7 @@ async function resolveConfig(
 async function openHost(
   { log, listen, advertise, noListen, takeOver, timeout, rotate }: ParticipantOptions,
   config: ParticipantConfig,
-  door: Door,
+  authenticator: Authenticator,
   onEvent: ParticipantHostOptions["onEvent"],
 ): Promise<ParticipantHost> {
   try {
@@ -128,9 +130,9 @@ async function openHost(
       noListen,
       takeOver,
       rotate,
-      door,
-      patienceMs: timeout ?? PATIENCE_MS,
-      startPatienceMs: timeout ?? Infinity,
+      authenticator,
+      timeoutMs: timeout ?? REQUEST_TIMEOUT_MS,
+      startTimeoutMs: timeout ?? Infinity,
       onEvent,
     });
   } catch (error) {

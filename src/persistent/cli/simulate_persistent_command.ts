@@ -1,7 +1,7 @@
 /** `mpcomm simulate persistent`: simulates persistent multicast. */
 
 import type { Command } from "../../core/cli/command.ts";
-import { campaignNotes, explainOrRun } from "../../simulation/cli/campaign_options.ts";
+import { campaignNotes, runSimulateCommand } from "../../simulation/cli/campaign_options.ts";
 import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { PERSISTENT_BUGS } from "../simulator/persistent_bugs.ts";
 import { parser, type SimulatePersistentOptions } from "./persistent_knobs.ts";
@@ -30,9 +30,15 @@ export const command: Command<SimulatePersistentOptions> = {
   },
   check: checkDelays,
   async run(options, terminal) {
-    return await explainOrRun(command, PERSISTENT_BUGS, options, terminal, async (options) => {
-      const { planMulticasts } = await import("./persistent_campaign.ts");
-      return planMulticasts(options);
-    });
+    return await runSimulateCommand(
+      command,
+      PERSISTENT_BUGS,
+      options,
+      terminal,
+      async (options) => {
+        const { planPersistentCampaign } = await import("./persistent_campaign.ts");
+        return planPersistentCampaign(options);
+      },
+    );
   },
 };

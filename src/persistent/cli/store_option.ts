@@ -5,7 +5,7 @@ import { inputError } from "../../core/cli/exit_codes.ts";
 import { parseAddress } from "../../core/cli/values/address.ts";
 import { file } from "../../core/cli/values/path.ts";
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
-import type { NatsPlace } from "../host/replication/nats_connection.ts";
+import type { NatsLocation } from "../host/replication/nats_connection.ts";
 import type { FileVariable, NatsLogin } from "../host/replication/nats_login.ts";
 
 /** Looks up an environment variable. Returns undefined if it is empty or unset. */
@@ -23,7 +23,7 @@ const SCHEME = /^([a-z][a-z\d+.-]+):\/\//i;
  * The value parser for a file or URL. A URL is parsed later, so that no parser error shows its
  * password.
  */
-export function storePlace(): ValueParser<"sync", string> {
+export function storeLocation(): ValueParser<"sync", string> {
   return { ...file(), metavar: "STORE" };
 }
 
@@ -34,11 +34,11 @@ export function storePlace(): ValueParser<"sync", string> {
  *
  * @throws {UsageError} that names the option, but never includes a password.
  */
-export function parseNatsPlace(
+export function parseNatsUrl(
   option: string,
   text: string,
   variable: Variables = (name) => Deno.env.get(name) || undefined,
-): NatsPlace | null {
+): NatsLocation | null {
   const scheme = SCHEME.exec(text)?.[1]?.toLowerCase();
   if (scheme === undefined && !/^nats:/i.test(text)) return null;
   try {
@@ -68,7 +68,7 @@ export function parseNatsPlace(
 }
 
 /** Formats the URL without credentials. */
-export function formatNatsPlace({ servers, name, isTls }: NatsPlace): string {
+export function formatNatsUrl({ servers, name, isTls }: NatsLocation): string {
   const path = name === DEFAULT_NAME ? "" : `/${name}`;
   return `${isTls ? "tls" : "nats"}://${servers.map(formatAddress).join(",")}${path}`;
 }

@@ -2,7 +2,7 @@
 
 import { oneLine } from "../../core/cli/quote.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
-import { LivePanel, printedBy } from "../../core/cli/terminal/live_panel.ts";
+import { captureOutput, LivePanel } from "../../core/cli/terminal/live_panel.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { wrapWords } from "../../core/cli/terminal/text_layout.ts";
 import { pause } from "../../core/host/pause.ts";
@@ -13,7 +13,7 @@ import { reportStatus } from "./coordinator_story.ts";
 interface View extends Disposable {
   show(status: CoordinatorStatus): void;
   /** Reports that a poll got no answer. */
-  miss(reason: string): void;
+  showFailure(reason: string): void;
 }
 
 /**
@@ -28,14 +28,16 @@ export async function watchStatus(
 ): Promise<number> {
   using signals = catchSignals({ terminal });
   const { stop } = signals;
-  using view = LivePanel.fits(terminal) ? new LiveView(terminal) : new AppendingView(terminal);
+  using view = LivePanel.isSupported(terminal)
+    ? new LiveView(terminal)
+    : new AppendingView(terminal);
   while (!stop.aborted) {
     const nextAt = performance.now() + intervalMs;
     const answer = await fetchStatus(stop).catch((error: Error) => error.message);
     if (stop.aborted) break;
-    if (typeof answer === "string") view.miss(answer);
+    if (typeof answer === "string") view.showFailure(answer);
     else view.show(answer);
-    await terminal.room(stop);
+    await terminal.waitForRoom(stop);
     await pause(nextAt - performance.now(), stop);
   }
   return signals.exitCode(0);
@@ -53,19 +55,19 @@ class LiveView implements View {
   }
 
   show(status: CoordinatorStatus): void {
-    const text = printedBy((page) => reportStatus(status, page), this.#terminal);
+    const text = captureOutput((page) => reportStatus(status, page), this.#terminal);
     this.#latest = `${this.#terminal.dim(timeNow())}\n${text}`;
     this.#panel.show(this.#latest);
   }
 
-  miss(reason: string): void {
+  showFailure(reason: string): void {
     const { red, width } = this.#terminal;
     const lines = wrapWords(`${oneLine(reason)}; trying again`, 0, width).split("\n");
     this.#panel.show(`${lines.map((line) => red(line)).join("\n")}\n${this.#latest}`);
   }
 
   [Symbol.dispose](): void {
-    this.#panel.leave();
+    this.#panel.close();
   }
 }
 
@@ -86,7 +88,7 @@ class AppendingView implements View {
     this.#terminal.result("");
   }
 
-  miss(reason: string): void {
+  showFailure(reason: string): void {
     if (this.#isUnreachable) return;
     this.#isUnreachable = true;
     this.#terminal.event({ event: "warning", reason });

@@ -6,7 +6,7 @@ import type { Millis } from "../../core/protocol/process.ts";
 export type MemberNumber = number;
 
 /** The coordinator made a message durable. */
-export interface Stored {
+export interface StoredEvent {
   readonly event: "stored";
   readonly seq: number;
   readonly sender: MemberNumber;
@@ -39,7 +39,7 @@ export interface MembershipChange {
 }
 
 /** A message became durable in a participant's log. */
-export interface Logged {
+export interface LoggedEvent {
   readonly event: "logged";
   readonly member: MemberNumber;
   readonly seq: number;
@@ -52,7 +52,7 @@ export interface Logged {
  * The store was restored to an earlier state. A `restart` follows before any further request is
  * granted.
  */
-export interface Restored {
+export interface RestoredEvent {
   readonly event: "restored";
   /**
    * The latest change that the restored state includes: a grant, `givenUp` or an earlier restore.
@@ -64,7 +64,7 @@ export interface Restored {
 }
 
 /** An operator deleted messages from the store. Their numbers aren't reused. */
-export interface Deleted {
+export interface DeletedEvent {
   readonly event: "deleted";
   readonly first: number;
   readonly last: number;
@@ -79,7 +79,7 @@ export interface Deleted {
  * The coordinator repaired a membership after a restore, when the process with log `log` asked to
  * go online. `lastSeq` is the number of the latest message.
  */
-export type Reconciled =
+export type ReconciledEvent =
   & { readonly member: MemberNumber; readonly log: MemberNumber; readonly lastSeq: number }
   & (
     /** The member is offline since `since`, and needs the messages above `after`. */
@@ -88,7 +88,7 @@ export type Reconciled =
   );
 
 /** A remark, which is a line other than a message, became durable in a participant's log. */
-export interface Remarked {
+export interface RemarkedEvent {
   readonly event: "remarked";
   readonly member: MemberNumber;
   readonly remark:
@@ -100,12 +100,12 @@ export interface Remarked {
 }
 
 export type PersistentEvent =
-  | Stored
+  | StoredEvent
   | MembershipChange
-  | Restored
-  | Deleted
-  | Reconciled
-  | Remarked
+  | RestoredEvent
+  | DeletedEvent
+  | ReconciledEvent
+  | RemarkedEvent
   /** The coordinator detected a restore and renamed the store, at `at` by its clock. */
   | { readonly event: "renamed"; readonly at: Millis }
   /** A participant's process sent a new request. It has at most one outstanding. */
@@ -155,18 +155,18 @@ export type PersistentEvent =
     readonly seq: number;
     readonly at?: Millis;
   }
-  | Logged;
+  | LoggedEvent;
 
 /**
  * The subject of a wait: a message, a reply (`answer`), a heartbeat (`sign`), the detection of a
  * dead connection (`notice`), or the next connection attempt, which must come neither too late
  * (`connection`) nor too soon (`pause`).
  */
-export type Awaited = "message" | "answer" | "sign" | "notice" | "connection" | "pause";
+export type WaitKind = "message" | "answer" | "sign" | "notice" | "connection" | "pause";
 
 /** The duration of a wait, excluding faults and the time to recover from them. */
 export interface Wait {
-  readonly what: Awaited;
+  readonly what: WaitKind;
   readonly member: MemberNumber;
   /** When the wait ended, by the observer's clock. */
   readonly at: Millis;

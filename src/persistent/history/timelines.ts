@@ -5,7 +5,7 @@
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
-import type { PersistentEvent, Restored, Stored } from "./persistent_history.ts";
+import type { PersistentEvent, RestoredEvent, StoredEvent } from "./persistent_history.ts";
 
 /** The life of the store from its creation or a restore until the next restore. */
 export interface Timeline {
@@ -16,7 +16,7 @@ export interface Timeline {
    */
   readonly restores: readonly number[];
   /** Inherited and new messages, by number. If two have the same number, the first one wins. */
-  readonly messages: ReadonlyMap<number, Stored>;
+  readonly messages: ReadonlyMap<number, StoredEvent>;
 }
 
 /** A restore that the store has recorded. Indexes are positions in the history's events. */
@@ -28,8 +28,8 @@ export interface KnownRestore {
 
 interface MutableTimeline extends Timeline {
   /** The index of the timeline's first event. */
-  readonly begin: number;
-  readonly messages: Map<number, Stored>;
+  readonly startIndex: number;
+  readonly messages: Map<number, StoredEvent>;
 }
 
 /** Where a message was stored. */
@@ -46,13 +46,13 @@ interface Origin {
 export class Timelines {
   readonly #events: readonly PersistentEvent[];
   readonly #all: MutableTimeline[] = [{
-    begin: 0,
+    startIndex: 0,
     inherited: [],
     restores: [],
     messages: new Map(),
   }];
-  readonly #origins = new Map<Stored, Origin>();
-  readonly #bySeq = new Map<number, Stored[]>();
+  readonly #origins = new Map<StoredEvent, Origin>();
+  readonly #bySeq = new Map<number, StoredEvent[]>();
   /** By the event that recorded the restore. */
   readonly #known = new Map<PersistentEvent, KnownRestore>();
   /** The latest restore that the store has recorded at the end of the run. */
@@ -67,7 +67,7 @@ export class Timelines {
       const timeline = this.#all.at(-1)!;
       const isRecord = event.event === "restored" ? event.isRecorded : event.event === "renamed";
       if (isRecord && this.#all.length > 1) {
-        known = { restoredIndex: timeline.begin, knownIndex: index };
+        known = { restoredIndex: timeline.startIndex, knownIndex: index };
         this.#known.set(event, known);
       }
       if (event.event !== "stored") continue;
@@ -80,17 +80,17 @@ export class Timelines {
 
   /** Returns whether the store lost everything, possibly including its name, before this event. */
   wasEmptied(index: number): boolean {
-    return this.#all.slice(1).some(({ begin: startIndex, inherited }) =>
+    return this.#all.slice(1).some(({ startIndex, inherited }) =>
       startIndex < index && inherited.length === 0
     );
   }
 
-  #restore({ last }: Restored, startIndex: number): Timeline {
+  #restore({ last }: RestoredEvent, startIndex: number): Timeline {
     const end = last === null ? -1 : this.#events.indexOf(last);
     if (last !== null && end < 0) throw new RangeError("A backup ends with an unknown event");
     const source = this.#at(Math.max(0, end));
-    const inherited = [...source.inherited, ...this.#events.slice(source.begin, end + 1)];
-    const messages = new Map<number, Stored>();
+    const inherited = [...source.inherited, ...this.#events.slice(source.startIndex, end + 1)];
+    const messages = new Map<number, StoredEvent>();
     for (const event of inherited) {
       if (event.event === "stored") messages.getOrInsert(event.seq, event);
     }
@@ -100,7 +100,7 @@ export class Timelines {
       }
     }
     this.#all.push({
-      begin: startIndex,
+      startIndex,
       inherited,
       restores: [...source.restores, startIndex],
       messages,
@@ -110,7 +110,7 @@ export class Timelines {
 
   /** The index of the first restore; Infinity if there is none. */
   get firstRestoreIndex(): number {
-    return this.#all[1]?.begin ?? Infinity;
+    return this.#all[1]?.startIndex ?? Infinity;
   }
 
   /** Returns the timeline that is current at an event. */
@@ -119,19 +119,19 @@ export class Timelines {
   }
 
   #at(index: number): MutableTimeline {
-    return this.#all.findLast(({ begin: startIndex }) => startIndex <= index)!;
+    return this.#all.findLast(({ startIndex }) => startIndex <= index)!;
   }
 
   /** Returns all messages that ever had number `seq`, oldest first. */
-  numbered(seq: number): readonly Stored[] {
+  withSeq(seq: number): readonly StoredEvent[] {
     return this.#bySeq.get(seq) ?? [];
   }
 
   /**
    * Finds the message that a participant has at an event: the latest matching one stored before it.
    */
-  find(index: number, seq: number, at?: Millis, text?: string): Stored | undefined {
-    const matching = this.numbered(seq).filter((message) =>
+  find(index: number, seq: number, at?: Millis, text?: string): StoredEvent | undefined {
+    const matching = this.withSeq(seq).filter((message) =>
       (at ?? message.at) === message.at && (text ?? message.text) === message.text
     );
     return matching.findLast((message) => this.indexOf(message) < index) ?? matching[0];
@@ -141,23 +141,23 @@ export class Timelines {
    * Returns a message's key in reports: its number, plus the count of earlier messages with that
    * number, if any.
    */
-  keyOf(message: Stored): string {
-    const earlier = this.numbered(message.seq).indexOf(message);
+  keyOf(message: StoredEvent): string {
+    const earlier = this.withSeq(message.seq).indexOf(message);
     return earlier === 0 ? String(message.seq) : `${message.seq}/${earlier}`;
   }
 
   /** Returns the index of the event that stored a message. */
-  indexOf(message: Stored): number {
+  indexOf(message: StoredEvent): number {
     return this.#origins.get(message)!.index;
   }
 
   /** Returns the timeline in which a message was stored. */
-  timelineOf(message: Stored): Timeline {
+  timelineOf(message: StoredEvent): Timeline {
     return this.#origins.get(message)!.timeline;
   }
 
   /** Returns whether the store contained `earlier` when it stored `later`. */
-  precedes(earlier: Stored, later: Stored): boolean {
+  precedes(earlier: StoredEvent, later: StoredEvent): boolean {
     return earlier.seq < later.seq && this.timelineOf(later).messages.get(earlier.seq) === earlier;
   }
 
@@ -165,12 +165,12 @@ export class Timelines {
    * Returns whether a restore before event `index` lost the message. A later restore may have
    * brought it back.
    */
-  wasLost(message: Stored, index: number): boolean {
+  wasLost(message: StoredEvent, index: number): boolean {
     return this.#origins.get(message)!.lostIndex < index;
   }
 
   /** Returns the latest restore that the store had recorded when it stored the message. */
-  knownBefore(message: Stored): KnownRestore | undefined {
+  knownBefore(message: StoredEvent): KnownRestore | undefined {
     return this.#origins.get(message)!.known;
   }
 

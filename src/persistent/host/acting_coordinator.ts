@@ -5,7 +5,7 @@
  * Each turn is one transaction: it commits, then replies, then delivers.
  */
 
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import { WakeUpTimer } from "../../core/host/wake_up_timer.ts";
 import type { Address } from "../../core/protocol/address.ts";
@@ -13,20 +13,20 @@ import type { Millis } from "../../core/protocol/process.ts";
 import type { CoordinatorCore } from "../protocol/coordinator.ts";
 import type { CoordinatorOutbox } from "../protocol/message_log.ts";
 import {
-  isStart,
-  type LinkEnd,
+  type LinkCloseReason,
   type MemberId,
   type Message,
   type Reply,
   type Request,
+  startsSession,
 } from "../protocol/messages.ts";
 import type { HistoryLog, LogPosition, Timeline } from "../protocol/store_history.ts";
-import { CoordinatorClients, leadingReceive, type RequestHandler } from "./coordinator_clients.ts";
+import { peekReceive, RequestConnections, type RequestHandler } from "./coordinator_clients.ts";
 import type { CoordinatorEvent, CoordinatorStatus } from "./coordinator_news.ts";
 import { DeliveryConnections, type DeliveryHandler } from "./delivery_connections.ts";
 
 /** The delivery settings in production. */
-export const PUSHING = {
+export const PUSH_OPTIONS = {
   /** More messages than arrive during one acknowledgement round trip. */
   windowMessages: 4096,
   /** Longer than a member needs to log one push. */
@@ -46,14 +46,14 @@ const REQUESTS_PER_TURN = 512;
 const CONFIRMATION_TIMEOUT_MS = 1500;
 
 /** The parts that depend on the kind of store. */
-export interface ActingOptions<Core> {
+export interface ActiveCoordinatorOptions<Core> {
   /** The persistence threshold. */
   readonly tdMs: Millis;
-  readonly door: Door | undefined;
+  readonly authenticator: Authenticator | undefined;
   /** The wall-clock time. */
   now(): Millis;
   /** Creates the protocol core. */
-  begin(outbox: CoordinatorOutbox): Core;
+  createCore(outbox: CoordinatorOutbox): Core;
   /** Returns the store's name, history and counters. */
   log(
     core: Core,
@@ -101,11 +101,11 @@ class RateMeter {
   }
 }
 
-export class ActingCoordinator<Core extends CoordinatorCore>
+export class ActiveCoordinator<Core extends CoordinatorCore>
   implements CoordinatorOutbox, RequestHandler, DeliveryHandler {
   readonly core: Core;
-  readonly #options: ActingOptions<Core>;
-  readonly #clients = new CoordinatorClients(this);
+  readonly #options: ActiveCoordinatorOptions<Core>;
+  readonly #clients = new RequestConnections(this);
   readonly #links: DeliveryConnections;
   readonly #timer = new WakeUpTimer(() => this.endTurn());
   readonly #startedAt: Millis;
@@ -128,10 +128,10 @@ export class ActingCoordinator<Core extends CoordinatorCore>
   #isClosed = false;
 
   /** Starts connecting to the online members. */
-  constructor(options: ActingOptions<Core>) {
+  constructor(options: ActiveCoordinatorOptions<Core>) {
     this.#options = options;
-    this.#links = new DeliveryConnections(this, options.door);
-    this.core = options.begin(this);
+    this.#links = new DeliveryConnections(this, options.authenticator);
+    this.core = options.createCore(this);
     this.#store = this.#log.store;
     this.#startedAt = options.now();
     this.#stored = new RateMeter(this.#startedAt, this.#log.lastSeq);
@@ -146,14 +146,14 @@ export class ActingCoordinator<Core extends CoordinatorCore>
   async serve(connection: TcpConnection, first?: Uint8Array): Promise<void> {
     first ??= await connection.receiveFrames();
     if (first === undefined || this.#isClosed) return;
-    const receive = leadingReceive(connection, first);
+    const receive = peekReceive(connection, first);
     if (receive === null) await this.#clients.serve(connection, first);
     else await this.#links.accept(connection, receive);
   }
 
   /** Returns the local view of the status, without confirming it with the store. */
   status(): CoordinatorStatus {
-    const { tdMs, door } = this.#options;
+    const { tdMs, authenticator } = this.#options;
     const { store, lastSeq, kept } = this.#log;
     const now = this.#options.now();
     return {
@@ -167,7 +167,7 @@ export class ActingCoordinator<Core extends CoordinatorCore>
         deliveredPerSecond: this.#delivered.perSecond(now, this.core.delivered),
       },
       members: this.core.members(now),
-      refused: door?.refused,
+      refused: authenticator?.refused,
       acceptsMove: true,
       acceptsReceive: true,
       ...this.#options.describe(),
@@ -191,11 +191,13 @@ export class ActingCoordinator<Core extends CoordinatorCore>
 
   request(connection: number, request: Request): void {
     this.#requestsInTurn++;
-    if (isStart(request) && request.position !== undefined) this.#restoreWitness ??= request.id;
+    if (startsSession(request) && request.position !== undefined) {
+      this.#restoreWitness ??= request.id;
+    }
     this.core.request(connection, request, this.#readAt ??= this.#options.now());
   }
 
-  taken(isOnlyClient: boolean): void {
+  endOfRead(isOnlyClient: boolean): void {
     this.#readAt = null;
     if (isOnlyClient || this.#requestsInTurn >= REQUESTS_PER_TURN) this.endTurn();
     else this.wake();
@@ -225,8 +227,8 @@ export class ActingCoordinator<Core extends CoordinatorCore>
 
   // --- DeliveryHandler
 
-  awaits(id: MemberId, session: string): boolean {
-    return this.core.awaits(id, session);
+  expectsConnection(id: MemberId, session: string): boolean {
+    return this.core.expectsConnection(id, session);
   }
 
   linkOpened(
@@ -284,7 +286,7 @@ export class ActingCoordinator<Core extends CoordinatorCore>
     this.#links.deliver(link, messages);
   }
 
-  closeLink(link: number, why: LinkEnd): void {
+  closeLink(link: number, why: LinkCloseReason): void {
     const id = this.#links.closeLink(link, why);
     if (why === "invalid") this.#restoreWitness ??= id;
   }

@@ -3,8 +3,8 @@
  * the next when it fails.
  */
 
-import { NotLetIn } from "../../core/host/door.ts";
-import { briefly } from "../../core/host/tcp_errors.ts";
+import { RejectedError } from "../../core/host/door.ts";
+import { shortReason } from "../../core/host/tcp_errors.ts";
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 
@@ -25,7 +25,7 @@ export class NoAnswer extends Error {
 }
 
 /** The reply is invalid, so retrying at this address is pointless. */
-export class Misunderstanding extends Error {
+export class ProtocolMismatch extends Error {
   constructor(address: Address, why: string) {
     super(`${formatAddress(address)} isn't a coordinator, or runs another version: ${why}`);
   }
@@ -35,14 +35,14 @@ export class Misunderstanding extends Error {
 export class NoLeader extends Error {}
 
 /** Tracks which coordinator to try first. Clients that share a selector fail over together. */
-export class CoordinatorChoice {
+export class CoordinatorSelector {
   readonly addresses: readonly Address[];
   #current: Address;
 
   /** Creates a selector, or returns the argument if it already is one. */
-  static of(coordinators: Coordinators | CoordinatorChoice): CoordinatorChoice {
-    if (coordinators instanceof CoordinatorChoice) return coordinators;
-    return new CoordinatorChoice("host" in coordinators ? [coordinators] : coordinators);
+  static of(coordinators: Coordinators | CoordinatorSelector): CoordinatorSelector {
+    if (coordinators instanceof CoordinatorSelector) return coordinators;
+    return new CoordinatorSelector("host" in coordinators ? [coordinators] : coordinators);
   }
 
   private constructor(addresses: readonly Address[]) {
@@ -52,7 +52,7 @@ export class CoordinatorChoice {
   }
 
   /** All addresses, in the order in which to try them now. */
-  get round(): readonly Address[] {
+  get candidates(): readonly Address[] {
     const first = this.addresses.indexOf(this.#current);
     return [...this.addresses.slice(first), ...this.addresses.slice(0, first)];
   }
@@ -61,33 +61,33 @@ export class CoordinatorChoice {
    * Returns the timeout per coordinator that lets all of them be tried within `timeoutMs`. Infinity
    * if there is only one.
    */
-  silenceMs(timeoutMs: Millis): Millis {
+  attemptTimeoutMs(timeoutMs: Millis): Millis {
     const count = this.addresses.length;
     return count === 1 ? Infinity : Math.ceil(Math.min(ATTEMPT_TIMEOUT_MS, timeoutMs / count));
   }
 
-  stayWith(address: Address): void {
+  markSucceeded(address: Address): void {
     this.#current = address;
   }
 
   /** Moves on to the next coordinator, if `address` is the current one. */
-  leave(address: Address): void {
-    if (address === this.#current) this.#current = this.round[1] ?? address;
+  markFailed(address: Address): void {
+    if (address === this.#current) this.#current = this.candidates[1] ?? address;
   }
 }
 
 /** The latest error from each coordinator that was tried for a request. */
-export class Failures {
+export class AttemptErrors {
   readonly #addresses: readonly Address[];
   readonly #errors = new Map<Address, Error>();
 
-  constructor({ addresses }: CoordinatorChoice) {
+  constructor({ addresses }: CoordinatorSelector) {
     this.#addresses = addresses;
   }
 
   /** Whether none of the addresses belongs to a coordinator. */
-  get isHopeless(): boolean {
-    return this.#addresses.every((each) => this.#errors.get(each) instanceof Misunderstanding);
+  get isPermanent(): boolean {
+    return this.#addresses.every((each) => this.#errors.get(each) instanceof ProtocolMismatch);
   }
 
   /** A one-line summary of all errors. */
@@ -118,7 +118,9 @@ export class Failures {
 
 function summarizeError(error: Error): string {
   if (error instanceof NoAnswer) return error.why;
-  if (error instanceof Misunderstanding) return "no coordinator, or another version";
-  if (error.cause instanceof NotLetIn) return `rejected the connection: ${error.cause.message}`;
-  return briefly(error.cause ?? error);
+  if (error instanceof ProtocolMismatch) return "no coordinator, or another version";
+  if (error.cause instanceof RejectedError) {
+    return `rejected the connection: ${error.cause.message}`;
+  }
+  return shortReason(error.cause ?? error);
 }

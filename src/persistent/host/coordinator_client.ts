@@ -19,29 +19,29 @@ import {
   decodeCoordinatorReply,
 } from "../wire/persistent_messages.ts";
 import {
-  CoordinatorChoice,
+  AttemptErrors,
   type Coordinators,
-  Failures,
-  Misunderstanding,
+  CoordinatorSelector,
   NoAnswer,
   NoLeader,
+  ProtocolMismatch,
 } from "./coordinator_choice.ts";
 import { StallDiagnosis, type StallOptions } from "./stall_diagnosis.ts";
-import { outwardHosts } from "../../core/host/own_addresses.ts";
+import { externalHosts } from "../../core/host/own_addresses.ts";
 import { pause } from "../../core/host/pause.ts";
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import { connectTcp } from "../../core/host/tcp_client.ts";
-import { foundInstead } from "../../core/host/who_listens.ts";
+import { explainWrongServer } from "../../core/host/who_listens.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import { isNoLeaderReply } from "../wire/no_leader.ts";
 
-export interface AskOptions {
+export interface RequestOptions {
   /**
    * How long to keep retrying.
    *
    * @default {10000}
    */
-  readonly patienceMs?: number;
+  readonly timeoutMs?: number;
   /** Whether to try each coordinator only once.
    *
    * @default {false} */
@@ -49,7 +49,7 @@ export interface AskOptions {
   /** Cancels the request. */
   readonly signal?: AbortSignal;
   /** Called once with the reason if the first round of attempts fails and the client retries. */
-  readonly onTrouble?: (reason: string) => void;
+  readonly onWarning?: (reason: string) => void;
   /** Called once per cause when a coordinator explains why it can't answer. */
   readonly onCause?: (cause: string) => void;
 }
@@ -58,7 +58,7 @@ export interface AskOptions {
 const ATTEMPT_TIMEOUT_MS = 5000;
 
 /** The default time to keep retrying. */
-export const PATIENCE_MS = 10_000;
+export const REQUEST_TIMEOUT_MS = 10_000;
 
 export function newRequestId(): string {
   return crypto.randomUUID();
@@ -68,37 +68,39 @@ export function newRequestId(): string {
  * Returns a member's state for display, in which a suspected member counts as offline. Older
  * coordinators don't report suspicion.
  */
-export function shownState(
+export function displayState(
   { state, offlineMs }: Pick<CoordinatorStatus["members"][number], "state" | "offlineMs">,
 ): "online" | "offline" {
   return offlineMs === null ? state : "offline";
 }
 
 /** Returns a member in its `--json` form. */
-export function shownMember(member: CoordinatorStatus["members"][number]): Record<string, unknown> {
+export function memberToJson(
+  member: CoordinatorStatus["members"][number],
+): Record<string, unknown> {
   const { address } = member;
-  const state = shownState(member);
+  const state = displayState(member);
   return { ...member, state, address: formatAddress(address), outbound: isOutbound(address) };
 }
 
 /** A well-formed but unexpected reply. The server is known to be a coordinator. */
-class UnexpectedReply extends Misunderstanding {}
+class UnexpectedReply extends ProtocolMismatch {}
 
 /** An operation on a connection to the coordinator at `address`. */
 type Operation<T> = (connection: TcpConnection, address: Address) => Promise<T>;
 
 export class CoordinatorClient {
-  readonly #selector: CoordinatorChoice;
-  readonly #door: Door | undefined;
+  readonly #selector: CoordinatorSelector;
+  readonly #authenticator: Authenticator | undefined;
 
   /**
    * Doesn't connect yet.
    *
    * @param authenticator Encrypts the connections if the group is closed.
    */
-  constructor(coordinators: Coordinators | CoordinatorChoice, door?: Door) {
-    this.#selector = CoordinatorChoice.of(coordinators);
-    this.#door = door;
+  constructor(coordinators: Coordinators | CoordinatorSelector, authenticator?: Authenticator) {
+    this.#selector = CoordinatorSelector.of(coordinators);
+    this.#authenticator = authenticator;
   }
 
   /**
@@ -107,8 +109,8 @@ export class CoordinatorClient {
    * @throws {Error} with a one-line message on timeout or abort. The request may or may not have
    * been executed.
    */
-  async ask(request: Request, options: AskOptions = {}): Promise<Reply> {
-    const { patienceMs: timeoutMs = PATIENCE_MS, isOnce, signal, onCause } = options;
+  async send(request: Request, options: RequestOptions = {}): Promise<Reply> {
+    const { timeoutMs = REQUEST_TIMEOUT_MS, isOnce, signal, onCause } = options;
     const since = performance.now();
     using stall = isOnce ? null : this.diagnose({ timeoutMs, waitingSince: () => since, onCause });
     try {
@@ -138,7 +140,7 @@ export class CoordinatorClient {
    *
    * @throws {Error} with a one-line message if there is no answer or no leader.
    */
-  status(options: AskOptions = {}): Promise<CoordinatorStatus> {
+  status(options: RequestOptions = {}): Promise<CoordinatorStatus> {
     return this.#withRetries(options, exchangeStatus);
   }
 
@@ -148,10 +150,10 @@ export class CoordinatorClient {
    *
    * @throws {Error} with a one-line message if none can be reached.
    */
-  async localHost(options: AskOptions = {}): Promise<string> {
-    const { round, addresses } = this.#selector;
-    const remote = round.filter(({ host }) => !isLoopback(host));
-    if (remote.length === 0) return round[0]!.host;
+  async localHost(options: RequestOptions = {}): Promise<string> {
+    const { candidates, addresses } = this.#selector;
+    const remote = candidates.filter(({ host }) => !isLoopback(host));
+    if (remote.length === 0) return candidates[0]!.host;
     const host = await this.#withRetries(options, getLocalHost);
     if (!isLoopback(host) || addresses.length === 1) return host;
     // That coordinator is on this machine, but any of the others may become the leader.
@@ -159,7 +161,7 @@ export class CoordinatorClient {
     for (const address of remote) {
       const other = await this.#attempt(
         address,
-        this.#selector.silenceMs(PATIENCE_MS),
+        this.#selector.attemptTimeoutMs(REQUEST_TIMEOUT_MS),
         options.signal,
         getLocalHost,
       )
@@ -167,36 +169,38 @@ export class CoordinatorClient {
       if (other !== null && !isLoopback(other)) return other;
       isAnyUnreachable ||= other === null;
     }
-    return isAnyUnreachable ? outwardHosts()[0] ?? host : host;
+    return isAnyUnreachable ? externalHosts()[0] ?? host : host;
   }
 
   /** Connects and runs an operation, retrying until it succeeds or times out. */
   async #withRetries<T>(
-    { patienceMs: timeoutMs = PATIENCE_MS, isOnce = false, signal, onTrouble: onWarning }:
-      AskOptions,
+    { timeoutMs = REQUEST_TIMEOUT_MS, isOnce = false, signal, onWarning }: RequestOptions,
     operation: Operation<T>,
   ): Promise<T> {
     const end = performance.now() + timeoutMs;
-    const attemptTimeoutMs = Math.min(ATTEMPT_TIMEOUT_MS, this.#selector.silenceMs(timeoutMs));
+    const attemptTimeoutMs = Math.min(
+      ATTEMPT_TIMEOUT_MS,
+      this.#selector.attemptTimeoutMs(timeoutMs),
+    );
     const backoff = new ReconnectBackoff();
-    const failures = new Failures(this.#selector);
+    const failures = new AttemptErrors(this.#selector);
     for (let round = 1;; round++) {
-      for (const address of this.#selector.round) {
+      for (const address of this.#selector.candidates) {
         const deadlineMs = Math.ceil(
           Math.max(1, Math.min(attemptTimeoutMs, end - performance.now())),
         );
         try {
           const result = await this.#attempt(address, deadlineMs, signal, operation);
-          this.#selector.stayWith(address);
+          this.#selector.markSucceeded(address);
           return result;
         } catch (error) {
           if (signal?.aborted) throw signal.reason;
-          this.#selector.leave(address);
+          this.#selector.markFailed(address);
           failures.add(address, error as Error);
         }
         if (performance.now() >= end) break;
       }
-      if (failures.isHopeless) throw await this.#explain(failures.error);
+      if (failures.isPermanent) throw await this.#explain(failures.error);
       const retryAt = isOnce ? Infinity : backoff.after(performance.now());
       if (retryAt >= end) throw failures.error;
       if (round === 1) onWarning?.(failures.error.message);
@@ -214,7 +218,7 @@ export class CoordinatorClient {
       timeoutMs: deadlineMs,
       deadlineMs,
       isServer: true,
-      door: this.#door,
+      authenticator: this.#authenticator,
       ...(signal === undefined ? {} : { signal }),
     });
     using _stop = signal && addAbortListener(signal, () => connection.close());
@@ -225,7 +229,7 @@ export class CoordinatorClient {
   async #explain(error: Error): Promise<Error> {
     const [only, ...others] = this.#selector.addresses;
     if (others.length > 0 || error instanceof UnexpectedReply) return error;
-    return await foundInstead("coordinator", only!, error, this.#door);
+    return await explainWrongServer("coordinator", only!, error, this.#authenticator);
   }
 }
 
@@ -245,7 +249,7 @@ async function exchangeFenced(
       throw new UnexpectedReply(address, "it answered a different request");
     }
     // If the coordinator couldn't parse the request, its reply has no ID.
-    if (!fence.mustRepeat(reply)) return { ...reply, request: request.request };
+    if (!fence.mustRetry(reply)) return { ...reply, request: request.request };
   }
 }
 
@@ -272,12 +276,12 @@ async function exchange(
   void connection.send(request);
   const message = await connection.receive();
   if (message === undefined) {
-    const why = connection.ending ?? "no answer";
-    throw connection.malformed ? new Misunderstanding(address, why) : new NoAnswer(address, why);
+    const why = connection.closeReason ?? "no answer";
+    throw connection.malformed ? new ProtocolMismatch(address, why) : new NoAnswer(address, why);
   }
   try {
     return decodeCoordinatorReply(message);
   } catch (error) {
-    throw new Misunderstanding(address, (error as Error).message);
+    throw new ProtocolMismatch(address, (error as Error).message);
   }
 }

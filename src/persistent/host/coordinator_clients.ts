@@ -12,7 +12,7 @@ import {
   decodeCoordinatorRequest,
 } from "../wire/persistent_messages.ts";
 import { MsendReader, ReplyFrames } from "../wire/request_frames.ts";
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import { type ConnectionHandler, TcpServer } from "../../core/host/tcp_server.ts";
 import { HEADER_BYTES, readFrameLength } from "../../core/wire/framing.ts";
@@ -50,7 +50,7 @@ export interface RequestHandler {
    * @param isOnlyClient No other client appears to be active, so waiting for a larger batch is
    * pointless.
    */
-  taken(isOnlyClient: boolean): void;
+  endOfRead(isOnlyClient: boolean): void;
   /**
    * Returns the current status, or the reason why it is unavailable, or null if this coordinator is
    * no longer the leader.
@@ -75,7 +75,7 @@ interface Client {
    * write.
    */
   unread: number;
-  taken: Promise<boolean>;
+  written: Promise<boolean>;
 }
 
 /**
@@ -86,14 +86,14 @@ interface Client {
 export function listenForRequests(
   address: Address,
   serve: ConnectionHandler,
-  door: Door | undefined,
+  authenticator: Authenticator | undefined,
   onError: (error: unknown) => void,
 ): Promise<TcpServer> {
   const limits = { maxConnections: MAX_CONNECTIONS, firstDeadlineMs: FIRST_REQUEST_TIMEOUT_MS };
-  return TcpServer.listen(address, serve, { ...limits, door, onError });
+  return TcpServer.listen(address, serve, { ...limits, authenticator, onError });
 }
 
-export class CoordinatorClients {
+export class RequestConnections {
   readonly #handler: RequestHandler;
   readonly #clients = new Map<number, Client>();
   readonly #msend = new MsendReader();
@@ -132,7 +132,7 @@ export class CoordinatorClients {
     const client = this.#replyingTo;
     if (client === null) return;
     this.#replyingTo = null;
-    client.taken = client.connection.sendFrame(this.#replies.take());
+    client.written = client.connection.sendFrame(this.#replies.take());
     if (client.waiting === 0) this.#release(client);
   }
 
@@ -158,7 +158,7 @@ export class CoordinatorClients {
       waiting: 0,
       waitingBytes: 0,
       unread: 0,
-      taken: Promise.resolve(true),
+      written: Promise.resolve(true),
     };
     this.#clients.set(client.number, client);
     try {
@@ -168,7 +168,9 @@ export class CoordinatorClients {
         for (let at = 0; (at = this.#handleMsends(client, frames, at)) < frames.length;) {
           const end = at + HEADER_BYTES + readFrameLength(frames, at);
           const message = connection.decode(frames.subarray(at + HEADER_BYTES, end));
-          const request = message === undefined ? null : typed(message, connection.remote.host);
+          const request = message === undefined
+            ? null
+            : parseRequest(message, connection.remote.host);
           if (request === null || !this.#handleRequest(client, request)) {
             if (!await this.#answerOther(client, request)) return;
           }
@@ -178,7 +180,7 @@ export class CoordinatorClients {
         if (this.#waitingBytes > MAX_PENDING_BYTES) await this.#waitForReplies(client);
         if (client.unread < MAX_UNREAD_REPLIES) continue;
         client.unread = 0;
-        await client.taken;
+        await client.written;
       }
       await this.#waitForReplies(client);
     } finally {
@@ -217,7 +219,7 @@ export class CoordinatorClients {
    */
   async #answerOther(client: Client, request: CoordinatorRequest | CoordinatorReply | null) {
     const { connection } = client;
-    this.#handler.taken(true);
+    this.#handler.endOfRead(true);
     await this.#waitForReplies(client);
     if (request?.type === "status") {
       const status = await this.#handler.confirmedStatus();
@@ -225,7 +227,7 @@ export class CoordinatorClients {
       const reply: CoordinatorReply = typeof status === "string"
         ? noLeaderReply(status)
         : { type: "status", ...status };
-      client.taken = connection.send(reply);
+      client.written = connection.send(reply);
       client.unread++;
       return true;
     }
@@ -240,7 +242,7 @@ export class CoordinatorClients {
     this.#waitingBytes += bytes;
     const isOnlyClient = client === this.#latest || this.#clients.size === 1;
     this.#latest = client;
-    this.#handler.taken(isOnlyClient);
+    this.#handler.endOfRead(isOnlyClient);
   }
 
   /** Resolves when all of a client's requests have been answered, or never will be. */
@@ -261,7 +263,7 @@ export class CoordinatorClients {
  * Validates a request, and fills in an unspecified host with the one that the request came from.
  * Returns an error reply if the request is invalid.
  */
-export function typed(
+export function parseRequest(
   message: unknown,
   observedHost: string,
 ): CoordinatorRequest | CoordinatorReply & { readonly type: "error" } {
@@ -277,7 +279,7 @@ export function typed(
 /**
  * Returns a connection's first message if it is a `receive`, which makes it a delivery connection.
  */
-export function leadingReceive(connection: TcpConnection, first: Uint8Array): object | null {
+export function peekReceive(connection: TcpConnection, first: Uint8Array): object | null {
   const end = HEADER_BYTES + readFrameLength(first, 0);
   const message = connection.decode(first.subarray(HEADER_BYTES, end));
   return (message as { type?: unknown } | null | undefined)?.type === "receive" ? message! : null;

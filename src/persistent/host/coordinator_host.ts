@@ -1,17 +1,17 @@
 /** Runs a single coordinator with a SQLite store. */
 
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import type { TcpServer } from "../../core/host/tcp_server.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { Coordinator } from "../protocol/coordinator.ts";
 import { type Loss, recordRestore } from "../protocol/store_history.ts";
-import { ActingCoordinator, PUSHING } from "./acting_coordinator.ts";
+import { ActiveCoordinator, PUSH_OPTIONS } from "./acting_coordinator.ts";
 import { listenForRequests } from "./coordinator_clients.ts";
 import type {
   Acknowledgement,
   CoordinatorEvent,
-  CoordinatorFigures,
+  CoordinatorStats,
   CoordinatorStatus,
   RunningCoordinator,
 } from "./coordinator_news.ts";
@@ -37,7 +37,7 @@ export interface CoordinatorHostOptions {
   /** The store's location, for the status. */
   readonly location?: string;
   /** Authenticates peers. By default all are admitted. */
-  readonly door?: Door | undefined;
+  readonly authenticator?: Authenticator | undefined;
   readonly onEvent?: (event: CoordinatorEvent) => void;
 }
 
@@ -47,7 +47,7 @@ export class CoordinatorHost implements RunningCoordinator {
   readonly #log: SqliteMessageLog;
   readonly #marker: MarkerWriter | null;
   readonly #server: TcpServer;
-  readonly #active: ActingCoordinator<Coordinator>;
+  readonly #active: ActiveCoordinator<Coordinator>;
   readonly #failed = Promise.withResolvers<never>();
   #cleaning: ReturnType<typeof setTimeout> | undefined;
   #maintainedAt = 0;
@@ -69,7 +69,7 @@ export class CoordinatorHost implements RunningCoordinator {
       // `host` is initialized before any connection is accepted, because nothing is awaited in
       // between.
       (connection) => host.#active.serve(connection),
-      options.door,
+      options.authenticator,
       (error) => host.#failed.reject(error),
     );
     cleanup.defer(() => server.close());
@@ -87,7 +87,7 @@ export class CoordinatorHost implements RunningCoordinator {
     server: TcpServer,
     boot: string,
   ) {
-    const { tdMs, door } = options;
+    const { tdMs, authenticator } = options;
     this.#options = options;
     this.#log = log;
     this.#server = server;
@@ -107,11 +107,12 @@ export class CoordinatorHost implements RunningCoordinator {
     // Two microtasks, because the replies are written in one that is queued after the commit.
     log.file.afterCommit = (work) => queueMicrotask(() => queueMicrotask(work));
     const epoch = crypto.randomUUID().slice(-12); // 48 random bits.
-    this.#active = new ActingCoordinator({
+    this.#active = new ActiveCoordinator({
       tdMs,
-      door,
+      authenticator,
       now: () => clock.now(),
-      begin: (outbox) => new Coordinator({ tdMs, log, epoch, ...PUSHING }, outbox, clock.now()),
+      createCore: (outbox) =>
+        new Coordinator({ tdMs, log, epoch, ...PUSH_OPTIONS }, outbox, clock.now()),
       log: () => log,
       confirm: (_, onConfirmed) => onConfirmed(),
       describe: () => ({ acknowledgement: this.acknowledgement, location: options.location }),
@@ -122,9 +123,9 @@ export class CoordinatorHost implements RunningCoordinator {
       onEvent: (event) => options.onEvent?.(event),
       onError: this.#failed.reject,
     });
-    clock.follow(log.clockNote, (note, aheadMs) => {
+    clock.subscribe(log.clockReading, (note, aheadMs) => {
       if (aheadMs > 0) this.#active.core.clockSetAhead(aheadMs, note.at);
-      log.noteClock(note);
+      log.saveClockReading(note);
     });
     this.#failed.promise.catch(() => {}); // The caller may never await it.
   }
@@ -141,7 +142,7 @@ export class CoordinatorHost implements RunningCoordinator {
     return this.#active.status();
   }
 
-  get figures(): CoordinatorFigures {
+  get stats(): CoordinatorStats {
     const { delivered } = this.#active.core;
     const storeFailure = this.#storeFailure;
     return { ...this.#server.counters, status: this.status(), delivered, storeFailure };

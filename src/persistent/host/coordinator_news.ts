@@ -36,7 +36,7 @@ export type CoordinatorEvent =
   /** The durability level of acknowledgements has changed. */
   | { readonly type: "acknowledgement"; readonly acknowledgement: Acknowledgement };
 
-export interface CoordinatorFigures extends ServerCounters {
+export interface CoordinatorStats extends ServerCounters {
   /** Null unless this coordinator is the leader. */
   readonly status: CoordinatorStatus | null;
   /** The number of messages that members have acknowledged. */
@@ -50,7 +50,7 @@ export interface RunningCoordinator {
   /** The listening address, with the actual port. */
   readonly address: Address;
   readonly acknowledgement: Acknowledgement;
-  readonly figures: CoordinatorFigures;
+  readonly stats: CoordinatorStats;
   /** Rejects on a fatal error, such as a damaged store. */
   readonly failed: Promise<never>;
   /** Stops listening, and closes all connections and the store. Participants aren't notified. */

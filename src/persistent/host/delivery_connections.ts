@@ -5,7 +5,12 @@
  */
 
 import type { Address } from "../../core/protocol/address.ts";
-import { type LinkEnd, MAX_MEMBERS, type MemberId, type Message } from "../protocol/messages.ts";
+import {
+  type LinkCloseReason,
+  MAX_MEMBERS,
+  type MemberId,
+  type Message,
+} from "../protocol/messages.ts";
 import { isOutbound } from "../protocol/outbound_address.ts";
 import type { LogPosition } from "../protocol/store_history.ts";
 import { DeliverFrames } from "../wire/deliver_frames.ts";
@@ -17,7 +22,7 @@ import {
   type Open,
   type Receive,
 } from "../wire/persistent_messages.ts";
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import { hasExited, type ProcessIdentity } from "../../core/host/process_identity.ts";
 import { connectTcp } from "../../core/host/tcp_client.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
@@ -30,7 +35,7 @@ const OPEN_TIMEOUT_MS = 5000;
 const MAX_QUEUED_BYTES = 8 * 1024 * 1024;
 
 /** How often to send `alive` to participants that support it. */
-const SIGN_OF_LIFE_MS = 1000;
+const HEARTBEAT_MS = 1000;
 
 /** The recipient and start position of a connection. */
 type Opening = Omit<Open, "type" | "alive">;
@@ -40,12 +45,12 @@ interface Attempt {
   readonly open: Opening;
   readonly isOutbound: boolean;
   /** Cancels the attempt without calling the handler. */
-  readonly dropped: AbortController;
+  readonly canceller: AbortController;
 }
 
 export interface DeliveryHandler {
   /** Whether this session may open a delivery connection itself. */
-  awaits(id: MemberId, session: string): boolean;
+  expectsConnection(id: MemberId, session: string): boolean;
   /**
    * The participant has accepted `open`. `at` is the send time of its message `logged`, if it
    * reports one.
@@ -71,7 +76,7 @@ export interface DeliveryHandler {
 
 export class DeliveryConnections {
   readonly #handler: DeliveryHandler;
-  readonly #door: Door | undefined;
+  readonly #authenticator: Authenticator | undefined;
   readonly #links = new Map<
     number,
     { readonly id: MemberId; readonly connection: TcpConnection }
@@ -94,13 +99,13 @@ export class DeliveryConnections {
   readonly #heartbeatTimer = setInterval(() => {
     this.#sendHeartbeats();
     this.#cancelStaleAttempts();
-  }, SIGN_OF_LIFE_MS);
+  }, HEARTBEAT_MS);
   #lastLinkId = 0;
 
   /** @param authenticator Encrypts the connections if the group is closed. */
-  constructor(handler: DeliveryHandler, door?: Door) {
+  constructor(handler: DeliveryHandler, authenticator?: Authenticator) {
     this.#handler = handler;
-    this.#door = door;
+    this.#authenticator = authenticator;
   }
 
   /**
@@ -108,9 +113,9 @@ export class DeliveryConnections {
    * CoordinatorOutbox.connect}.
    */
   connect(address: Address, open: Opening): void {
-    const attempt = { open, isOutbound: isOutbound(address), dropped: new AbortController() };
+    const attempt = { open, isOutbound: isOutbound(address), canceller: new AbortController() };
     const previous = this.#attempts.get(open.id);
-    if (previous?.isOutbound || attempt.isOutbound) previous?.dropped.abort();
+    if (previous?.isOutbound || attempt.isOutbound) previous?.canceller.abort();
     this.#attempts.set(open.id, attempt);
     const running: Promise<void> = this.#run(address, attempt).finally(() =>
       this.#running.delete(running)
@@ -133,7 +138,7 @@ export class DeliveryConnections {
     }
     // Only the member's process knows its session ID, so no other client can replace its
     // connection.
-    if (this.#handler.awaits(receive.id, receive.session)) {
+    if (this.#handler.expectsConnection(receive.id, receive.session)) {
       return await this.#incoming.offer(receive, connection);
     }
     refuse(`${receive.id} isn't online with this session and an outbound address`);
@@ -155,7 +160,7 @@ export class DeliveryConnections {
    * Sends the reason and closes a connection. Returns its member, or undefined if it was already
    * closed.
    */
-  closeLink(link: number, why: LinkEnd): MemberId | undefined {
+  closeLink(link: number, why: LinkCloseReason): MemberId | undefined {
     const { id, connection } = this.#links.get(link) ?? {};
     if (connection === undefined) return undefined;
     this.#links.delete(link);
@@ -177,7 +182,7 @@ export class DeliveryConnections {
   }
 
   async #run(address: Address, attempt: Attempt): Promise<void> {
-    const { open, isOutbound, dropped: canceller } = attempt;
+    const { open, isOutbound, canceller } = attempt;
     const { id, session } = open;
     const signal = AbortSignal.any([this.#closing.signal, canceller.signal]);
     let connection: TcpConnection | undefined;
@@ -189,7 +194,7 @@ export class DeliveryConnections {
           timeoutMs: OPEN_TIMEOUT_MS,
           signal,
           maxQueuedBytes: MAX_QUEUED_BYTES,
-          door: this.#door,
+          authenticator: this.#authenticator,
         });
       const { logged, at, diverged, process } = await this.#open(connection, open, signal);
       if (process !== undefined) this.#recordProcess(open, process);
@@ -244,7 +249,7 @@ export class DeliveryConnections {
     signal.removeEventListener("abort", close);
     clearTimeout(timer);
     if (message === undefined) {
-      throw new Error(`No answer from participant ${open.id} (${connection.ending})`);
+      throw new Error(`No answer from participant ${open.id} (${connection.closeReason})`);
     }
     const reply = decodeDeliveryReply(message);
     if (reply.type === "error") throw new Error(reply.reason);
@@ -263,10 +268,10 @@ export class DeliveryConnections {
 
   /** Stops waiting for sessions that have ended and for processes that have exited. */
   #cancelStaleAttempts(): void {
-    for (const { open, isOutbound, dropped: canceller } of this.#attempts.values()) {
+    for (const { open, isOutbound, canceller } of this.#attempts.values()) {
       if (!isOutbound) continue;
       const isGone = this.#hasExited(open);
-      if (!isGone && this.#handler.awaits(open.id, open.session)) continue;
+      if (!isGone && this.#handler.expectsConnection(open.id, open.session)) continue;
       canceller.abort();
       this.#handler.linkFailed(open.id, open.session, null, isGone);
     }
@@ -276,7 +281,7 @@ export class DeliveryConnections {
   async #readAcks(connection: TcpConnection, link: number): Promise<string> {
     for (;;) {
       const message = await connection.receive();
-      if (message === undefined) return connection.ending ?? "closed";
+      if (message === undefined) return connection.closeReason ?? "closed";
       try {
         const reply = decodeDeliveryReply(message);
         if (reply.type === "error") return reply.reason;

@@ -1,6 +1,6 @@
 /** The TCP port on which a participant accepts the coordinator's delivery connections. */
 
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import { TcpServer } from "../../core/host/tcp_server.ts";
 import type { Address } from "../../core/protocol/address.ts";
@@ -22,7 +22,7 @@ const OPEN_TIMEOUT_MS: Millis = 10_000;
 /** A port that opens and closes as the participant's state requires. */
 export class DeliveryPort {
   readonly #receiver: DeliveryReceiver;
-  readonly #door: Door | undefined;
+  readonly #authenticator: Authenticator | undefined;
   /** Connections that haven't sent anything yet, oldest first. */
   readonly #silent = new Set<TcpConnection>();
   #server: TcpServer | null = null;
@@ -33,9 +33,9 @@ export class DeliveryPort {
    *
    * @param authenticator Authenticates the coordinator. By default any peer is admitted.
    */
-  constructor(receiver: DeliveryReceiver, door: Door | undefined) {
+  constructor(receiver: DeliveryReceiver, authenticator: Authenticator | undefined) {
     this.#receiver = receiver;
-    this.#door = door;
+    this.#authenticator = authenticator;
   }
 
   /** The listening address, or null if the port is closed. */
@@ -54,7 +54,7 @@ export class DeliveryPort {
     const server = await TcpServer.listen(address, (connection) => this.#serve(connection), {
       maxConnections: MAX_CONNECTIONS,
       firstDeadlineMs: OPEN_TIMEOUT_MS,
-      door: this.#door,
+      authenticator: this.#authenticator,
     });
     if (!isWanted()) return await server.close().then(() => null);
     void this.close();

@@ -4,8 +4,8 @@
  */
 
 import type { LogUpdate } from "../protocol/log_state.ts";
-import type { LinkEnd } from "../protocol/messages.ts";
-import type { OpenAnswer, Participant } from "../protocol/participant.ts";
+import type { LinkCloseReason } from "../protocol/messages.ts";
+import type { OpenResult, Participant } from "../protocol/participant.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import {
   decodeDeliveryMessage,
@@ -30,12 +30,12 @@ export interface DeliveryEvents {
   /** The update must be written to the log before the messages that follow. */
   readonly onUpdate: (update: LogUpdate) => void;
   /** The last open connection has closed. */
-  readonly onUnconnected: (reason: string) => void;
+  readonly onDisconnected: (reason: string) => void;
   /**
    * A delivery connection has closed, with the coordinator's reason if it gave one. The
    * `Participant` has already been notified.
    */
-  readonly onLinkClosed: (why: LinkEnd | null) => void;
+  readonly onLinkClosed: (why: LinkCloseReason | null) => void;
 }
 
 export class DeliveryReceiver {
@@ -80,7 +80,7 @@ export class DeliveryReceiver {
    * Answers `open`, and logs the messages that follow until the connection closes. Returns the
    * coordinator's reason for closing, if it gave one.
    */
-  async serve(connection: TcpConnection, open: Open): Promise<LinkEnd | null> {
+  async serve(connection: TcpConnection, open: Open): Promise<LinkCloseReason | null> {
     const link = ++this.#lastLinkId;
     const result = this.#participant.open(link, open, performance.now());
     if (result.type === "refused") {
@@ -97,7 +97,7 @@ export class DeliveryReceiver {
     }
     this.#links.set(link, connection);
     this.#opened(connection, open, result);
-    let why: LinkEnd | null = null;
+    let why: LinkCloseReason | null = null;
     using idleTimeout = open.alive ? new IdleTimeout(connection, this.#silentMs) : null;
     try {
       why = await this.#deliverAll(link, connection, idleTimeout);
@@ -107,10 +107,10 @@ export class DeliveryReceiver {
     }
     // Another connection may have replaced this one.
     if (!this.isConnected) {
-      const reason = idleTimeout?.isOver
+      const reason = idleTimeout?.hasExpired
         ? `silent for ${this.#silentMs / 1000} s`
-        : connection.ending;
-      this.#events.onUnconnected(reason ?? "closed");
+        : connection.closeReason;
+      this.#events.onDisconnected(reason ?? "closed");
     }
     this.#events.onLinkClosed(why);
     return why;
@@ -119,7 +119,7 @@ export class DeliveryReceiver {
   #opened(
     connection: TcpConnection,
     { id, session, alive }: Open,
-    { logged, update, replaces }: OpenAnswer & { readonly type: "opened" },
+    { logged, update, replaces }: OpenResult & { readonly type: "opened" },
   ): void {
     this.#events.onUpdate(update);
     if (replaces !== null) this.#links.get(replaces)?.close();
@@ -144,11 +144,11 @@ export class DeliveryReceiver {
     link: number,
     connection: TcpConnection,
     idleTimeout: IdleTimeout | null,
-  ): Promise<LinkEnd | null> {
+  ): Promise<LinkCloseReason | null> {
     for (;;) {
       const message = await receive(connection);
       if (message === null) return null;
-      idleTimeout?.end();
+      idleTimeout?.reset();
       if (message.type === "alive") continue;
       if (message.type === "close") return message.why;
       const fresh = message.type === "open"
@@ -215,7 +215,7 @@ class IdleTimeout implements Disposable {
   readonly #maxMs: Millis;
   readonly #timer = new WakeUpTimer(() => this.#check());
   #since = performance.now();
-  isOver = false;
+  hasExpired = false;
 
   constructor(connection: TcpConnection, maxMs: Millis) {
     this.#connection = connection;
@@ -224,7 +224,7 @@ class IdleTimeout implements Disposable {
   }
 
   /** Restarts the timeout. */
-  end(): void {
+  reset(): void {
     this.#since = performance.now();
   }
 
@@ -234,8 +234,8 @@ class IdleTimeout implements Disposable {
 
   #check(): void {
     const now = performance.now();
-    this.isOver = now - this.#since >= this.#maxMs;
-    if (this.isOver) this.#connection.close();
+    this.hasExpired = now - this.#since >= this.#maxMs;
+    if (this.hasExpired) this.#connection.close();
     else this.#timer.set(this.#since + this.#maxMs, now);
   }
 }

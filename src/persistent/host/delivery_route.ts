@@ -18,7 +18,7 @@ import {
 } from "../../core/protocol/address.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { LogUpdate } from "../protocol/log_state.ts";
-import type { LinkEnd } from "../protocol/messages.ts";
+import type { LinkCloseReason } from "../protocol/messages.ts";
 import { outboundAddress } from "../protocol/outbound_address.ts";
 import type { Participant } from "../protocol/participant.ts";
 import type { CoordinatorStatus } from "../wire/persistent_messages.ts";
@@ -50,17 +50,17 @@ const POLL_INTERVAL_MS: Millis = 5000;
 
 const NEEDS_PORT = "The coordinator runs an earlier version, which delivers only to an open port";
 
-export interface RouteWorld {
+export interface RouteContext {
   readonly options: ParticipantHostOptions;
   readonly participant: Participant;
   readonly log: ParticipantLog;
   readonly requests: ParticipantRequests;
   /** Requests the coordinator's status, and applies its view of this member. */
-  inquire(): Promise<CoordinatorStatus | Error>;
+  refreshStatus(): Promise<CoordinatorStatus | Error>;
   /** The update must be written to the log before the messages that follow. */
   onUpdate(update: LogUpdate): void;
   /** Called when the participant's state may have changed. */
-  settle(why: LinkEnd | null): Promise<void>;
+  onStateChange(why: LinkCloseReason | null): Promise<void>;
 }
 
 type Diagnosis = "unanswered" | "blocked" | "move refused";
@@ -100,7 +100,7 @@ class Outage {
 
 /** The delivery route of a participant's current session. */
 export class DeliveryRoute {
-  readonly #context: RouteWorld;
+  readonly #context: RouteContext;
   readonly #receiver: DeliveryReceiver;
   readonly #port: DeliveryPort;
   /** The session's address if it is outbound, otherwise null. */
@@ -116,24 +116,24 @@ export class DeliveryRoute {
   #closing: Promise<unknown> | undefined;
 
   /** The route starts out closed. */
-  constructor(context: RouteWorld) {
+  constructor(context: RouteContext) {
     const { options, participant, log } = context;
     this.#context = context;
     this.#receiver = new DeliveryReceiver(participant, log, {
       onConnected: () => {
         this.#hasConnected = true;
-        this.watch();
+        this.update();
         options.onEvent({ type: "connected" });
       },
       onUpdate: context.onUpdate,
-      onUnconnected: (reason) => {
-        this.watch();
+      onDisconnected: (reason) => {
+        this.update();
         if (participant.state === "online") options.onEvent({ type: "unconnected", reason });
       },
       // Not awaited: closing the route waits for this connection.
-      onLinkClosed: (why) => void context.settle(why),
+      onLinkClosed: (why) => void context.onStateChange(why),
     }, options.silentMs);
-    this.#port = new DeliveryPort(this.#receiver, options.door);
+    this.#port = new DeliveryPort(this.#receiver, options.authenticator);
   }
 
   /** The listening address, or null if no port is open. */
@@ -180,7 +180,7 @@ export class DeliveryRoute {
   }
 
   /** Reacts to a change of the participant's state or connection. */
-  watch(): void {
+  update(): void {
     if (this.#isOpen && this.#context.participant.state === "online" && !this.isConnected) {
       this.#connectOutbound();
       if (this.#outage === null) void this.#diagnose(this.#outage = new Outage());
@@ -206,7 +206,7 @@ export class DeliveryRoute {
   /** Closes the port and all connections. */
   async close(): Promise<void> {
     this.#isOpen = false;
-    this.watch();
+    this.update();
     this.#receiver.stop(); // Stop before awaiting, because the route may be reopened in the meantime.
     await Promise.all([this.#port.close(), this.#closeOutbound()]);
   }
@@ -236,9 +236,14 @@ export class DeliveryRoute {
 
   #connectOutbound(): void {
     if (!this.isOutbound || this.#outbound !== null) return;
-    const { options: { id, door }, participant, requests } = this.#context;
+    const { options: { id, authenticator }, participant, requests } = this.#context;
     const receive = { type: "receive", id, session: participant.session! } as const;
-    this.#outbound = new OutboundConnection(receive, this.#receiver, requests.choice, door);
+    this.#outbound = new OutboundConnection(
+      receive,
+      this.#receiver,
+      requests.selector,
+      authenticator,
+    );
   }
 
   async #closeOutbound(): Promise<void> {
@@ -278,7 +283,7 @@ export class DeliveryRoute {
     const isWaiting = () =>
       participant.state === "online" && participant.changes === changes &&
       !outage.ended.signal.aborted;
-    const status = await this.#context.inquire();
+    const status = await this.#context.refreshStatus();
     if (!isWaiting()) return;
     if (status instanceof Error) return this.#reportUnanswered(outage, status.message);
     const known = status.members.find(({ id }) => id === options.id)?.address;
@@ -291,7 +296,7 @@ export class DeliveryRoute {
     if (isFallback) this.#fallBack(known);
     if (hasMoved || isFallback) outage.blockedMs = null;
     if (status.acceptsMove) await this.#announceAddress(outage, known);
-    this.watch();
+    this.update();
     if (isWaiting() && (outage.blockedMs ?? 0) >= POLL_INTERVAL_MS) {
       this.#reportBlocked(outage, known, status);
     }
@@ -340,8 +345,8 @@ export class DeliveryRoute {
     const reply = request === null ? null : await requests.sendOnce(request);
     if (reply?.type !== "error") return;
     if (reply.standing !== undefined) {
-      participant.told(reply.standing, changes);
-      await this.#context.settle(null);
+      participant.applyStatus(reply.standing, changes);
+      await this.#context.onStateChange(null);
     } else if (outage.isNew("move refused")) {
       this.#warn(`the coordinator refuses the new address (${reply.reason}); trying again`);
     }

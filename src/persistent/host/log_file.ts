@@ -10,10 +10,10 @@
 import { fileReason } from "../../core/host/files.ts";
 import { TransientError } from "../../core/host/transient_error.ts";
 import type { MemberId } from "../protocol/messages.ts";
-import { type LogState, remarksOf } from "../protocol/log_state.ts";
+import { headerMarkers, type LogState } from "../protocol/log_state.ts";
 import { isRotationDue, rotate, type Rotation, undoRotation } from "./log_parts.ts";
-import { isNamed, syncFolder } from "./named_file.ts";
-import { formatRemarkLine } from "./log_remarks.ts";
+import { isAtPath, syncParentFolder } from "./named_file.ts";
+import { formatMarkerLine } from "./log_remarks.ts";
 import { type LogTail, readLogTail } from "./participant_log_line.ts";
 
 /** How many times in a row the file may be replaced during one write. */
@@ -53,7 +53,7 @@ export class LogFile {
   /** When rotation last failed, or null if the last rotation succeeded. */
   #failedAt: number | null = null;
   /** Called when rotation fails, once until it succeeds again. */
-  onUnrotated: (reason: string) => void = () => {};
+  onRotationFailed: (reason: string) => void = () => {};
 
   /**
    * Opens or creates a member's log. If another process holds the lock, the log can be claimed
@@ -87,7 +87,7 @@ export class LogFile {
   }
 
   /** The error message if another process holds the lock, otherwise null. */
-  get taken(): string | null {
+  get lockError(): string | null {
     return this.#lockError;
   }
 
@@ -132,7 +132,7 @@ export class LogFile {
       while (written < bytes.length) written += file.writeSync(bytes.subarray(written));
       await file.syncData();
       const info = file.statSync();
-      if (info.size >= this.#length + written && isNamed(info, this.#path)) {
+      if (info.size >= this.#length + written && isAtPath(info, this.#path)) {
         this.#length = info.size;
         this.#writtenAt = Date.now();
         return true;
@@ -161,13 +161,13 @@ export class LogFile {
     try {
       const info = await this.#file!.stat();
       // Another program may just have rotated it.
-      if (info.size < this.#length || !isNamed(info, this.#path)) return false;
+      if (info.size < this.#length || !isAtPath(info, this.#path)) return false;
       const file = await rotate(this.#path, { mode: info.mode, writtenAt: this.#writtenAt }, bytes);
       this.close();
       this.#file = file;
     } catch (error) {
       if (this.#failedAt === null) {
-        this.onUnrotated(`Cannot rotate ${this.#path}: ${fileReason(error)}`);
+        this.onRotationFailed(`Cannot rotate ${this.#path}: ${fileReason(error)}`);
       }
       this.#failedAt = performance.now();
       return false;
@@ -198,7 +198,7 @@ export class LogFile {
 
   /** Returns the markers that start a new file of the log. */
   #header(state: LogState): string {
-    return remarksOf(state, this.#id).map(formatRemarkLine).join("");
+    return headerMarkers(state, this.#id).map(formatMarkerLine).join("");
   }
 }
 
@@ -229,13 +229,13 @@ async function openAndLock(
       const { info, tail } = await examine(file, path, id);
       // The previous owner may have rotated the file, and so released its lock, since it was opened
       // here.
-      if (attempt === MAX_REPLACEMENTS || isNamed(info, path)) {
+      if (attempt === MAX_REPLACEMENTS || isAtPath(info, path)) {
         await beforeRepair?.();
         await undoRotation(path, info);
         // Truncate only if necessary, because the modification time determines the file's day.
         if (tail.length < info.size) await file.truncate(tail.length);
         if (info.size === 0) {
-          await syncFolder(path).catch((error) => Promise.reject(cannotWrite(path, error)));
+          await syncParentFolder(path).catch((error) => Promise.reject(cannotWrite(path, error)));
         }
         return { file, info, tail };
       }

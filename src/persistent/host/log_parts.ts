@@ -10,14 +10,14 @@
  * second.
  */
 
-import { folderOf, isNamed, syncFolder } from "./named_file.ts";
+import { directoryPrefix, isAtPath, syncParentFolder } from "./named_file.ts";
 
 /** When to start a new file: before the log would exceed this many bytes, or on a new day. */
 export type Rotation = number | "daily";
 
 const SUFFIX = /^\.(\d{4}-\d\d-\d\d)\.(\d{6})$/;
 
-/** Whether a file must be rotated before `moreBytes` are appended. */
+/** Whether a file must be rotated before `extraDatagramBytes` are appended. */
 export function isRotationDue(
   rotation: Rotation,
   { length, writtenAt }: { readonly length: number; readonly writtenAt: number },
@@ -31,7 +31,7 @@ export function isRotationDue(
 /** Returns the paths of a log's rotated parts, oldest first. */
 export async function listParts(log: string): Promise<string[]> {
   const path = await resolveLink(log);
-  const folder = folderOf(path);
+  const folder = directoryPrefix(path);
   const parts: string[] = [];
   for await (const { name } of Deno.readDir(folder || ".")) {
     const part = folder + name;
@@ -57,7 +57,7 @@ export async function rotate(
   await Deno.link(path, part);
   let file: Deno.FsFile | undefined;
   try {
-    await syncFolder(path);
+    await syncParentFolder(path);
     const options = { read: true, append: true, createNew: true, mode: (mode ?? 0o666) & 0o777 };
     file = await Deno.open(tempPath, options);
     await file.tryLock(true);
@@ -71,7 +71,7 @@ export async function rotate(
     throw error;
   }
   try {
-    await syncFolder(path);
+    await syncParentFolder(path);
   } catch (error) {
     // The caller writes the bytes again, and syncs the folder when it opens an empty log.
     await file.truncate(0).finally(() => file.close());
@@ -85,7 +85,7 @@ export async function undoRotation(log: string, own: Deno.FileInfo): Promise<voi
   if (own.nlink === 1) return;
   // Nothing can have been rotated in a folder that can't be listed.
   for (const part of await listParts(log).catch(() => [])) {
-    if (!isNamed(own, part)) continue;
+    if (!isAtPath(own, part)) continue;
     await Deno.remove(tempPathFor(await resolveLink(log))).catch(() => {}); // It may not have been created yet.
     await Deno.remove(part);
   }

@@ -8,9 +8,9 @@ import { fileReason, openToRead } from "../../core/host/files.ts";
 import { unlessTransient } from "../../core/host/transient_error.ts";
 import { MAX_TEXT_BYTES, type Message } from "../protocol/messages.ts";
 import { listParts } from "./log_parts.ts";
-import type { Remark } from "../protocol/log_state.ts";
-import { isDamagedRemark, parseRemarkLine } from "./log_remarks.ts";
-import { isNamed } from "./named_file.ts";
+import type { LogMarker } from "../protocol/log_state.ts";
+import { isDamagedMarker, parseMarkerLine } from "./log_remarks.ts";
+import { isAtPath } from "./named_file.ts";
 import {
   hasInnerCr,
   isLinePrefix,
@@ -25,7 +25,7 @@ export type LogEntry =
    * `isHead`: the marker starts a file, so it may only repeat the state at the end of the previous
    * one.
    */
-  | Remark & { readonly isHead: boolean }
+  | LogMarker & { readonly isHead: boolean }
   /**
    * The file ends in a torn write, from a crash or from a write in progress. `hidesLines`: there
    * are zero bytes with line breaks after them.
@@ -95,12 +95,12 @@ async function partsBefore(path: string, current: Source | null): Promise<readon
   // A participant can't rotate in a folder that it may not list.
   const parts = await listParts(path).catch(unlessTransient([]));
   if (own === null) return parts;
-  for (const [i, part] of parts.entries()) if (isNamed(own, part)) return parts.slice(0, i);
+  for (const [i, part] of parts.entries()) if (isAtPath(own, part)) return parts.slice(0, i);
   return parts;
 }
 
 async function* readFile(file: Source, path: string): AsyncGenerator<readonly LogEntry[]> {
-  const lines = new LogLines(path);
+  const lines = new LogParser(path);
   const chunk = new Uint8Array(CHUNK_BYTES);
   for (let count: number | null = 0; count !== null;) {
     count = await file.read(chunk).catch((error) => {
@@ -119,7 +119,7 @@ async function* readFile(file: Source, path: string): AsyncGenerator<readonly Lo
 }
 
 /** Parses the bytes of one file into entries. */
-export class LogLines {
+export class LogParser {
   readonly #path: string;
   /** The incomplete last line. */
   #rest: Buffer = Buffer.alloc(0);
@@ -192,8 +192,8 @@ export class LogLines {
       throw new UnreadableLog(`${this.#path}: ${LINE_ENDS}`);
     }
     if (text.startsWith("#")) {
-      const marker = parseRemarkLine(text.trimEnd());
-      if (marker === null && isDamagedRemark(text)) {
+      const marker = parseMarkerLine(text.trimEnd());
+      if (marker === null && isDamagedMarker(text)) {
         throw this.#damagedError("it isn't a valid marker");
       }
       return marker && { ...marker, isHead: !this.#hasEntries };

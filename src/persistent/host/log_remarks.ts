@@ -12,10 +12,10 @@
  * ```
  */
 
-import type { LossRemark, Remark } from "../protocol/log_state.ts";
+import type { LogMarker, LossMarker } from "../protocol/log_state.ts";
 import { describeRange } from "../protocol/messages.ts";
 
-export type { LossRemark };
+export type { LossMarker };
 
 const STORE = /^# store (\S+) after (\d{1,15}) for (\S+)$/;
 const EPOCHS = /^# epochs((?: [!-~]{1,24}@\d{1,15}){0,128})$/;
@@ -25,7 +25,7 @@ const DELETED = /^# deleted: the store lost messages (\d{1,15}) to (\d{1,15})$/;
 const REPLACED = "# replaced: another store begins; later messages of the earlier one won't come";
 
 /** Formats a marker, including the line break. */
-export function formatRemarkLine(marker: Remark): string {
+export function formatMarkerLine(marker: LogMarker): string {
   switch (marker.type) {
     case "store":
       return `# store ${marker.store} after ${marker.after} for ${marker.id}\n`;
@@ -48,7 +48,7 @@ export function formatRemarkLine(marker: Remark): string {
  * Parses a line that starts with `#`, without its line break. Returns null if it isn't a known
  * marker.
  */
-export function parseRemarkLine(line: string): Remark | null {
+export function parseMarkerLine(line: string): LogMarker | null {
   if (line === "# deregistered") return { type: "deregistered" };
   if (line === REPLACED) return { type: "replaced" };
   let match: RegExpExecArray | null;
@@ -72,12 +72,12 @@ export function parseRemarkLine(line: string): Remark | null {
 /**
  * Whether a line that failed to parse looks like a marker that determines where the log resumes.
  */
-export function isDamagedRemark(line: string): boolean {
+export function isDamagedMarker(line: string): boolean {
   return /^# (?:store \S+ after \d|epochs \S+@\d|deregistered\S)/.test(line);
 }
 
 /** Describes a loss for the user. */
-export function describeLoss(loss: LossRemark): string {
+export function describeLoss(loss: LossMarker): string {
   if (loss.type === "deleted") {
     const [verb, pronoun] = loss.first === loss.last ? ["was", "it"] : ["were", "them"];
     return `${describeRange(loss.first, loss.last)} ${verb} deleted from the coordinator's store ` +

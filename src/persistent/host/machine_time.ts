@@ -11,7 +11,7 @@ import type { Millis } from "../../core/protocol/process.ts";
 import { programOutput } from "../../core/host/subprocess.ts";
 
 /** A simultaneous reading of the wall clock and the uptime. */
-export interface ClockNote {
+export interface ClockReading {
   /** The wall-clock time. */
   readonly at: Millis;
   /** The machine's uptime. */
@@ -27,7 +27,7 @@ const ROUNDING_MS: Millis = 1000;
  * Returns how far the wall clock was set ahead between two readings, or 0 if that is unknown. Errs
  * on the high side, because an underestimate would shorten td for offline members.
  */
-export function setAheadMs(before: ClockNote, after: ClockNote): Millis {
+export function setAheadMs(before: ClockReading, after: ClockReading): Millis {
   if (before.boot !== after.boot) return 0;
   const aheadMs = after.at - before.at - (after.upMs - before.upMs);
   return aheadMs > 2 * ROUNDING_MS ? aheadMs + ROUNDING_MS : 0;
@@ -38,10 +38,10 @@ export class MachineClock {
   readonly #clock = new WallClock();
   readonly #boot: string;
   /** The reading at the last jump, or at the call to `subscribe`. */
-  #reading: ClockNote | null = null;
+  #reading: ClockReading | null = null;
   /** The total of all jumps as of the last read. */
   #jumpedMs: Millis = 0;
-  #onReading: (reading: ClockNote, setAheadMs: Millis) => void = () => {};
+  #onReading: (reading: ClockReading, setAheadMs: Millis) => void = () => {};
 
   /** @param boot The result of {@linkcode readBoot}. */
   constructor(boot: string) {
@@ -54,9 +54,9 @@ export class MachineClock {
    *
    * @param before The last reading that an earlier process stored, if any.
    */
-  follow(
-    before: ClockNote | null,
-    onReading: (reading: ClockNote, setAheadMs: Millis) => void,
+  subscribe(
+    before: ClockReading | null,
+    onReading: (reading: ClockReading, setAheadMs: Millis) => void,
   ): void {
     this.#reading = before;
     this.#onReading = onReading;

@@ -6,7 +6,7 @@
 import * as durable from "../../core/host/durable_file.ts";
 
 /** Whether `path` refers to this file. */
-export function isNamed({ ino, dev }: Deno.FileInfo, path: string): boolean {
+export function isAtPath({ ino, dev }: Deno.FileInfo, path: string): boolean {
   try {
     const current = Deno.statSync(path);
     return current.ino === ino && current.dev === dev;
@@ -17,7 +17,7 @@ export function isNamed({ ino, dev }: Deno.FileInfo, path: string): boolean {
 }
 
 /** Returns the directory part of a path including its last separator, or "" if there is none. */
-export function folderOf(path: string): string {
+export function directoryPrefix(path: string): string {
   return path.replace(Deno.build.os === "windows" ? /[^/\\]*$/ : /[^/]*$/, "");
 }
 
@@ -27,6 +27,6 @@ export function folderOf(path: string): string {
  *
  * @throws {Error} from Deno, if the change may be lost.
  */
-export function syncFolder(path: string): Promise<void> {
-  return durable.syncFolder(folderOf(path) || ".");
+export function syncParentFolder(path: string): Promise<void> {
+  return durable.syncFolder(directoryPrefix(path) || ".");
 }

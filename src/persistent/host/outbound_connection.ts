@@ -4,7 +4,7 @@
  */
 
 import { addAbortListener } from "node:events";
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import { pause } from "../../core/host/pause.ts";
 import { connectTcp } from "../../core/host/tcp_client.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
@@ -17,7 +17,7 @@ import {
   type Open,
   type Receive,
 } from "../wire/persistent_messages.ts";
-import { type CoordinatorChoice, Misunderstanding, NoAnswer } from "./coordinator_choice.ts";
+import { type CoordinatorSelector, NoAnswer, ProtocolMismatch } from "./coordinator_choice.ts";
 import type { DeliveryReceiver } from "./delivery_receiver.ts";
 
 /**
@@ -34,8 +34,8 @@ const STABLE_MS: Millis = 1000;
 export class OutboundConnection {
   readonly #receive: Receive;
   readonly #receiver: DeliveryReceiver;
-  readonly #selector: CoordinatorChoice;
-  readonly #door: Door | undefined;
+  readonly #selector: CoordinatorSelector;
+  readonly #authenticator: Authenticator | undefined;
   readonly #stopping = new AbortController();
   readonly #running: Promise<void>;
   #failure: string | null = null;
@@ -44,13 +44,13 @@ export class OutboundConnection {
   constructor(
     receive: Receive,
     receiver: DeliveryReceiver,
-    selector: CoordinatorChoice,
-    door: Door | undefined,
+    selector: CoordinatorSelector,
+    authenticator: Authenticator | undefined,
   ) {
     this.#receive = receive;
     this.#receiver = receiver;
     this.#selector = selector;
-    this.#door = door;
+    this.#authenticator = authenticator;
     this.#running = this.#run();
   }
 
@@ -77,13 +77,13 @@ export class OutboundConnection {
 
   /** Tries each coordinator until one delivers. Returns how long that connection lasted. */
   async #connectToAny(): Promise<Millis> {
-    for (const address of this.#selector.round) {
+    for (const address of this.#selector.candidates) {
       try {
         return await this.#receiveFrom(address);
       } catch (error) {
         if (this.#stopping.signal.aborted) break;
         this.#failure = (error as Error).message;
-        this.#selector.leave(address);
+        this.#selector.markFailed(address);
       }
     }
     return 0;
@@ -91,12 +91,12 @@ export class OutboundConnection {
 
   async #receiveFrom(address: Address): Promise<Millis> {
     const { signal } = this.#stopping;
-    const timeoutMs = Math.min(TIMEOUT_MS, this.#selector.silenceMs(Infinity));
+    const timeoutMs = Math.min(TIMEOUT_MS, this.#selector.attemptTimeoutMs(Infinity));
     using connection = await connectTcp("coordinator", address, {
       timeoutMs,
       deadlineMs: timeoutMs,
       isServer: true,
-      door: this.#door,
+      authenticator: this.#authenticator,
       signal,
     });
     using _stop = addAbortListener(signal, () => connection.close());
@@ -107,7 +107,7 @@ export class OutboundConnection {
     const why = await this.#receiver.serve(connection, open);
     await connection.finish();
     // Try another coordinator next, because a suspended one still accepts connections.
-    if (why === null && !signal.aborted) this.#selector.leave(address);
+    if (why === null && !signal.aborted) this.#selector.markFailed(address);
     return performance.now() - openedAt;
   }
 }
@@ -115,10 +115,10 @@ export class OutboundConnection {
 /** @throws {Error} with a one-line message if the reply to `receive` isn't `open`. */
 async function awaitOpen(connection: TcpConnection, address: Address): Promise<Open> {
   const message = await connection.receive();
-  if (message === undefined) throw new NoAnswer(address, connection.ending ?? "no answer");
+  if (message === undefined) throw new NoAnswer(address, connection.closeReason ?? "no answer");
   const isRefusal = (message as { type?: unknown } | null)?.type === "error";
   const reply = isRefusal ? decodeCoordinatorReply(message) : decodeDeliveryMessage(message);
   if (reply.type === "open") return reply;
   if (reply.type === "error") throw new Error(reply.reason);
-  throw new Misunderstanding(address, "its first message wasn't open");
+  throw new ProtocolMismatch(address, "its first message wasn't open");
 }

@@ -7,8 +7,8 @@
  * again.
  */
 
-import { type Gap, type LogUpdate, positionOf } from "../protocol/log_state.ts";
-import type { LinkEnd, MemberId, Message, Reply } from "../protocol/messages.ts";
+import { type Gap, logEndPosition, type LogUpdate } from "../protocol/log_state.ts";
+import type { LinkCloseReason, MemberId, Message, Reply } from "../protocol/messages.ts";
 import { type Command, Participant } from "../protocol/participant.ts";
 import type { CommandName, ParticipantState } from "../protocol/participant_states.ts";
 import { showsRestore } from "../protocol/store_history.ts";
@@ -127,16 +127,16 @@ export class ParticipantHost {
       participant: this.#participant,
       log,
       requests: this.#requests,
-      inquire: () => this.#refreshStatus(),
+      refreshStatus: () => this.#refreshStatus(),
       onUpdate: (update) => this.#update(update),
-      settle: (why) => this.#onStateChange(why),
+      onStateChange: (why) => this.#onStateChange(why),
     });
-    log.follow({
+    log.setListener({
       onDurable: (seq) => this.#route.logged(seq),
       onLogged: (messages) => {
         for (const message of messages) options.onEvent({ type: "message", message });
       },
-      onTrouble: (reason) => options.onEvent({ type: "warning", reason }),
+      onWarning: (reason) => options.onEvent({ type: "warning", reason }),
     });
   }
 
@@ -156,8 +156,8 @@ export class ParticipantHost {
   }
 
   /** The error message if another process holds the log's lock, otherwise null. */
-  get logTaken(): string | null {
-    return this.#log.taken;
+  get logLockError(): string | null {
+    return this.#log.lockError;
   }
 
   /** Why the last writes to the log were abandoned, or null. See {@linkcode stopRetryingLog}. */
@@ -201,7 +201,7 @@ export class ParticipantHost {
    */
   async resume(): Promise<boolean> {
     const sessionOptions = this.#sessionOptions;
-    const position = positionOf(this.#log.state);
+    const position = logEndPosition(this.#log.state);
     if (sessionOptions === null || position === undefined || this.state === "online") return false;
     this.#sessionOptions = null;
     const status = await this.#requests.status();
@@ -281,9 +281,9 @@ export class ParticipantHost {
   }
 
   /** Abandons the current command, which may or may not have been executed. */
-  giveUp(): void {
+  cancel(): void {
     void this.#sender.stop();
-    this.#requests.giveUp();
+    this.#requests.cancel();
   }
 
   /**
@@ -359,7 +359,7 @@ export class ParticipantHost {
   }
 
   async #enqueue(payload: Uint8Array): Promise<MsendOutcome> {
-    const reason = this.#log.taken ??
+    const reason = this.#log.lockError ??
       await this.#queue.add(newRequestId(), payload).catch((error: Error) => error.message);
     return reason === null ? { ok: true, waiting: this.queued } : { ok: false, reason };
   }
@@ -377,10 +377,10 @@ export class ParticipantHost {
   async #claimLog(shouldWait: boolean): Promise<string | null> {
     const { signal } = this.#requests;
     let hasWarned = false;
-    while (this.#log.taken !== null) {
+    while (this.#log.lockError !== null) {
       try {
         await this.#log.claim();
-        this.#participant.begin(this.#log.state);
+        this.#participant.resetFromLog(this.#log.state);
         this.#state = this.state;
       } catch (error) {
         const { message } = error as Error;
@@ -430,7 +430,7 @@ export class ParticipantHost {
 
   async #execute(
     command: Command,
-    timeoutMs = "address" in command ? this.#options.startPatienceMs : undefined,
+    timeoutMs = "address" in command ? this.#options.startTimeoutMs : undefined,
   ): Promise<CommandOutcome> {
     const request = this.#participant.command(command, newRequestId());
     const { state } = this.#log;
@@ -466,7 +466,7 @@ export class ParticipantHost {
     this.#options.onEvent({ type: "warning", reason });
   }
 
-  #update({ remarks: markers, gaps }: LogUpdate): void {
+  #update({ markers, gaps }: LogUpdate): void {
     this.#log.remark(markers);
     for (const gap of gaps) this.#options.onEvent({ type: "gap", gap });
   }
@@ -481,7 +481,7 @@ export class ParticipantHost {
   /**
    * Closes the route when the session has ended, and reports state changes that no command caused.
    */
-  async #onStateChange(why: LinkEnd | null): Promise<void> {
+  async #onStateChange(why: LinkCloseReason | null): Promise<void> {
     if (this.#isCommandRunning) return;
     const { state } = this;
     if (state !== this.#state) {
@@ -489,9 +489,9 @@ export class ParticipantHost {
       if (why !== null) this.#sessionOptions = null;
       this.#options.onEvent({ type: "changed", state, why });
     }
-    this.#route.watch();
+    this.#route.update();
     if (this.#participant.isListening || !this.#route.isOpen) return;
-    await Promise.all([this.#route.close(), this.#requests.dropStream()]);
+    await Promise.all([this.#route.close(), this.#requests.closeStream()]);
     await this.#log.flush();
   }
 
@@ -501,13 +501,13 @@ export class ParticipantHost {
     const status = await this.#requests.status();
     if (status instanceof Error) return status;
     const member = status.members.find(({ id }) => id === this.#options.id);
-    this.#participant.told(this.#participant.standingOf(member), changes);
+    this.#participant.applyStatus(this.#participant.statusFrom(member), changes);
     await this.#onStateChange(null);
     return status;
   }
 
   async #close(): Promise<void> {
-    this.giveUp();
+    this.cancel();
     await Promise.all([this.#route.close(), this.#sender.stop()]);
     await this.#queue.close();
     await this.#log.close();

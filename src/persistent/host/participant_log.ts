@@ -11,10 +11,10 @@ import { setImmediate } from "node:timers";
 import { LineBuffer } from "../../core/host/line_buffer.ts";
 import { pause } from "../../core/host/pause.ts";
 import type { MemberId, Message } from "../protocol/messages.ts";
-import { applyRemark, type LogState, type Remark } from "../protocol/log_state.ts";
+import { applyMarker, type LogMarker, type LogState } from "../protocol/log_state.ts";
 import { LogFile } from "./log_file.ts";
 import type { Rotation } from "./log_parts.ts";
-import { formatRemarkLine } from "./log_remarks.ts";
+import { formatMarkerLine } from "./log_remarks.ts";
 import { MessageLineWriter } from "./participant_log_line.ts";
 
 const RETRY_MS = 1000;
@@ -25,7 +25,7 @@ export interface LogEvents {
   /** These messages are on disk. */
   readonly onLogged: (messages: readonly Message[]) => void;
   /** Writing or rotating has failed and will be retried. `reason` has no full stop. */
-  readonly onTrouble: (reason: string) => void;
+  readonly onWarning: (reason: string) => void;
 }
 
 /** The messages of one write, to be reported once they are on disk. */
@@ -90,8 +90,8 @@ export class ParticipantLog {
   }
 
   /** The error message if another process holds the lock, otherwise null. */
-  get taken(): string | null {
-    return this.#file.taken;
+  get lockError(): string | null {
+    return this.#file.lockError;
   }
 
   /** Why appended lines will never reach the disk, or null if no batch was abandoned. */
@@ -108,16 +108,16 @@ export class ParticipantLog {
     this.#state = this.#written = await this.#file.claim();
   }
 
-  follow(events: LogEvents): void {
+  setListener(events: LogEvents): void {
     this.#events = events;
-    this.#file.onUnrotated = (reason) =>
-      events.onTrouble(`${reason}; logging continues in the same file`);
+    this.#file.onRotationFailed = (reason) =>
+      events.onWarning(`${reason}; logging continues in the same file`);
   }
 
-  remark(remarks: readonly Remark[]): void {
+  remark(remarks: readonly LogMarker[]): void {
     for (const remark of remarks) {
-      this.#state = applyRemark(this.#state, remark);
-      this.#lines.text(formatRemarkLine(remark));
+      this.#state = applyMarker(this.#state, remark);
+      this.#lines.text(formatMarkerLine(remark));
       this.#writing ??= this.#write();
     }
   }
@@ -194,7 +194,7 @@ export class ParticipantLog {
   #reportFailure(reason: string): void {
     const isNew = this.#failure === null;
     this.#failure = reason;
-    if (isNew) this.#events?.onTrouble(`${reason}; the coordinator keeps the messages`);
+    if (isNew) this.#events?.onWarning(`${reason}; the coordinator keeps the messages`);
   }
 }
 

@@ -13,7 +13,7 @@ import type { MemberId, Message } from "../protocol/messages.ts";
 import { LineBuffer, printableAscii } from "../../core/host/line_buffer.ts";
 import type { LogState } from "../protocol/log_state.ts";
 import { type Epoch, MAX_EPOCH_ID, MAX_EPOCHS } from "../protocol/store_history.ts";
-import { isDamagedRemark, parseRemarkLine } from "./log_remarks.ts";
+import { isDamagedMarker, parseMarkerLine } from "./log_remarks.ts";
 
 // Control characters including C1, the separators that some programs treat as line breaks, and the
 // backslash.
@@ -221,8 +221,8 @@ export async function readLogTail(file: LogBytes, size: number): Promise<LogTail
     }
     if (head.trim() === "") continue; // An editor or a user may have added it.
     if (!head.startsWith("#")) throw notALogError();
-    const marker = parseRemarkLine(head.trimEnd());
-    if (marker === null && isDamagedRemark(head)) {
+    const marker = parseMarkerLine(head.trimEnd());
+    if (marker === null && isDamagedMarker(head)) {
       throw new SyntaxError("a marker in it is damaged");
     }
     if (marker?.type === "deregistered") isMember = false;

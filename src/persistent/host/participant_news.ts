@@ -1,6 +1,6 @@
 /** The events, command outcomes and status that a participant reports. */
 
-import type { LinkEnd, Message, Standing } from "../protocol/messages.ts";
+import type { LinkCloseReason, MemberStatus, Message } from "../protocol/messages.ts";
 import type { Gap } from "../protocol/log_state.ts";
 import type { ParticipantState } from "../protocol/participant_states.ts";
 import type { Address } from "../../core/protocol/address.ts";
@@ -28,7 +28,11 @@ export type ParticipantEvent =
   /** There is no delivery connection, and no coordinator answers requests either. */
   | { readonly type: "unanswered"; readonly reason: string }
   /** The state has changed without a command. */
-  | { readonly type: "changed"; readonly state: ParticipantState; readonly why: LinkEnd | null }
+  | {
+    readonly type: "changed";
+    readonly state: ParticipantState;
+    readonly why: LinkCloseReason | null;
+  }
   | { readonly type: "warning"; readonly reason: string };
 
 /** Either the command succeeded and the coordinator has stored it, or the reason why not. */
@@ -38,7 +42,7 @@ export type CommandOutcome =
     readonly ok: false;
     readonly reason: string;
     /** The member's state according to the coordinator. */
-    readonly standing?: Standing | undefined;
+    readonly standing?: MemberStatus | undefined;
   };
 
 /** The outcome of `msend`. If the message was queued, `waiting` is the queue's length. */

@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { MemberId } from "../protocol/messages.ts";
@@ -34,13 +34,13 @@ export interface ParticipantHostOptions {
   /** Whether this process may replace another one with the same ID. */
   readonly takeOver: boolean;
   /** How long each command tries to reach the coordinator. */
-  readonly patienceMs: Millis;
+  readonly timeoutMs: Millis;
   /**
    * The timeout for the commands that start a session.
    *
    * @default {timeoutMs}
    */
-  readonly startPatienceMs?: Millis;
+  readonly startTimeoutMs?: Millis;
   /**
    * How long the participant may be online without a delivery connection before it polls the
    * coordinator's status.
@@ -55,6 +55,6 @@ export interface ParticipantHostOptions {
    */
   readonly silentMs?: Millis;
   /** Authenticates peers. By default all are admitted. */
-  readonly door?: Door | undefined;
+  readonly authenticator?: Authenticator | undefined;
   readonly onEvent: (event: ParticipantEvent) => void;
 }

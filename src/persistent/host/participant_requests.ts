@@ -6,8 +6,8 @@
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Reply, Request } from "../protocol/messages.ts";
 import type { CoordinatorStatus } from "../wire/persistent_messages.ts";
-import { CoordinatorChoice } from "./coordinator_choice.ts";
-import { type AskOptions, CoordinatorClient } from "./coordinator_client.ts";
+import { CoordinatorSelector } from "./coordinator_choice.ts";
+import { CoordinatorClient, type RequestOptions } from "./coordinator_client.ts";
 import type { ParticipantHostOptions } from "./participant_options.ts";
 import { RequestStream } from "./request_stream.ts";
 
@@ -17,7 +17,7 @@ const SINGLE_ATTEMPT_TIMEOUT_MS: Millis = 2000;
 export class ParticipantRequests {
   readonly #options: ParticipantHostOptions;
   readonly #onWarning: (reason: string) => void;
-  readonly #selector: CoordinatorChoice;
+  readonly #selector: CoordinatorSelector;
   readonly #client: CoordinatorClient;
   #stream: RequestStream | null = null;
   #stopping = new AbortController();
@@ -26,11 +26,11 @@ export class ParticipantRequests {
   constructor(options: ParticipantHostOptions, onWarning: (reason: string) => void) {
     this.#options = options;
     this.#onWarning = onWarning;
-    this.#selector = CoordinatorChoice.of(options.coordinator);
-    this.#client = new CoordinatorClient(this.#selector, options.door);
+    this.#selector = CoordinatorSelector.of(options.coordinator);
+    this.#client = new CoordinatorClient(this.#selector, options.authenticator);
   }
 
-  get choice(): CoordinatorChoice {
+  get selector(): CoordinatorSelector {
     return this.#selector;
   }
 
@@ -49,10 +49,13 @@ export class ParticipantRequests {
     if (request.type !== "msend") {
       // An attempt may still be in flight. Reconnecting fences it off, so that it can't take effect
       // after the next message.
-      return await this.#client.ask(request, options).finally(() => this.#stream?.reconnect());
+      return await this.#client.send(request, options).finally(() => this.#stream?.reconnect());
     }
-    const { door } = this.#options;
-    const stream = this.#stream ??= new RequestStream(this.#selector, { ...options, door });
+    const { authenticator } = this.#options;
+    const stream = this.#stream ??= new RequestStream(this.#selector, {
+      ...options,
+      authenticator,
+    });
     try {
       return await stream.send(request);
     } catch (error) {
@@ -73,12 +76,12 @@ export class ParticipantRequests {
    * @throws {Error} with a one-line message on timeout.
    */
   awaitStatus(): Promise<CoordinatorStatus> {
-    return this.#client.status(this.#retryOptions(this.#options.startPatienceMs));
+    return this.#client.status(this.#retryOptions(this.#options.startTimeoutMs));
   }
 
   /** Sends a request to each coordinator at most once. Returns null if none answers promptly. */
   sendOnce(request: Request): Promise<Reply | null> {
-    return this.#client.ask(request, this.#singleAttemptOptions()).catch(() => null);
+    return this.#client.send(request, this.#singleAttemptOptions()).catch(() => null);
   }
 
   /** Like {@linkcode localHost}, but returns null if no coordinator is reached promptly. */
@@ -88,31 +91,31 @@ export class ParticipantRequests {
 
   /** See {@linkcode CoordinatorClient.localHost}. */
   localHost(): Promise<string> {
-    return this.#client.localHost(this.#retryOptions(this.#options.startPatienceMs));
+    return this.#client.localHost(this.#retryOptions(this.#options.startTimeoutMs));
   }
 
   /** Abandons all pending requests. */
-  giveUp(): void {
+  cancel(): void {
     this.#stopping.abort(new Error("given up"));
     this.#stopping = new AbortController();
-    void this.dropStream();
+    void this.closeStream();
   }
 
   /** Closes the persistent connection. */
-  async dropStream(): Promise<void> {
+  async closeStream(): Promise<void> {
     const stream = this.#stream;
     this.#stream = null;
     await stream?.close();
   }
 
-  #singleAttemptOptions(): AskOptions {
+  #singleAttemptOptions(): RequestOptions {
     const timeoutMs = SINGLE_ATTEMPT_TIMEOUT_MS * this.#selector.addresses.length;
-    return { patienceMs: timeoutMs, isOnce: true, signal: this.signal };
+    return { timeoutMs, isOnce: true, signal: this.signal };
   }
 
-  #retryOptions(timeoutMs = this.#options.patienceMs): AskOptions {
+  #retryOptions(timeoutMs = this.#options.timeoutMs): RequestOptions {
     const onCause = (cause: string) =>
       this.#options.onEvent({ type: "warning", reason: `${cause}; trying again` });
-    return { patienceMs: timeoutMs, signal: this.signal, onTrouble: this.#onWarning, onCause };
+    return { timeoutMs, signal: this.signal, onWarning: this.#onWarning, onCause };
   }
 }

@@ -10,15 +10,15 @@ import { fileReason } from "../../core/host/files.ts";
 import { TransientError } from "../../core/host/transient_error.ts";
 import type { MemberId } from "../protocol/messages.ts";
 import { MessageQueue, type QueuedMessage } from "../protocol/participant_queue.ts";
-import { isNamed, syncFolder } from "./named_file.ts";
+import { isAtPath, syncParentFolder } from "./named_file.ts";
 import { readRange } from "./participant_log_line.ts";
 import {
-  checkQueueTitle,
+  checkQueueHeader,
+  formatQueueHeader,
   formatQueueLine,
-  formatQueueTitle,
-  MARKS,
+  HEADER_BYTES,
   parseQueue,
-  TITLE_BYTES,
+  STATUS_BYTES,
 } from "./queue_lines.ts";
 
 const encoder = new TextEncoder();
@@ -86,19 +86,19 @@ export class QueueFile {
   }
 
   /** Records that the first message is about to be sent. */
-  tried(): Promise<void> {
+  markTried(): Promise<void> {
     return this.#change(async () => {
-      await this.#mark(MARKS.tried);
-      this.#queue.tried();
+      await this.#mark(STATUS_BYTES.tried);
+      this.#queue.markTried();
     });
   }
 
   /** Removes the first message, which the coordinator has stored. */
-  done(): Promise<void> {
+  removeFirst(): Promise<void> {
     return this.#change(async () => {
-      if (this.messages.length > 1) await this.#mark(MARKS.done);
+      if (this.messages.length > 1) await this.#mark(STATUS_BYTES.done);
       else await this.#remove();
-      this.#queue.done();
+      this.#queue.removeFirst();
       this.#offsets.shift();
     });
   }
@@ -131,7 +131,7 @@ export class QueueFile {
     const file = this.#file = await Deno.open(this.path, { read: true, write: true });
     if (!await file.tryLock(true)) throw new TransientError("another process is using it");
     const { size } = await file.stat();
-    checkQueueTitle(await readRange(file, 0, TITLE_BYTES), this.#id);
+    checkQueueHeader(await readRange(file, 0, HEADER_BYTES), this.#id);
     const { waiting, length } = parseQueue(await readRange(file, 0, size));
     if (waiting.length === 0) await this.#remove();
     else {
@@ -149,7 +149,7 @@ export class QueueFile {
   async #isIntact(): Promise<boolean> {
     if (this.#file === null) return false;
     const info = await this.#file.stat();
-    return info.size === this.#length && isNamed(info, this.path);
+    return info.size === this.#length && isAtPath(info, this.path);
   }
 
   async #append(message: QueuedMessage): Promise<void> {
@@ -171,7 +171,7 @@ export class QueueFile {
 
   /** Atomically replaces the file with one that holds these messages. */
   async #rewrite(messages: readonly QueuedMessage[]): Promise<void> {
-    const lines = [formatQueueTitle(this.#id), ...messages.map(formatQueueLine)];
+    const lines = [formatQueueHeader(this.#id), ...messages.map(formatQueueLine)];
     // Use the log's permissions, since the queue holds the same kind of data.
     const mode = ((await Deno.stat(this.#log).catch(() => null))?.mode ?? 0o600) & 0o777;
     const file = await Deno.open(this.#tempPath, {
@@ -184,7 +184,7 @@ export class QueueFile {
       await file.tryLock(true);
       await writeAt(file, 0, encoder.encode(lines.join("")));
       await Deno.rename(this.#tempPath, this.path);
-      await syncFolder(this.path);
+      await syncParentFolder(this.path);
     } catch (error) {
       // The file may already have been renamed. Truncate it, so that a refused message isn't sent
       // after a restart.
@@ -203,7 +203,7 @@ export class QueueFile {
   async #remove(): Promise<void> {
     await Deno.remove(this.path).catch(ignoreNotFound);
     this.#release();
-    await syncFolder(this.path).catch(ignoreNotFound);
+    await syncParentFolder(this.path).catch(ignoreNotFound);
   }
 
   #release(): void {

@@ -20,10 +20,10 @@ const FORMAT = 1;
 const NEWLINE = 10;
 
 /** The status byte at the start of a line. */
-export const MARKS = { waiting: "-", tried: "?", done: "+" } as const;
+export const STATUS_BYTES = { waiting: "-", tried: "?", done: "+" } as const;
 
 /** How many bytes to read to check the header. */
-export const TITLE_BYTES = 400;
+export const HEADER_BYTES = 400;
 
 export interface QueueContent {
   /** The messages that aren't done, each with the offset of its status byte. */
@@ -35,19 +35,21 @@ export interface QueueContent {
 const decoder = new TextDecoder();
 
 /** Formats the first line, including the line break. */
-export function formatQueueTitle(id: MemberId): string {
+export function formatQueueHeader(id: MemberId): string {
   return `# mpcomm queue ${FORMAT} for ${id}\n`;
 }
 
 /** Formats a message, including the line break. */
 export function formatQueueLine({ request, payload, isTried }: QueuedMessage): string {
-  return `${isTried ? MARKS.tried : MARKS.waiting}\t${request}\t${formatPayload(payload)}\n`;
+  return `${isTried ? STATUS_BYTES.tried : STATUS_BYTES.waiting}\t${request}\t${
+    formatPayload(payload)
+  }\n`;
 }
 
 /**
  * @throws {SyntaxError} with a short reason, unless `head` is empty or starts this member's queue.
  */
-export function checkQueueTitle(head: Uint8Array, id: MemberId): void {
+export function checkQueueHeader(head: Uint8Array, id: MemberId): void {
   if (head.length === 0) return;
   const [, format, rest = ""] = /^# mpcomm queue (\d+) (.*)\r?\n/.exec(decoder.decode(head)) ?? [];
   if (format !== undefined && Number(format) > FORMAT) {
@@ -83,8 +85,8 @@ export function parseQueue(bytes: Uint8Array): QueueContent {
       if (request === undefined || payload.length > MAX_TEXT_BYTES) {
         throw new SyntaxError(`line ${number} is damaged: fix or delete that line`);
       }
-      const message = { request, payload, isTried: mark === MARKS.tried };
-      if (mark !== MARKS.done) waiting.push({ message, offset });
+      const message = { request, payload, isTried: mark === STATUS_BYTES.tried };
+      if (mark !== STATUS_BYTES.done) waiting.push({ message, offset });
     }
     offset = end;
   }

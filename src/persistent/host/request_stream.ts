@@ -9,22 +9,22 @@
 
 import { addAbortListener } from "node:events";
 import { setImmediate } from "node:timers";
-import { bodiesOf, encodeFrames } from "../../core/wire/framing.ts";
+import { encodeFrames, splitFrames } from "../../core/wire/framing.ts";
 import { ReconnectBackoff } from "../protocol/reconnect_backoff.ts";
 import { ConnectionFence } from "../protocol/fencing.ts";
 import type { MemberId, Reply, Request } from "../protocol/messages.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import { decodeCoordinatorReply } from "../wire/persistent_messages.ts";
 import {
-  CoordinatorChoice,
+  AttemptErrors,
   type Coordinators,
-  Failures,
-  Misunderstanding,
+  CoordinatorSelector,
   NoAnswer,
+  ProtocolMismatch,
 } from "./coordinator_choice.ts";
-import { CoordinatorClient, PATIENCE_MS } from "./coordinator_client.ts";
+import { CoordinatorClient, REQUEST_TIMEOUT_MS } from "./coordinator_client.ts";
 import { pause } from "../../core/host/pause.ts";
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import { connectTcp, isOutdated } from "../../core/host/tcp_client.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 
@@ -47,17 +47,17 @@ const CONNECT_TIMEOUT_MS = 5000;
 
 export interface RequestStreamOptions {
   /** Encrypts the connection if the group is closed. */
-  readonly door?: Door | undefined;
+  readonly authenticator?: Authenticator | undefined;
   /**
    * The stream fails after this time without a reply.
    *
    * @default {10000}
    */
-  readonly patienceMs?: number;
+  readonly timeoutMs?: number;
   /**
    * Called with the reason when a round of connection attempts fails, once until the next reply.
    */
-  readonly onTrouble?: (reason: string) => void;
+  readonly onWarning?: (reason: string) => void;
   /** Called once per cause when a coordinator explains why it can't answer. */
   readonly onCause?: (cause: string) => void;
 }
@@ -85,7 +85,7 @@ interface Channel {
 }
 
 export class RequestStream {
-  readonly #selector: CoordinatorChoice;
+  readonly #selector: CoordinatorSelector;
   readonly #options: RequestStreamOptions;
   readonly #timeoutMs: number;
   readonly #closing = new AbortController();
@@ -104,10 +104,13 @@ export class RequestStream {
    * Creates a stream to one coordinator or to any of several. It connects when there is a request
    * to send.
    */
-  constructor(coordinators: Coordinators | CoordinatorChoice, options: RequestStreamOptions = {}) {
-    this.#selector = CoordinatorChoice.of(coordinators);
+  constructor(
+    coordinators: Coordinators | CoordinatorSelector,
+    options: RequestStreamOptions = {},
+  ) {
+    this.#selector = CoordinatorSelector.of(coordinators);
     this.#options = options;
-    this.#timeoutMs = options.patienceMs ?? PATIENCE_MS;
+    this.#timeoutMs = options.timeoutMs ?? REQUEST_TIMEOUT_MS;
   }
 
   /** The number of pending requests. */
@@ -119,7 +122,7 @@ export class RequestStream {
    * Resolves when the window has room for another request. Sending without waiting buffers requests
    * in memory.
    */
-  async untilRoom(): Promise<void> {
+  async waitForCapacity(): Promise<void> {
     while (this.#isFull && this.#failure === null) {
       this.#capacity ??= Promise.withResolvers();
       await this.#capacity.promise;
@@ -169,8 +172,8 @@ export class RequestStream {
   /** Keeps a connection open, and reconnects as long as requests are pending. */
   async #run(): Promise<void> {
     const backoff = new ReconnectBackoff();
-    const failures = new Failures(this.#selector);
-    using stall = new CoordinatorClient(this.#selector, this.#options.door).diagnose({
+    const failures = new AttemptErrors(this.#selector);
+    using stall = new CoordinatorClient(this.#selector, this.#options.authenticator).diagnose({
       timeoutMs: this.#timeoutMs,
       waitingSince: () => this.#waiting.length === 0 ? null : this.#progressAt,
       onCause: this.#options.onCause,
@@ -178,25 +181,25 @@ export class RequestStream {
     let warnedAt = -1;
     let failed = 0;
     for (;;) {
-      const address = this.#selector.round[0]!;
+      const address = this.#selector.candidates[0]!;
       const error = await this.#runConnection(address, () => {
-        this.#selector.stayWith(address);
+        this.#selector.markSucceeded(address);
         backoff.reset();
         failures.clear();
         failed = 0;
       }).catch((error: Error) => error);
       if (this.#failure !== null || this.#waiting.length === 0) break;
       if (error === null) continue;
-      this.#selector.leave(address);
+      this.#selector.markFailed(address);
       failures.add(address, error);
       const isRoundOver = ++failed % this.#selector.addresses.length === 0;
       const retryAt = isRoundOver ? backoff.after(performance.now()) : performance.now();
-      if (failures.isHopeless || retryAt - this.#progressAt > this.#timeoutMs) {
+      if (failures.isPermanent || retryAt - this.#progressAt > this.#timeoutMs) {
         this.#fail(stall.explain(failures.error));
         break;
       }
       if (!isRoundOver) continue;
-      if (warnedAt !== this.#progressAt) this.#options.onTrouble?.(failures.error.message);
+      if (warnedAt !== this.#progressAt) this.#options.onWarning?.(failures.error.message);
       warnedAt = this.#progressAt;
       await pause(retryAt - performance.now(), this.#closing.signal);
     }
@@ -209,11 +212,11 @@ export class RequestStream {
    */
   async #runConnection(address: Address, onFirstAnswer: () => void): Promise<Error | null> {
     const { signal } = this.#closing;
-    const attemptTimeoutMs = this.#selector.silenceMs(this.#timeoutMs);
+    const attemptTimeoutMs = this.#selector.attemptTimeoutMs(this.#timeoutMs);
     using connection = await connectTcp("coordinator", address, {
       signal,
       isServer: true,
-      door: this.#options.door,
+      authenticator: this.#options.authenticator,
       timeoutMs: Math.min(CONNECT_TIMEOUT_MS, attemptTimeoutMs),
     });
     using _stop = addAbortListener(signal, () => connection.close());
@@ -243,7 +246,7 @@ export class RequestStream {
         let isAnswered = false;
         const frames = await connection.receiveFrames();
         if (frames === undefined) break;
-        for (const body of bodiesOf(frames)) {
+        for (const body of splitFrames(frames)) {
           const message = connection.decode(body);
           if (message === undefined) break;
           if (this.#answer(channel, message, address)) isAnswered = true;
@@ -259,7 +262,7 @@ export class RequestStream {
       this.#channel = null;
       clearInterval(watchdog);
     }
-    const why = exceededMs === null ? connection.ending : `no answer within ${exceededMs} ms`;
+    const why = exceededMs === null ? connection.closeReason : `no answer within ${exceededMs} ms`;
     return new NoAnswer(address, why ?? "no answer");
   }
 
@@ -310,7 +313,7 @@ export class RequestStream {
       const { request } = first.request;
       if (reply.request !== request && !isUnparsed) throw new Error("its answers are out of order");
       channel.sent--;
-      const mustRetry = channel.fences.get(first.request.id)!.mustRepeat(reply);
+      const mustRetry = channel.fences.get(first.request.id)!.mustRetry(reply);
       if (mustRetry) {
         channel.outdated = channel.sent;
         channel.sent = 0;
@@ -323,7 +326,7 @@ export class RequestStream {
       if (!this.#isFull) this.#signalCapacity();
       return true;
     } catch (error) {
-      throw new Misunderstanding(address, (error as Error).message);
+      throw new ProtocolMismatch(address, (error as Error).message);
     }
   }
 

@@ -14,7 +14,7 @@ export type Column = null | number | string | Uint8Array;
 export class ChecksumError extends TypeError {}
 
 /** Computes the checksum of these columns, of which at most one is a blob. */
-export function checksumOf(columns: readonly Column[]): number {
+export function rowChecksum(columns: readonly Column[]): number {
   let blob: Uint8Array | null = null;
   let text: string | null = null;
   for (const column of columns) {
@@ -29,6 +29,6 @@ export function checksumOf(columns: readonly Column[]): number {
  *
  * @throws {ChecksumError} if they don't match. */
 export function verifyChecksum(checksum: unknown, columns: readonly unknown[]): void {
-  if (checksum === undefined || checksum === checksumOf(columns as Column[])) return;
+  if (checksum === undefined || checksum === rowChecksum(columns as Column[])) return;
   throw new ChecksumError("A row doesn't match its checksum");
 }

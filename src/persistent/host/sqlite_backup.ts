@@ -10,7 +10,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { crc32 } from "node:zlib";
 import { verifyChecksum as verifyRow } from "./row_checksum.ts";
 import { StoreError } from "./sqlite_errors.ts";
-import { type PageRow, prepareAnswers, prepareMessages, rowsOf } from "./sqlite_queries.ts";
+import { iterateRows, type PageRow, prepareAnswers, prepareMessages } from "./sqlite_queries.ts";
 import { hasTable, pragma } from "./sqlite_schema.ts";
 
 /** How many rows one step reads. */
@@ -63,7 +63,7 @@ export function* verifyChecksum(db: DatabaseSync, path: string): Steps {
 export function verifyBackup(db: DatabaseSync, path: string): void {
   Array.from(verifyChecksum(db, path));
   for (const rows of [prepareMessages(db), prepareAnswers(db)]) {
-    for (const { last, at, page, checksum } of rowsOf<PageRow>(rows, 0)) {
+    for (const { last, at, page, checksum } of iterateRows<PageRow>(rows, 0)) {
       verifyRow(checksum, [last, at, page]);
     }
   }

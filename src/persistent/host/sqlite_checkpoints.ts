@@ -5,11 +5,11 @@
 
 import type { DatabaseSync } from "node:sqlite";
 import { CheckpointThread } from "./sqlite_checkpoint_thread.ts";
-import { type Connection, SETTINGS } from "./sqlite_connection.ts";
+import { SETTINGS, type WriterConnection } from "./sqlite_connection.ts";
 import { mayBeFull } from "./sqlite_errors.ts";
 import { fileSizeLimit } from "./sqlite_reserve.ts";
 import { addOptionalTables, pragma } from "./sqlite_schema.ts";
-import type { StoreSpace } from "./sqlite_space.ts";
+import type { DiskSpace } from "./sqlite_space.ts";
 import { newStampId, readMainStamp, readStamp, type Stamp, writeStamp } from "./sqlite_stamp.ts";
 import type { Transactions } from "./sqlite_transactions.ts";
 
@@ -44,10 +44,10 @@ export interface CheckpointListener {
 
 /** Maintains a store's stamp and runs its checkpoints. The caller checks the files first. */
 export class Checkpointer {
-  readonly #connection: Connection;
+  readonly #connection: WriterConnection;
   readonly #db: DatabaseSync;
   readonly #transactions: Transactions;
-  readonly #space: StoreSpace;
+  readonly #space: DiskSpace;
   readonly #listener: CheckpointListener;
   readonly #thread = new CheckpointThread();
   /** The ID of the stamp in the main file, and of the latest one. They differ until a checkpoint succeeds. */
@@ -64,7 +64,7 @@ export class Checkpointer {
   /** The number of frames that fill half of the file size limit. */
   #limitFrames = Infinity;
 
-  constructor(connection: Connection, space: StoreSpace, listener: CheckpointListener) {
+  constructor(connection: WriterConnection, space: DiskSpace, listener: CheckpointListener) {
     this.#connection = connection;
     this.#db = connection.db;
     this.#transactions = connection.transactions;

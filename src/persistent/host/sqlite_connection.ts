@@ -10,17 +10,23 @@ import { realpathSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { dropChecksum, hasChecksum, verifyBackup } from "./sqlite_backup.ts";
 import { damagedError, IN_USE, mayBeFull, openingError, storeError } from "./sqlite_errors.ts";
-import { isOpenHere, lockWal, noteOpen } from "./sqlite_open.ts";
-import { hasName, type Prepared, prepareFiles, putWalBack, removeFiles } from "./sqlite_prepare.ts";
-import { Reserve } from "./sqlite_reserve.ts";
+import { isOpenHere, lockWal, trackOpen } from "./sqlite_open.ts";
+import {
+  pathExists,
+  type PreparedFiles,
+  prepareFiles,
+  removeFiles,
+  restoreWal,
+} from "./sqlite_prepare.ts";
+import { DiskReserve } from "./sqlite_reserve.ts";
 import {
   addOptionalTables,
   checkContents,
   createIfEmpty,
-  formatOf,
   IN_MEMORY,
   migrate,
   pragma,
+  readFormat,
 } from "./sqlite_schema.ts";
 import {
   isBeforeFirstCheckpoint,
@@ -53,7 +59,7 @@ export interface FileOptions {
 }
 
 /** The connection that writes a store. */
-export class Connection {
+export class WriterConnection {
   readonly path: string;
   /** The path without symbolic links. */
   readonly realPath: string;
@@ -83,13 +89,17 @@ export class Connection {
    * @throws {Error} with a one-line message that names the file, if it isn't a store, is damaged,
    * incomplete or in use, or can't be read or written.
    */
-  static open<T>(path: string, options: FileOptions, start: (connection: Connection) => T): T {
-    const existed = path === IN_MEMORY || hasName(path);
-    let found: Prepared | null = null;
+  static open<T>(
+    path: string,
+    options: FileOptions,
+    start: (connection: WriterConnection) => T,
+  ): T {
+    const existed = path === IN_MEMORY || pathExists(path);
+    let found: PreparedFiles | null = null;
     const attempt = (isExclusive: boolean): T => {
       if (path !== IN_MEMORY) found ??= prepareFiles(path, options.fresh ?? false);
       using undo = new DisposableStack();
-      const connection = new Connection(path, found, options, isExclusive);
+      const connection = new WriterConnection(path, found, options, isExclusive);
       undo.defer(() => connection.close());
       const started = start(connection);
       undo.move();
@@ -101,20 +111,20 @@ export class Connection {
       const described = isOpenHere(path) ? storeError(error, path) : openingError(error, path);
       const isForeign = existed || described.message.endsWith(IN_USE);
       if (!isForeign) removeFiles(path, found === null ? [""] : ["", "-wal", "-shm", "-journal"]);
-      if (found !== null) putWalBack(found);
+      if (found !== null) restoreWal(found);
       throw described;
     }
   }
 
   private constructor(
     path: string,
-    found: Prepared | null,
+    found: PreparedFiles | null,
     { fresh }: FileOptions,
     isExclusive: boolean,
   ) {
     using resources = new DisposableStack();
     const db = resources.use(new DatabaseSync(escapeUriPrefix(path), { timeout: OPENING_BUSY_MS }));
-    if (found !== null) resources.use(noteOpen(path));
+    if (found !== null) resources.use(trackOpen(path));
     this.path = path;
     this.realPath = found === null ? path : realpathSync(path);
     this.db = db;
@@ -137,7 +147,7 @@ export class Connection {
       if (!fresh) verifyBackup(db, path);
       dropChecksum(db);
     }
-    if (formatOf(db, path) === 1) {
+    if (readFormat(db, path) === 1) {
       if (!fresh && isBeforeFirstCheckpoint(db)) this.warnings.push(mayBeIncomplete(path));
       migrate(db);
     }
@@ -198,7 +208,7 @@ function retryIfFull<T>(path: string, attempt: (isExclusive: boolean) => T): T {
   } catch (error) {
     if (!mayBeFull(error)) throw error;
   }
-  const reserve = new Reserve(realpathSync(path));
+  const reserve = new DiskReserve(realpathSync(path));
   reserve.release();
   try {
     return attempt(false);

@@ -4,7 +4,7 @@ import { existsSync, realpathSync } from "node:fs";
 import { fileReason } from "../../core/host/files.ts";
 import { shellQuote } from "../../core/host/shell_quote.ts";
 import { TransientError } from "../../core/host/transient_error.ts";
-import { folderOf } from "./named_file.ts";
+import { directoryPrefix } from "./named_file.ts";
 import { ChecksumError } from "./row_checksum.ts";
 
 /** Reasons that several errors map to. */
@@ -162,7 +162,7 @@ function accessError(path: string): Error | null {
   if (error !== null) return error;
   try {
     Deno.openSync(path, { write: true, create: true }).close();
-    Deno.removeSync(Deno.makeTempFileSync({ dir: folderOf(realpathSync(path)) }));
+    Deno.removeSync(Deno.makeTempFileSync({ dir: directoryPrefix(realpathSync(path)) }));
     return null;
   } catch (error) {
     return describeWriteError(error, path, "no permission to write in its folder");

@@ -12,12 +12,12 @@
 
 import type { DatabaseSync } from "node:sqlite";
 import { Checkpointer } from "./sqlite_checkpoints.ts";
-import { Connection, type FileOptions } from "./sqlite_connection.ts";
+import { type FileOptions, WriterConnection } from "./sqlite_connection.ts";
 import { mayBeFull, storeError, transientError } from "./sqlite_errors.ts";
-import { type Expected, FileGuard, StoreLostError } from "./sqlite_guard.ts";
-import { fileSizeLimit, Reserve } from "./sqlite_reserve.ts";
+import { type ExpectedFiles, FileGuard, StoreLostError } from "./sqlite_guard.ts";
+import { DiskReserve, fileSizeLimit } from "./sqlite_reserve.ts";
 import { pragma } from "./sqlite_schema.ts";
-import { limitReached, StoreSpace } from "./sqlite_space.ts";
+import { describeSizeLimit, DiskSpace } from "./sqlite_space.ts";
 import { readStamp, writeStamp } from "./sqlite_stamp.ts";
 import type { Transactions } from "./sqlite_transactions.ts";
 
@@ -45,7 +45,7 @@ export class StoreFile {
   readonly isOlderCopy: boolean;
   /** Warnings for the operator about the files that were found. */
   readonly warnings: readonly string[];
-  readonly space: StoreSpace;
+  readonly space: DiskSpace;
   /** Called with the stamp's ID before a checkpoint, and with null before the next transaction. */
   onCheckpoint: (id: string | null) => void = () => {};
   /**
@@ -53,7 +53,7 @@ export class StoreFile {
    * due. A host may send its replies first.
    */
   afterCommit: (work: () => void) => void = (work) => work();
-  readonly #connection: Connection;
+  readonly #connection: WriterConnection;
   readonly #transactions: Transactions;
   /** Null for an in-memory store, and until the store is loaded. */
   #disk: Disk | null = null;
@@ -66,7 +66,7 @@ export class StoreFile {
    * @throws {Error} as {@linkcode Connection.open} does.
    */
   static open<T>(path: string, options: FileOptions, load: (file: StoreFile) => T): T {
-    return Connection.open(path, options, (connection) => {
+    return WriterConnection.open(path, options, (connection) => {
       const file = new StoreFile(connection);
       const loaded = load(file);
       file.#startWriting();
@@ -74,7 +74,7 @@ export class StoreFile {
     });
   }
 
-  private constructor(connection: Connection) {
+  private constructor(connection: WriterConnection) {
     this.path = connection.path;
     this.realPath = connection.realPath;
     this.db = connection.db;
@@ -83,7 +83,7 @@ export class StoreFile {
     this.warnings = connection.warnings;
     this.#connection = connection;
     this.#transactions = connection.transactions;
-    this.space = new StoreSpace(this.path, new Reserve(this.realPath), {
+    this.space = new DiskSpace(this.path, new DiskReserve(this.realPath), {
       db: this.db,
       mainBytes: () => this.#disk?.guard.mainBytes ?? null,
       isCheckpointed: () => this.#disk?.checkpointer.isCheckpointed ?? true,
@@ -157,7 +157,9 @@ export class StoreFile {
     const { walBytes, pageBytes } = this.#connection;
     const largest = Math.max(this.#disk?.guard.mainBytes ?? 0, walBytes);
     const isAtLimit = mayBeFull(error) && largest + pageBytes > fileSizeLimit();
-    return isAtLimit ? transientError(this.path, limitReached()) : storeError(error, this.path);
+    return isAtLimit
+      ? transientError(this.path, describeSizeLimit())
+      : storeError(error, this.path);
   }
 
   // --- checking the files
@@ -175,12 +177,12 @@ export class StoreFile {
     const { pageBytes } = this.#connection;
     // Without the write lock, another process may be truncating the WAL.
     transactions.begin();
-    const expected: Expected = {
+    const expected: ExpectedFiles = {
       stampIds: checkpointer.stampIds,
       cookie: checkpointer.mainCookie,
       pageBytes,
       frames: transactions.wal.log,
-      leastBytes: () => Math.min(guard.mainBytes, pragma(this.db, "page_count") * pageBytes),
+      minBytes: () => Math.min(guard.mainBytes, pragma(this.db, "page_count") * pageBytes),
     };
     try {
       const found = guard.check(expected, isThorough);

@@ -5,7 +5,7 @@
 
 import { existsSync } from "node:fs";
 import { StoreError } from "./sqlite_errors.ts";
-import { fileUnder } from "./sqlite_open.ts";
+import { fileIdentity } from "./sqlite_open.ts";
 import { hasFrame, readMainStamp, WAL } from "./sqlite_stamp.ts";
 
 /** The files permanently no longer hold the store that this process has open. */
@@ -20,7 +20,7 @@ export class StoreLostError extends StoreError {
 }
 
 /** The expected state of the files. */
-export interface Expected {
+export interface ExpectedFiles {
   /** The stamps that the main file may have. */
   readonly stampIds: readonly string[];
   /** The main file's schema cookie, or null if it may be stale. */
@@ -29,7 +29,7 @@ export interface Expected {
   /** The number of committed frames in the WAL. */
   readonly frames: number;
   /** The minimum size of the main file. */
-  leastBytes(): number;
+  minBytes(): number;
 }
 
 export class FileGuard {
@@ -49,7 +49,7 @@ export class FileGuard {
     this.#walPath = `${realPath}-wal`;
     this.#wal = wal;
     this.#walIno = wal.statSync().ino;
-    this.#shm = fileUnder(`${realPath}-shm`);
+    this.#shm = fileIdentity(`${realPath}-shm`);
     this.#main = Deno.statSync(path);
   }
 
@@ -71,7 +71,7 @@ export class FileGuard {
    * @returns `checkpointed` if another connection has copied the WAL's stamp to the main file.
    * @throws {StoreLostError}
    */
-  check(expected: Expected, isThorough: boolean): "unchanged" | "moved" | "checkpointed" {
+  check(expected: ExpectedFiles, isThorough: boolean): "unchanged" | "moved" | "checkpointed" {
     const main = this.#statMain();
     if (main === null) return "moved";
     const frameBytes = WAL.frameHeaderBytes + expected.pageBytes;
@@ -105,14 +105,14 @@ export class FileGuard {
    * @throws {StoreLostError}
    */
   checkIndex(): void {
-    if (fileUnder(`${this.#realPath}-shm`) !== this.#shm) throw this.#deleted("shm");
+    if (fileIdentity(`${this.#realPath}-shm`) !== this.#shm) throw this.#deleted("shm");
   }
 
   /**
    * Checks the file's contents, because `touch` and checkpoints change its timestamp too. Returns
    * whether it claims to be complete.
    */
-  #checkMain(main: Deno.FileInfo, { stampIds, cookie, leastBytes: minBytes }: Expected): boolean {
+  #checkMain(main: Deno.FileInfo, { stampIds, cookie, minBytes }: ExpectedFiles): boolean {
     // A read may be torn by the checkpoint of another thread or process.
     for (let attempt = 0; attempt < 2 && main.size >= minBytes(); attempt++) {
       try {

@@ -19,30 +19,35 @@
 
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { AnswerIndex, ANSWERS_KEPT } from "../protocol/answer_index.ts";
-import { LOAD_BYTES, LOAD_MESSAGES, LoadedMessages, upTo } from "../protocol/loaded_messages.ts";
+import {
+  LOAD_BYTES,
+  LOAD_MESSAGES,
+  LoadedMessages,
+  takeMessages,
+} from "../protocol/loaded_messages.ts";
 import type { Answer, MemberRecord, MessageLog } from "../protocol/message_log.ts";
 import type { MemberId, Message } from "../protocol/messages.ts";
 import { EMPTY_HISTORY, type StoreHistory } from "../protocol/store_history.ts";
-import type { ClockNote } from "./machine_time.ts";
+import type { ClockReading } from "./machine_time.ts";
 import type { FileOptions } from "./sqlite_connection.ts";
 import { storeError } from "./sqlite_errors.ts";
 import { StoreFile } from "./sqlite_file.ts";
 import {
-  answersIn,
+  decodeAnswerPage,
   insertAnswers,
   insertMessages,
-  messagesAbove,
+  iterateRows,
   type PageRow,
   prepareStatements,
-  readClockNote,
+  readClockReading,
   readMembers,
-  readState,
-  rowsOf,
+  readMessagesAfter,
+  readMetadata,
   type Statements,
-  type StoreState,
+  type StoreMetadata,
   withoutUnrecordedGaps,
   writeMember,
-  writeState,
+  writeMetadata,
 } from "./sqlite_queries.ts";
 import { IN_MEMORY } from "./sqlite_schema.ts";
 
@@ -77,8 +82,8 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   /** The file, which the host maintains. */
   readonly file: StoreFile;
   /** The committed state, and the state in the open batch if that changes it. */
-  #state: StoreState;
-  #newState: StoreState | null = null;
+  #state: StoreMetadata;
+  #newState: StoreMetadata | null = null;
   readonly #db: DatabaseSync;
   readonly #statements: Statements;
   readonly #index: AnswerIndex;
@@ -123,10 +128,10 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     this.#statements = prepareStatements(db);
     this.#index = new AnswerIndex(answersKept, crypto.getRandomValues(new Uint32Array(1))[0]!);
     if (fresh || file.isNew) empty(db);
-    this.#state = readState(db);
+    this.#state = readMetadata(db);
     if (file.isOlderCopy && !fresh) {
       this.#state = { ...this.#state, isBackup: true };
-      writeState(db, this.#state);
+      writeMetadata(db, this.#state);
     }
     for (const record of readMembers(db)) this.#members.set(record.id, record);
     this.#loadMessages();
@@ -134,7 +139,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     this.#lastAnswer = (this.#statements.lastAnswer.get() as { last: number | null }).last ?? 0;
   }
 
-  get #currentState(): StoreState {
+  get #currentState(): StoreMetadata {
     return this.#newState ?? this.#state;
   }
 
@@ -190,12 +195,12 @@ export class SqliteMessageLog implements MessageLog, Disposable {
    * The reading that {@linkcode saveClockReading} stored, or null, as in a store of an earlier
    * version.
    */
-  get clockNote(): ClockNote | null {
-    return readClockNote(this.#db);
+  get clockReading(): ClockReading | null {
+    return readClockReading(this.#db);
   }
 
   /** Stores a clock reading for the next start, on a best-effort basis. */
-  noteClock({ at, upMs, boot }: ClockNote): void {
+  saveClockReading({ at, upMs, boot }: ClockReading): void {
     try {
       this.file.transact(() => {
         this.#db.exec("DELETE FROM clock");
@@ -228,7 +233,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     this.#newState = { ...this.#currentState, isBackup };
   }
 
-  makeRoom(payloadBytes: number): string | null {
+  reserveSpace(payloadBytes: number): string | null {
     return this.file.space.admit(payloadBytes + MESSAGE_OVERHEAD_BYTES);
   }
 
@@ -296,11 +301,11 @@ export class SqliteMessageLog implements MessageLog, Disposable {
           this.#lastAnswer + answers.length,
           this.#answeredAt,
         );
-        if (state !== this.#state) writeState(this.#db, state);
+        if (state !== this.#state) writeMetadata(this.#db, state);
         for (const [id, record] of changes) writeMember(this.#statements, id, record);
       });
     } catch (error) {
-      this.#index.cutBack(this.#index.count - answers.length);
+      this.#index.truncate(this.#index.count - answers.length);
       throw error;
     }
     const isNewFormat = state.isBackup !== this.#state.isBackup ||
@@ -365,7 +370,9 @@ export class SqliteMessageLog implements MessageLog, Disposable {
   /** Yields the answers in the file, oldest first. */
   *answers(): Generator<Answer> {
     try {
-      for (const row of rowsOf<PageRow>(this.#statements.answers, 0)) yield* answersIn(row);
+      for (const row of iterateRows<PageRow>(this.#statements.answers, 0)) {
+        yield* decodeAnswerPage(row);
+      }
     } catch (error) {
       throw storeError(error, this.file.path);
     }
@@ -380,13 +387,13 @@ export class SqliteMessageLog implements MessageLog, Disposable {
    */
   read(after: number, maxMessages: number, maxBytes: number): readonly Message[] {
     const from = Math.max(after, this.#firstSeq - 1);
-    if (from >= this.#lastSeq) return upTo(this.#messages, after, maxMessages, maxBytes);
+    if (from >= this.#lastSeq) return takeMessages(this.#messages, after, maxMessages, maxBytes);
     const loaded = this.#loaded.after(from, maxMessages, maxBytes);
     if (loaded !== null) return loaded;
     return this.#checkedRead(() => {
-      const stored = untilGap(messagesAbove(this.#statements.messages, from));
+      const stored = untilGap(readMessagesAfter(this.#statements.messages, from));
       const checked = withoutUnrecordedGaps(stored, from, this.history.deletions);
-      const messages = upTo(checked, from, LOAD_MESSAGES, LOAD_BYTES);
+      const messages = takeMessages(checked, from, LOAD_MESSAGES, LOAD_BYTES);
       this.#loaded.add(messages);
       return this.#loaded.after(messages[0]!.seq - 1, maxMessages, maxBytes)!;
     });
@@ -415,7 +422,9 @@ export class SqliteMessageLog implements MessageLog, Disposable {
       if (row.at >= at) high = middle;
       else low = row.last + 1;
     }
-    return messagesAbove(this.#statements.messages, low - 1).find((message) => message.at >= at)!
+    return readMessagesAfter(this.#statements.messages, low - 1).find((message) =>
+      message.at >= at
+    )!
       .seq;
   }
 
@@ -443,7 +452,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
     if (row === undefined) return;
     this.#lastSeq = row.last;
     this.#lastAt = row.at;
-    this.#firstSeq = messagesAbove(this.#statements.messages, 0).find(() => true)!.seq;
+    this.#firstSeq = readMessagesAfter(this.#statements.messages, 0).find(() => true)!.seq;
   }
 
   /**
@@ -455,7 +464,7 @@ export class SqliteMessageLog implements MessageLog, Disposable {
       let last = 0;
       let bytes = 0;
       const rows = this.file.space.isShort ? CLEANED_ROWS_WHEN_FULL : CLEANED_ROWS;
-      for (const row of rowsOf<PageRow & { readonly bytes: number }>(oldest, rows)) {
+      for (const row of iterateRows<PageRow & { readonly bytes: number }>(oldest, rows)) {
         if (bytes >= CLEANED_BYTES || !isPruned(row)) break;
         last = row.last;
         bytes += row.bytes;
@@ -487,7 +496,7 @@ function* untilGap(messages: Iterable<Message>): Generator<Message> {
 /** Deletes everything and gives the store a new name, in the open transaction. */
 function empty(db: DatabaseSync): void {
   db.exec("DELETE FROM message_pages; DELETE FROM answer_pages; DELETE FROM members");
-  writeState(db, {
+  writeMetadata(db, {
     store: crypto.randomUUID(),
     history: EMPTY_HISTORY,
     lastSeq: 0,

@@ -24,7 +24,7 @@ const INSPECTION_ATTEMPTS = 5;
 const openFiles = new Map<string, number>();
 
 /** Returns the device and inode of the file at `path`, or null if there is none. */
-export function fileUnder(path: string): string | null {
+export function fileIdentity(path: string): string | null {
   try {
     const { dev, ino } = Deno.statSync(path);
     return `${dev} ${ino}`;
@@ -34,15 +34,15 @@ export function fileUnder(path: string): string | null {
 }
 
 /** Records that SQLite has a file open, until the result is disposed of. */
-export function noteOpen(path: string): Disposable {
-  const file = fileUnder(path) ?? path;
+export function trackOpen(path: string): Disposable {
+  const file = fileIdentity(path) ?? path;
   openFiles.set(file, (openFiles.get(file) ?? 0) + 1);
   return { [Symbol.dispose]: () => openFiles.set(file, openFiles.get(file)! - 1) };
 }
 
 /** Whether SQLite has this file open in this process. */
 export function isOpenHere(path: string): boolean {
-  return (openFiles.get(fileUnder(path) ?? path) ?? 0) > 0;
+  return (openFiles.get(fileIdentity(path) ?? path) ?? 0) > 0;
 }
 
 /**
@@ -53,7 +53,7 @@ export function isOpenHere(path: string): boolean {
  */
 export function lockWal(path: string): Disposable {
   using resources = new DisposableStack();
-  const realPath = fileUnder(path) === null ? path : realpathSync(path);
+  const realPath = fileIdentity(path) === null ? path : realpathSync(path);
   if (walBytes(realPath) !== null) {
     // On Windows a lock would keep SQLite itself from writing to the file.
     const lock = Deno.build.os === "windows"

@@ -9,7 +9,7 @@ import { inspect, type Inspection, isOpenHere, lockWal } from "./sqlite_open.ts"
 import { walBytes } from "./sqlite_stamp.ts";
 
 /** Files that are ready to be opened. */
-export interface Prepared extends Inspection {
+export interface PreparedFiles extends Inspection {
   /**
    * The new name of a write-ahead log (WAL) that doesn't belong to the store, or null if there was
    * none.
@@ -25,7 +25,7 @@ export interface Prepared extends Inspection {
  * @param fresh The store will be discarded, so it needn't be complete.
  * @throws {Error} with a one-line message that names the file. Nothing has changed then.
  */
-export function prepareFiles(path: string, fresh: boolean): Prepared {
+export function prepareFiles(path: string, fresh: boolean): PreparedFiles {
   // SQLite would open a read-only file for reading, and leave behind a WAL that its owner can't
   // write to.
   if (!isOpenHere(path)) requireWritable(path);
@@ -58,7 +58,7 @@ export function prepareFiles(path: string, fresh: boolean): Prepared {
 /** Renames the WAL to an unused name, and returns that name. */
 function moveWalAside(path: string): string {
   let name = `${path}-wal.foreign`;
-  for (let number = 2; hasName(name); number++) name = `${path}-wal.foreign.${number}`;
+  for (let number = 2; pathExists(name); number++) name = `${path}-wal.foreign.${number}`;
   try {
     Deno.renameSync(`${path}-wal`, name);
   } catch (error) {
@@ -70,9 +70,9 @@ function moveWalAside(path: string): string {
 }
 
 /** Restores a WAL that was moved aside, after a failed start. */
-export function putWalBack({ realPath, foreignWal }: Prepared): void {
+export function restoreWal({ realPath, foreignWal }: PreparedFiles): void {
   try {
-    if (foreignWal !== null && !hasName(`${realPath}-wal`)) {
+    if (foreignWal !== null && !pathExists(`${realPath}-wal`)) {
       Deno.renameSync(foreignWal, `${realPath}-wal`);
     }
   } catch {
@@ -92,7 +92,7 @@ export function removeFiles(path: string, suffixes: readonly string[]): void {
 }
 
 /** Whether anything exists at `path`, including a dangling link. */
-export function hasName(path: string): boolean {
+export function pathExists(path: string): boolean {
   try {
     Deno.lstatSync(path);
     return true;

@@ -7,7 +7,7 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import type { Answer, MemberRecord } from "../protocol/message_log.ts";
 import type { MemberId, Message } from "../protocol/messages.ts";
-import { pagesOf } from "../protocol/recent_messages.ts";
+import { splitIntoPages } from "../protocol/recent_messages.ts";
 import { type Deletion, EMPTY_HISTORY, type StoreHistory } from "../protocol/store_history.ts";
 import {
   decodeAnswers,
@@ -17,22 +17,22 @@ import {
   encodeMessages,
   encodePlain,
 } from "../wire/stored_data.ts";
-import type { ClockNote } from "./machine_time.ts";
-import { checksumOf, type Column, verifyChecksum } from "./row_checksum.ts";
+import type { ClockReading } from "./machine_time.ts";
+import { type Column, rowChecksum, verifyChecksum } from "./row_checksum.ts";
 import {
   addOptionalTables,
+  COMPATIBLE_FORMAT,
   hasRowChecksums,
   hasTable,
   LATEST_FORMAT,
   pragma,
-  USUAL_FORMAT,
 } from "./sqlite_schema.ts";
 
 /** A row has at most this many messages. */
 const ROW_MESSAGES = 1024;
 
 /** A store's metadata: everything except its members, messages and answers. */
-export interface StoreState {
+export interface StoreMetadata {
   /** The store's name. */
   readonly store: string;
   readonly history: StoreHistory;
@@ -116,14 +116,14 @@ function prepareInsert(db: DatabaseSync, insert: string, count: number) {
   );
   return {
     run(...columns: Column[]): void {
-      if (hasChecksum) columns.push(checksumOf(columns));
+      if (hasChecksum) columns.push(rowChecksum(columns));
       statement.run(...columns);
     },
   };
 }
 
 /** Iterates over the rows that a statement selects. */
-export function rowsOf<T>(statement: StatementSync, ...values: number[]): Iterable<T> {
+export function iterateRows<T>(statement: StatementSync, ...values: number[]): Iterable<T> {
   return statement.iterate(...values) as Iterable<unknown> as Iterable<T>;
 }
 
@@ -132,15 +132,15 @@ export function rowsOf<T>(statement: StatementSync, ...values: number[]): Iterab
  *
  * @param rows `Statements.messages`.
  */
-export function* messagesAbove(rows: StatementSync, after: number): Generator<Message> {
-  for (const { last, at, page, checksum } of rowsOf<PageRow>(rows, after)) {
+export function* readMessagesAfter(rows: StatementSync, after: number): Generator<Message> {
+  for (const { last, at, page, checksum } of iterateRows<PageRow>(rows, after)) {
     verifyChecksum(checksum, [last, at, page]);
     for (const message of decodeMessages(page, last)) if (message.seq > after) yield message;
   }
 }
 
 /** Decodes a row of `Statements.answers`. */
-export function answersIn({ last, at, page, checksum }: PageRow): Answer[] {
+export function decodeAnswerPage({ last, at, page, checksum }: PageRow): Answer[] {
   verifyChecksum(checksum, [last, at, page]);
   return decodeAnswers(page);
 }
@@ -168,7 +168,7 @@ export function* withoutUnrecordedGaps(
 /** Adds messages in the open transaction. */
 export function insertMessages(statements: Statements, messages: readonly Message[]): void {
   for (const run of splitAtGaps(messages)) {
-    for (const page of pagesOf(run, ROW_MESSAGES)) {
+    for (const page of splitIntoPages(run, ROW_MESSAGES)) {
       const { seq, at } = page.messages.at(-1)!;
       statements.insertMessages.run(seq, at, encodeMessages(page.messages));
     }
@@ -230,17 +230,17 @@ export function readMembers(db: DatabaseSync): MemberRecord[] {
 }
 
 /** Returns the clock reading that a coordinator last stored, or null. */
-export function readClockNote(db: DatabaseSync): ClockNote | null {
+export function readClockReading(db: DatabaseSync): ClockReading | null {
   if (!hasTable(db, "clock")) return null;
   const row = db.prepare("SELECT at, up_ms AS upMs, boot FROM clock").get();
-  return (row ?? null) as ClockNote | null;
+  return (row ?? null) as ClockReading | null;
 }
 
 /**
  * Reads the store's metadata. An earlier version that empties or renames a store leaves the row in
  * `history`, which then has a different name and is ignored.
  */
-export function readState(db: DatabaseSync): StoreState {
+export function readMetadata(db: DatabaseSync): StoreMetadata {
   const { id: store } = db.prepare("SELECT id FROM store").get() as { id: string };
   const row = hasTable(db, "history")
     ? db.prepare("SELECT * FROM history WHERE store = ?").get(store)
@@ -266,16 +266,16 @@ function verifyRow(row: object): void {
 }
 
 /** Replaces the store's metadata in the open transaction, and sets the format that it requires. */
-export function writeState(db: DatabaseSync, state: StoreState): void {
+export function writeMetadata(db: DatabaseSync, state: StoreMetadata): void {
   const { store, history, lastSeq, lastAt, changedAt, isBackup } = state;
   addOptionalTables(db);
   db.exec("DELETE FROM history");
   const columns = [store, encodePlain(history), lastSeq, lastAt, changedAt, Number(isBackup)];
   db.prepare("INSERT INTO history VALUES (?, ?, ?, ?, ?, ?, ?)").run(
     ...columns,
-    checksumOf(columns),
+    rowChecksum(columns),
   );
   db.prepare("UPDATE store SET id = ?").run(store);
-  const format = isBackup || lastSeq > 0 || hasRowChecksums(db) ? LATEST_FORMAT : USUAL_FORMAT;
+  const format = isBackup || lastSeq > 0 || hasRowChecksums(db) ? LATEST_FORMAT : COMPATIBLE_FORMAT;
   if (pragma(db, "user_version") !== format) db.exec(`PRAGMA user_version = ${format}`);
 }

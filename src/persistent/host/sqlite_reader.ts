@@ -7,7 +7,7 @@ import { DatabaseSync, type StatementSync } from "node:sqlite";
 import type { Answer, MemberRecord } from "../protocol/message_log.ts";
 import type { Message } from "../protocol/messages.ts";
 import type { StoreHistory } from "../protocol/store_history.ts";
-import type { ClockNote } from "./machine_time.ts";
+import type { ClockReading } from "./machine_time.ts";
 import {
   type Incompleteness,
   isNoAccess,
@@ -15,21 +15,21 @@ import {
   storeError,
   writeError,
 } from "./sqlite_errors.ts";
-import { inspect, type Inspection, isOpenHere, noteOpen } from "./sqlite_open.ts";
+import { inspect, type Inspection, isOpenHere, trackOpen } from "./sqlite_open.ts";
 import {
-  answersIn,
-  messagesAbove,
+  decodeAnswerPage,
+  iterateRows,
   type PageRow,
   prepareAnswers,
   prepareMessages,
-  readClockNote,
+  readClockReading,
   readMembers,
-  readState,
-  rowsOf,
-  type StoreState,
+  readMessagesAfter,
+  readMetadata,
+  type StoreMetadata,
   withoutUnrecordedGaps,
 } from "./sqlite_queries.ts";
-import { formatOf } from "./sqlite_schema.ts";
+import { readFormat } from "./sqlite_schema.ts";
 import { isCopyOfRunning, openMainFile, openSnapshot, usesWal, walBytes } from "./sqlite_stamp.ts";
 
 /** How long to wait for a coordinator that is starting or stopping. */
@@ -42,7 +42,7 @@ export interface TimedAnswer extends Answer {
   readonly n: number;
 }
 
-export interface ReaderOptions {
+export interface SqliteReaderOptions {
   /** Reads the main file of an incomplete copy alone, instead of refusing it. */
   readonly acceptsIncomplete?: boolean;
   /** `renew` won't be called, so the reader needn't write to the WAL's index. */
@@ -53,7 +53,7 @@ export interface ReaderOptions {
  * A snapshot of a store. A method that finds damage throws an error with a one-line message that
  * names the file.
  */
-export class StoreReader implements Disposable {
+export class SqliteReader implements Disposable {
   /** The connection, inside the snapshot's transaction. */
   readonly db: DatabaseSync;
   readonly format: number;
@@ -62,7 +62,7 @@ export class StoreReader implements Disposable {
   readonly #path: string;
   readonly #realPath: string;
   readonly #resources: DisposableStack;
-  #loadedState: StoreState | undefined;
+  #loadedState: StoreMetadata | undefined;
   /**
    * Kept across snapshots, since only a full garbage collection frees a statement's memory. Only a
    * stopped store gets new deletions.
@@ -77,22 +77,22 @@ export class StoreReader implements Disposable {
    * @throws {Error} with a one-line message that names the file, if there is no store, it is an
    * incomplete copy that isn't accepted, or an older coordinator has locked it.
    */
-  static open(path: string, options: ReaderOptions = {}): StoreReader {
+  static open(path: string, options: SqliteReaderOptions = {}): SqliteReader {
     try {
       const found = inspect(path, options.acceptsIncomplete ? ["missing-wal", "foreign-wal"] : []);
       if (!found.hasStore) throw new StoreError(`${path}: no such store`);
-      return new StoreReader(path, found, options);
+      return new SqliteReader(path, found, options);
     } catch (error) {
       throw storeError(error, path);
     }
   }
 
-  private constructor(path: string, found: Inspection, options: ReaderOptions) {
+  private constructor(path: string, found: Inspection, options: SqliteReaderOptions) {
     using resources = new DisposableStack();
     this.db = resources.use(connect(found, options));
-    resources.use(noteOpen(path));
+    resources.use(trackOpen(path));
     if (!this.db.isTransaction) this.db.exec("BEGIN");
-    this.format = formatOf(this.db, path);
+    this.format = readFormat(this.db, path);
     this.incomplete = found.incomplete;
     this.#path = path;
     this.#realPath = found.realPath;
@@ -141,8 +141,8 @@ export class StoreReader implements Disposable {
     return Math.max(this.#lastRow.at, this.#state.lastAt);
   }
 
-  get clockNote(): ClockNote | null {
-    return this.#read(() => readClockNote(this.db));
+  get clockReading(): ClockReading | null {
+    return this.#read(() => readClockReading(this.db));
   }
 
   /** Returns all members, sorted by ID. */
@@ -157,13 +157,13 @@ export class StoreReader implements Disposable {
   *messages(after: number = 0): Generator<Message> {
     try {
       const stored = this.format === 1
-        ? rowsOf<Message>(
+        ? iterateRows<Message>(
           this.db.prepare(
             "SELECT seq, at, sender, payload FROM messages WHERE seq > ? ORDER BY seq",
           ),
           after,
         )
-        : messagesAbove(this.#messageRows ??= prepareMessages(this.db), after);
+        : readMessagesAfter(this.#messageRows ??= prepareMessages(this.db), after);
       yield* withoutUnrecordedGaps(stored, null, this.#deletions ??= this.history.deletions);
     } catch (error) {
       throw storeError(error, this.#path);
@@ -180,14 +180,14 @@ export class StoreReader implements Disposable {
   *answers(after: number = 0): Generator<TimedAnswer> {
     try {
       if (this.format === 1) {
-        yield* rowsOf<TimedAnswer>(
+        yield* iterateRows<TimedAnswer>(
           this.db.prepare("SELECT n, request, seq, at FROM answers WHERE n > ? ORDER BY n"),
           after,
         );
         return;
       }
-      for (const row of rowsOf<PageRow>(this.#answerRows ??= prepareAnswers(this.db), after)) {
-        const answers = answersIn(row);
+      for (const row of iterateRows<PageRow>(this.#answerRows ??= prepareAnswers(this.db), after)) {
+        const answers = decodeAnswerPage(row);
         let n = row.last - answers.length;
         for (const { request, seq } of answers) {
           if (++n > after) yield { request, seq, at: row.at, n };
@@ -213,8 +213,8 @@ export class StoreReader implements Disposable {
     this.close();
   }
 
-  get #state(): StoreState {
-    return this.#loadedState ??= this.#read(() => readState(this.db));
+  get #state(): StoreMetadata {
+    return this.#loadedState ??= this.#read(() => readMetadata(this.db));
   }
 
   get #lastRow(): Pick<Message, "seq" | "at"> {
@@ -233,7 +233,7 @@ export class StoreReader implements Disposable {
   }
 }
 
-function connect({ realPath, incomplete }: Inspection, options: ReaderOptions): DatabaseSync {
+function connect({ realPath, incomplete }: Inspection, options: SqliteReaderOptions): DatabaseSync {
   if (incomplete !== null) return openMainFile(realPath);
   // A writable connection would checkpoint the WAL of a crashed store when it closes.
   if (walBytes(realPath) !== null) {

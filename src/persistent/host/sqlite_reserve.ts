@@ -24,7 +24,7 @@ const CHUNK_BYTES = 65_536;
  */
 const FULL_ERRNOS: ReadonlySet<unknown> = new Set(["ENOSPC", "EDQUOT"]);
 
-export class Reserve {
+export class DiskReserve {
   readonly #path: string;
   #isReleased = false;
 

@@ -5,7 +5,7 @@
 
 import type { DatabaseSync } from "node:sqlite";
 import { fileReason } from "../../core/host/files.ts";
-import { LOAD_BYTES, upTo } from "../protocol/loaded_messages.ts";
+import { LOAD_BYTES, takeMessages } from "../protocol/loaded_messages.ts";
 import type { Answer } from "../protocol/message_log.ts";
 import type { Message } from "../protocol/messages.ts";
 import { encodeAnswers, encodeMessages } from "../wire/stored_data.ts";
@@ -23,7 +23,7 @@ export const APPLICATION_ID = 0x6d70_636d;
  * tables of format 2. It has the number 3 only while that version would misread it, which is if it
  * has lost messages or is marked as a backup.
  */
-export const USUAL_FORMAT = 2;
+export const COMPATIBLE_FORMAT = 2;
 export const LATEST_FORMAT = 3;
 
 /** The format of a copy that is still being written. */
@@ -67,7 +67,7 @@ const SCHEMA_2 = `
   ) STRICT;
   ALTER TABLE members ADD COLUMN queued_request TEXT;
   ALTER TABLE members ADD COLUMN queued_seq INTEGER;
-  PRAGMA user_version = ${USUAL_FORMAT};
+  PRAGMA user_version = ${COMPATIBLE_FORMAT};
 `;
 
 /** The additions for a file that is created in format 3. See `row_checksum.ts`. */
@@ -185,7 +185,7 @@ export function hasRowChecksums(db: DatabaseSync): boolean {
  *
  * @throws {StoreError} if this version doesn't support the format.
  */
-export function formatOf(db: DatabaseSync, path: string): number {
+export function readFormat(db: DatabaseSync, path: string): number {
   const format = pragma(db, "user_version");
   if (format >= 1 && format <= LATEST_FORMAT) return format;
   throw new StoreError(`${path}: made by another version of mpcomm`);
@@ -219,7 +219,7 @@ export function migrate(db: DatabaseSync): void {
   const deleteAnswers = db.prepare("DELETE FROM answers WHERE n <= ?");
   for (;;) {
     const rows = selectMessages.iterate() as Iterable<unknown> as Iterable<Message>;
-    const messages = upTo(rows, 0, MIGRATED_ROWS, LOAD_BYTES);
+    const messages = takeMessages(rows, 0, MIGRATED_ROWS, LOAD_BYTES);
     const last = messages.at(-1);
     if (last === undefined) break;
     insertMessages.run(last.seq, last.at, encodeMessages(messages));

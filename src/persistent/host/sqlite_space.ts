@@ -5,7 +5,7 @@
  */
 
 import type { DatabaseSync } from "node:sqlite";
-import { fileSizeLimit, type Reserve, RESERVE_BYTES } from "./sqlite_reserve.ts";
+import { type DiskReserve, fileSizeLimit, RESERVE_BYTES } from "./sqlite_reserve.ts";
 import { pragma } from "./sqlite_schema.ts";
 
 /** Space for messages is reserved in steps between these sizes. */
@@ -24,7 +24,7 @@ const SHRINK_STEPS = 64;
 const REFUSAL_MS = 200;
 
 /** The operations on the store's file that admission control needs. */
-export interface SpaceUser {
+export interface DiskSpaceFile {
   readonly db: DatabaseSync;
   /** The size of the main file, or null for an in-memory store. */
   mainBytes(): number | null;
@@ -45,10 +45,10 @@ interface Refusal {
   readonly at: number;
 }
 
-export class StoreSpace {
+export class DiskSpace {
   readonly #path: string;
-  readonly #reserve: Reserve;
-  readonly #file: SpaceUser;
+  readonly #reserve: DiskReserve;
+  readonly #file: DiskSpaceFile;
   /**
    * The message bytes that can still be admitted without checking the disk, and those in the open
    * batch.
@@ -61,7 +61,7 @@ export class StoreSpace {
   #refusal: Refusal | null = null;
   #isShort = false;
 
-  constructor(path: string, reserve: Reserve, file: SpaceUser) {
+  constructor(path: string, reserve: DiskReserve, file: DiskSpaceFile) {
     this.#path = path;
     this.#reserve = reserve;
     this.#file = file;
@@ -188,7 +188,7 @@ export class StoreSpace {
     const usedBytes = pragma(db, "page_count") * pageBytes;
     const limitBytes = fileSizeLimit();
     const spareBytes = Math.min(RESERVE_BYTES, limitBytes / 4);
-    if (usedBytes - freeBytes + batchBytes + spareBytes > limitBytes) return limitReached();
+    if (usedBytes - freeBytes + batchBytes + spareBytes > limitBytes) return describeSizeLimit();
     const laterBytes = usedBytes + Math.max(0, batchBytes - freeBytes);
     const growthBytes = Math.max(0, laterBytes - this.#file.mainBytes()!);
     return this.#reserve.grow(RESERVE_BYTES + batchBytes + growthBytes);
@@ -214,6 +214,6 @@ function isRecent({ at }: Refusal): boolean {
 }
 
 /** Returns the reason for a write beyond the file size limit. */
-export function limitReached(): string {
+export function describeSizeLimit(): string {
   return `the file size limit of ${fileSizeLimit()} bytes is reached`;
 }

@@ -48,7 +48,7 @@ interface Stall {
   /** The latest cause that each coordinator has reported. */
   readonly causes: Map<Address, string>;
   /** When each coordinator may be probed again. Infinity while a probe is in flight. */
-  readonly askAt: Map<Address, Millis>;
+  readonly probeAt: Map<Address, Millis>;
   readonly reported: Set<string>;
 }
 
@@ -103,18 +103,18 @@ export class StallDiagnosis implements Disposable {
     );
     if (remainingMs > 0) return;
     const stall = this.#stall = this.#currentStall ??
-      { since, causes: new Map(), askAt: new Map(), reported: new Set() };
+      { since, causes: new Map(), probeAt: new Map(), reported: new Set() };
     for (const address of this.#addresses) {
-      if (now >= (stall.askAt.get(address) ?? now)) void this.#runProbe(address, stall);
+      if (now >= (stall.probeAt.get(address) ?? now)) void this.#runProbe(address, stall);
     }
   }
 
   async #runProbe(address: Address, stall: Stall): Promise<void> {
     const { signal } = this.#closing ??= new AbortController();
-    stall.askAt.set(address, Infinity);
+    stall.probeAt.set(address, Infinity);
     const error = await this.#probe(address, signal).then(() => null, (error: Error) => error);
     if (signal.aborted || stall !== this.#currentStall) return;
-    stall.askAt.set(address, performance.now() + (error === null ? BUSY_RETRY_MS : 0));
+    stall.probeAt.set(address, performance.now() + (error === null ? BUSY_RETRY_MS : 0));
     // A coordinator closes its connections when its term ends, which doesn't mean that the cause is
     // gone.
     if (error instanceof NoAnswer) return;

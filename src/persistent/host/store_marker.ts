@@ -36,7 +36,7 @@ export interface StoreProgress {
   readonly changedAt: number;
 }
 
-export interface Marker {
+export interface StoreMarker {
   readonly store: string;
   /** The store's names before its restores. */
   readonly formerNames: readonly string[];
@@ -48,7 +48,7 @@ export interface Marker {
 }
 
 /** Reads the marker of the store at `path`. Returns null if it is missing or unreadable. */
-export function readMarker(path: string): Marker | null {
+export function readMarker(path: string): StoreMarker | null {
   try {
     const markerPath = `${realpathSync(path)}-marker`;
     const { isFile, size } = Deno.statSync(markerPath);
@@ -65,7 +65,7 @@ export function readMarker(path: string): Marker | null {
 /**
  * Returns what a store has lost since a marker was written, or null if it isn't behind the marker.
  */
-export function lossSince(marker: Marker, progress: StoreProgress): Loss | null {
+export function lossSince(marker: StoreMarker, progress: StoreProgress): Loss | null {
   const { store, history, lastSeq, changedAt } = progress;
   const formerNames = history.restores.map((restore) => restore.store);
   if (formerNames.includes(marker.store)) return null; // The marker is stale.
@@ -137,7 +137,7 @@ export class MarkerWriter {
     this.#timer = undefined;
     this.#writtenAt = performance.now();
     const { store, history, lastSeq, changedAt } = this.#progress;
-    const marker: Marker = {
+    const marker: StoreMarker = {
       store,
       formerNames: history.restores.map((restore) => restore.store),
       epochs: history.epochs.slice(-MARKER_EPOCHS),

@@ -87,7 +87,7 @@ export class AnswerIndex {
   }
 
   /** Removes all answers except the first `count`. */
-  cutBack(count: number): void {
+  truncate(count: number): void {
     if (count < this.#evicted) {
       this.#latest.fill(0);
       this.#count = this.#evicted = count;

@@ -22,24 +22,24 @@ import type { CoordinatorOutbox, MessageLog } from "./message_log.ts";
 import { DeliveryLink } from "./delivery_link.ts";
 import { DeliveryLinks } from "./delivery_links.ts";
 import { FencingTokens } from "./fencing.ts";
-import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
+import { PERSISTENT_COVERAGE_POINTS } from "./landmarks.ts";
 import { COORDINATOR_LIMITS, type CoordinatorLimits } from "./limits.ts";
 import { MembershipRules } from "./membership_rules.ts";
 import { isOutbound } from "./outbound_address.ts";
 import { Presence } from "./presence.ts";
-import { Pushes, type PushOptions } from "./pushes.ts";
+import { type PushOptions, PushScheduler } from "./pushes.ts";
 import { Recovery } from "./recovery.ts";
 import { type Member, Roster } from "./roster.ts";
 import type { LogPosition, StoreHistory } from "./store_history.ts";
 import {
-  isStart,
   type MemberId,
   type Message,
   type MsendRequest,
   type Reply,
   type Request,
+  startsSession,
 } from "./messages.ts";
-import { cursorAfterReturn, latestTime, prunable, SteadyClock } from "./td_rule.ts";
+import { cursorAfterReturn, latestTime, prunableUpTo, SteadyClock } from "./td_rule.ts";
 
 /** A delivery connection is closed and reopened after this many missed heartbeats. */
 const LINK_TIMEOUT_HEARTBEATS = 10;
@@ -114,7 +114,7 @@ export type CoordinatorCore = Pick<
   | "deadline"
   | "delivered"
   | "members"
-  | "awaits"
+  | "expectsConnection"
   | "request"
   | "linkOpened"
   | "linkFailed"
@@ -146,7 +146,7 @@ export class Coordinator {
   readonly #recovery: Recovery;
   /** The store's history at the end of the last turn. */
   #history: StoreHistory;
-  readonly #pushes: Pushes;
+  readonly #pushes: PushScheduler;
   readonly #limits: CoordinatorLimits;
   readonly #offlineTimeoutMs: Millis;
   readonly #links: DeliveryLinks;
@@ -185,7 +185,7 @@ export class Coordinator {
     this.#startedAt = clock.read(now);
     this.#ages = { firstSince: (time) => log.firstSince(clock.shownAt(time)) };
     this.#roster = new Roster(log, this.#startedAt);
-    this.#presence = new Presence(this.#roster, clock, this.#startedAt, limits.signOfLifeMs);
+    this.#presence = new Presence(this.#roster, clock, this.#startedAt, limits.heartbeatMs);
     this.#tokens = parts.makeTokens(options.epoch);
     this.#recovery = parts.makeRecovery(log, options.epoch, (seq) => this.#pushes.messageAt(seq));
     this.#history = log.history;
@@ -198,10 +198,10 @@ export class Coordinator {
       this.#presence,
       this.#recovery,
     );
-    this.#pushes = new Pushes(log, outbox, options, limits);
+    this.#pushes = new PushScheduler(log, outbox, options, limits);
     this.#offlineTimeoutMs = Math.max(options.tdMs, limits.giveUpMs);
     this.#prunedAt = this.#startedAt;
-    this.#maintenanceAt = now + limits.signOfLifeMs;
+    this.#maintenanceAt = now + limits.heartbeatMs;
     this.#links = new DeliveryLinks({
       recovery: this.#recovery,
       outbox,
@@ -210,7 +210,7 @@ export class Coordinator {
       pushes: this.#pushes,
       makeLink: parts.makeLink,
     });
-    this.#links.settle(this.#roster.values(), log.store, now);
+    this.#links.reconcile(this.#roster.values(), log.store, now);
   }
 
   /** When `tick` must be called next, on the host's clock. */
@@ -230,7 +230,7 @@ export class Coordinator {
     for (const member of this.#roster.values()) {
       const { record, link } = member;
       if (record === null) continue;
-      const offlineSince = record.state === "online" ? member.lostSince : record.offlineSince;
+      const offlineSince = record.state === "online" ? member.suspectedSince : record.offlineSince;
       views.push({
         id: member.id,
         address: record.address,
@@ -238,9 +238,9 @@ export class Coordinator {
         connected: link !== null,
         backlog: record.state === "online"
           ? Math.max(0, this.#pushes.lastSeq - member.cursor)
-          : this.#rules.waitingFor(member, at),
+          : this.#rules.pendingCount(member, at),
         inFlight: link?.inFlight ?? 0,
-        lastAckAgeMs: member.isHeard ? at - member.aliveAt : null,
+        lastAckAgeMs: member.hasSentHeartbeat ? at - member.aliveAt : null,
         offlineMs: offlineSince === null ? null : Math.max(0, at - offlineSince),
       });
     }
@@ -251,7 +251,7 @@ export class Coordinator {
    * Whether `session` is the member's current session and uses a delivery connection that the
    * participant opens.
    */
-  awaits(id: MemberId, session: string): boolean {
+  expectsConnection(id: MemberId, session: string): boolean {
     const record = this.#roster.get(id)?.record;
     return record?.state === "online" && record.session === session && isOutbound(record.address);
   }
@@ -269,7 +269,7 @@ export class Coordinator {
     }
     const key = requestKey(request);
     const seq = this.#findAnswer(request, key);
-    if (seq !== undefined) PERSISTENT_LANDMARKS.answeredAgain.pass();
+    if (seq !== undefined) PERSISTENT_COVERAGE_POINTS.duplicateRequest.hit();
     const reply = seq === undefined
       ? this.#perform(request, key, this.#presence.time(now))
       : this.#ok(request.request, seq);
@@ -286,7 +286,7 @@ export class Coordinator {
   }
 
   #perform(request: Request, key: string, now: Millis): Reply {
-    if (isStart(request) && request.position !== undefined) {
+    if (startsSession(request) && request.position !== undefined) {
       this.#recovery.checkLog(request.position, now);
       this.#rules.reconcile(request, now);
     }
@@ -307,7 +307,7 @@ export class Coordinator {
    * overtake.
    */
   #reserveSpace({ id, payload }: MsendRequest): string | null {
-    const reason = this.#refusedSenders.get(id) ?? this.#log.makeRoom?.(payload.length) ?? null;
+    const reason = this.#refusedSenders.get(id) ?? this.#log.reserveSpace?.(payload.length) ?? null;
     if (reason !== null) this.#refusedSenders.set(id, reason);
     return reason;
   }
@@ -384,7 +384,7 @@ export class Coordinator {
   /** Runs the periodic maintenance of members, connections and the store, if it is due. */
   tick(now: Millis): void {
     if (now < this.#maintenanceAt) return;
-    this.#maintenanceAt = now + this.#limits.signOfLifeMs;
+    this.#maintenanceAt = now + this.#limits.heartbeatMs;
     const at = this.#presence.time(now);
     for (const member of this.#roster.values()) {
       if (member.record?.state === "online") this.#checkMember(member, at, now);
@@ -394,17 +394,17 @@ export class Coordinator {
 
   #checkMember(member: Member, at: Millis, now: Millis): void {
     const silentMs = at - member.aliveAt;
-    if (silentMs > this.#presence.silenceMs) {
-      PERSISTENT_LANDMARKS.seemedDead.pass();
-      this.#presence.lost(member);
+    if (silentMs > this.#presence.timeoutMs) {
+      PERSISTENT_COVERAGE_POINTS.suspected.hit();
+      this.#presence.suspect(member);
     }
-    if (silentMs > LINK_TIMEOUT_HEARTBEATS * this.#limits.signOfLifeMs && member.link !== null) {
-      PERSISTENT_LANDMARKS.silentDropped.pass();
+    if (silentMs > LINK_TIMEOUT_HEARTBEATS * this.#limits.heartbeatMs && member.link !== null) {
+      PERSISTENT_COVERAGE_POINTS.silentDropped.hit();
       this.#links.reopen(member, "silent", now);
     }
-    const { lostSince: suspectedSince, cursor, record } = member;
+    const { suspectedSince, cursor, record } = member;
     if (suspectedSince !== null && at - suspectedSince > this.#offlineTimeoutMs) {
-      PERSISTENT_LANDMARKS.gaveUp.pass();
+      PERSISTENT_COVERAGE_POINTS.markedOffline.hit();
       this.#roster.save(member, { state: "offline", offlineSince: suspectedSince });
     } else if (cursor > record!.cursor || suspectedSince !== record!.offlineSince) {
       this.#roster.save(member, { offlineSince: suspectedSince });
@@ -418,7 +418,7 @@ export class Coordinator {
   #prune(at: Millis): void {
     const { tdMs } = this.#options;
     const upTo = Math.min(
-      prunable(this.#roster.values(), this.#log, tdMs, this.#ages),
+      prunableUpTo(this.#roster.values(), this.#log, tdMs, this.#ages),
       this.#recovery.keptAbove(tdMs, this.#offlineTimeoutMs, this.#ages),
     );
     const hasPrunable = upTo > this.#prunedUpTo;
@@ -427,12 +427,12 @@ export class Coordinator {
     // Keep old answers for a while after a restart: clients of the previous run may still be
     // retrying.
     const mayPruneAnswers = at - this.#startedAt > rememberMs;
-    if (hasPrunable) PERSISTENT_LANDMARKS.pruned.pass();
-    if (mayPruneAnswers) PERSISTENT_LANDMARKS.answersForgotten.pass();
+    if (hasPrunable) PERSISTENT_COVERAGE_POINTS.pruned.hit();
+    if (mayPruneAnswers) PERSISTENT_COVERAGE_POINTS.answersForgotten.hit();
     this.#log.prune(upTo, mayPruneAnswers ? at - rememberMs : 0);
     for (const member of this.#roster.values()) {
       if (member.record === null || member.cursor >= upTo) continue;
-      PERSISTENT_LANDMARKS.prunedPast.pass();
+      PERSISTENT_COVERAGE_POINTS.prunedPast.hit();
       // The member has been silent for longer than td, so it loses these messages even if it turns
       // out to be alive, unless the batch fails.
       this.#roster.save(member, { cursor: upTo });
@@ -459,13 +459,13 @@ export class Coordinator {
     if (this.#refusedSenders.size > 0) this.#refusedSenders.clear();
     for (const held of replies) {
       const reply = failure === null ? held.reply : this.#replyAfterFailure(held, failure);
-      const isGranted = reply.type === "ok" && isStart(held.request);
+      const isGranted = reply.type === "ok" && startsSession(held.request);
       this.#outbox.reply(
         held.connection,
         isGranted ? { ...reply, ...this.#recovery.timeline } : reply,
       );
     }
-    this.#links.settle(changed, this.#log.store, now);
+    this.#links.reconcile(changed, this.#log.store, now);
     this.#links.retry(now);
     this.#pushes.push(now, (member, last) => this.#links.skip(member, last, now));
   }
@@ -478,7 +478,7 @@ export class Coordinator {
     try {
       this.#log.commit();
     } catch (error) {
-      PERSISTENT_LANDMARKS.batchFailed.pass();
+      PERSISTENT_COVERAGE_POINTS.batchFailed.hit();
       this.#prunedUpTo = 0;
       return error instanceof Error ? error.message : String(error);
     }

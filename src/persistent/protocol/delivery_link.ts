@@ -3,7 +3,7 @@
  * messages.
  */
 
-import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
+import { PERSISTENT_COVERAGE_POINTS } from "./landmarks.ts";
 import type { Message } from "./messages.ts";
 import type { MessageLog } from "./message_log.ts";
 import type { RecentMessages } from "./recent_messages.ts";
@@ -16,7 +16,7 @@ export interface Window {
 }
 
 /** Where a link reads its messages. */
-export interface Source {
+export interface MessageSource {
   readonly log: MessageLog;
   readonly recent: RecentMessages;
 }
@@ -62,18 +62,18 @@ export class DeliveryLink {
    * Returns the next messages to send and marks them as sent. Returns null if there is nothing to
    * send or the window is full.
    */
-  next({ log, recent }: Source, window: Window): readonly Message[] | null {
+  next({ log, recent }: MessageSource, window: Window): readonly Message[] | null {
     this.#missingUpTo = null;
     if (this.#sent >= recent.lastSeq) return null;
     const messages = window.messages - this.inFlight;
     const bytes = window.bytes - this.#inFlightBytes;
     if (messages <= 0 || bytes <= 0) {
-      PERSISTENT_LANDMARKS.windowFull.pass();
+      PERSISTENT_COVERAGE_POINTS.windowFull.hit();
       return null;
     }
     let page = recent.after(this.#sent);
     if (page === null) {
-      PERSISTENT_LANDMARKS.readFromStore.pass();
+      PERSISTENT_COVERAGE_POINTS.readFromStore.hit();
       page = log.read(this.#sent, window.messages, window.bytes);
       this.#missingUpTo = missingUpTo(this.#sent + 1, page, log);
       if (this.#missingUpTo !== null) return null;

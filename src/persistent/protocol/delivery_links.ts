@@ -5,22 +5,22 @@
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { DeliveryLink } from "./delivery_link.ts";
-import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
+import { PERSISTENT_COVERAGE_POINTS } from "./landmarks.ts";
 import type { CoordinatorOutbox } from "./message_log.ts";
-import type { LinkEnd, MemberId } from "./messages.ts";
+import type { LinkCloseReason, MemberId } from "./messages.ts";
 import { isOutbound } from "./outbound_address.ts";
 import type { Presence } from "./presence.ts";
-import type { Pushes } from "./pushes.ts";
+import type { PushScheduler } from "./pushes.ts";
 import type { Recovery } from "./recovery.ts";
 import type { Member, Roster } from "./roster.ts";
 import type { LogPosition } from "./store_history.ts";
 
-export interface DeliveryLinksWorld {
+export interface DeliveryLinksContext {
   readonly recovery: Recovery;
   readonly outbox: CoordinatorOutbox;
   readonly roster: Roster;
   readonly presence: Presence;
-  readonly pushes: Pushes;
+  readonly pushes: PushScheduler;
   makeLink(link: number, session: string, position: number): DeliveryLink;
 }
 
@@ -32,7 +32,7 @@ interface LateLink {
 }
 
 export class DeliveryLinks {
-  readonly #context: DeliveryLinksWorld;
+  readonly #context: DeliveryLinksContext;
   /** The members by the IDs of their open connections. */
   readonly #links = new Map<number, Member>();
   /** Connections that are no longer needed, unless the batch fails. */
@@ -42,7 +42,7 @@ export class DeliveryLinks {
   /** The store name that was sent on the open connections. */
   #store: string;
 
-  constructor(context: DeliveryLinksWorld) {
+  constructor(context: DeliveryLinksContext) {
     this.#context = context;
     this.#store = context.recovery.timeline.store;
   }
@@ -78,7 +78,7 @@ export class DeliveryLinks {
     const member = roster.get(id);
     if (member?.connecting === session) member.connecting = null;
     if (member === undefined || !isCurrentSession(member, session) || member.link !== null) {
-      PERSISTENT_LANDMARKS.openedTooLate.pass();
+      PERSISTENT_COVERAGE_POINTS.openedTooLate.hit();
       this.#late.push({ link, id, session });
     } else if (!this.#isConsistent(member, logged, presence.time(now), at, diverged)) {
       outbox.closeLink(link, "invalid");
@@ -89,7 +89,7 @@ export class DeliveryLinks {
       this.#links.set(link, member);
       pushes.wake(member);
       member.backoff.reset();
-      presence.heard(member, presence.time(now));
+      presence.recordHeartbeat(member, presence.time(now));
     }
   }
 
@@ -121,8 +121,8 @@ export class DeliveryLinks {
     member.connecting = null;
     if (!isCurrentSession(member, session)) return;
     presence.time(now);
-    member.isGone = isGone;
-    presence.lost(member);
+    member.hasExited = isGone;
+    presence.suspect(member);
     this.#retryLater(member, now);
   }
 
@@ -133,7 +133,7 @@ export class DeliveryLinks {
     if (member === undefined) return; // Closed in the meantime.
     if (!member.link!.acknowledge(seq, pushes.lastSeq)) {
       this.reopen(member, "invalid", now);
-      presence.lost(member);
+      presence.suspect(member);
       return;
     }
     // Acknowledgements from an old session don't apply to the current one.
@@ -141,7 +141,7 @@ export class DeliveryLinks {
     this.#delivered += Math.max(0, seq - member.cursor);
     member.cursor = Math.max(member.cursor, seq);
     if (member.link!.sent < pushes.lastSeq) pushes.wake(member);
-    presence.heard(member, presence.time(now));
+    presence.recordHeartbeat(member, presence.time(now));
   }
 
   closed(link: number, now: Millis): void {
@@ -153,14 +153,14 @@ export class DeliveryLinks {
     member.link = null;
     if (!isCurrentSession(member, session)) return;
     presence.time(now);
-    presence.lost(member);
+    presence.suspect(member);
     this.#retryLater(member, now);
   }
 
   // --- actions
 
   /** Closes a member's connection and schedules a reconnection. */
-  reopen(member: Member, why: LinkEnd, now: Millis): void {
+  reopen(member: Member, why: LinkCloseReason, now: Millis): void {
     this.#drop(member, why);
     this.#retryLater(member, now);
   }
@@ -170,7 +170,7 @@ export class DeliveryLinks {
    * learns of the gap from the new connection, which starts after them.
    */
   skip(member: Member, last: number, now: Millis): void {
-    PERSISTENT_LANDMARKS.deletedSkipped.pass();
+    PERSISTENT_COVERAGE_POINTS.deletedSkipped.hit();
     member.cursor = Math.max(member.cursor, last);
     this.reopen(member, "invalid", now);
   }
@@ -179,7 +179,7 @@ export class DeliveryLinks {
    * Reconciles the connections with the committed store name, and with the members that the batch
    * changed or would have changed.
    */
-  settle(changed: Iterable<Member>, store: string, now: Millis): void {
+  reconcile(changed: Iterable<Member>, store: string, now: Millis): void {
     for (const { link, id, session } of this.#late) {
       const member = this.#context.roster.get(id);
       const isOver = member === undefined || !isCurrentSession(member, session);
@@ -230,7 +230,7 @@ export class DeliveryLinks {
     this.#context.outbox.connect(id, address, session, member.cursor, timeline);
   }
 
-  #drop(member: Member, why: LinkEnd): void {
+  #drop(member: Member, why: LinkCloseReason): void {
     const { link } = member.link!;
     this.#context.outbox.closeLink(link, why);
     this.#links.delete(link);
@@ -251,6 +251,6 @@ function isCurrentSession({ record }: Member, session: string): boolean {
 }
 
 /** Returns the reason why a current or former member's session has ended. */
-function endReason(member: Member | undefined): LinkEnd {
+function endReason(member: Member | undefined): LinkCloseReason {
   return member?.record?.state === "online" ? "replaced" : "left";
 }

@@ -12,7 +12,7 @@
  * and a restart or a new leader fences off all earlier requests.
  */
 
-import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
+import { PERSISTENT_COVERAGE_POINTS } from "./landmarks.ts";
 import { MAX_MEMBERS, type MemberId, type Reply, type Request } from "./messages.ts";
 
 /** Asks for a new token. */
@@ -38,7 +38,7 @@ export class FencingTokens {
     if (token === undefined) return null; // The client doesn't use tokens.
     const current = this.#tokens.get(id);
     if (token === current) return null;
-    if (token !== NO_TOKEN) PERSISTENT_LANDMARKS.fenced.pass();
+    if (token !== NO_TOKEN) PERSISTENT_COVERAGE_POINTS.fenced.hit();
     return token === NO_TOKEN || current === undefined ? this.#issue(id) : current;
   }
 
@@ -70,7 +70,7 @@ export class ConnectionFence {
    * Processes a reply, and returns whether the request must be retried. If so, all requests sent
    * after it must be retried too.
    */
-  mustRepeat(reply: Reply): boolean {
+  mustRetry(reply: Reply): boolean {
     if (reply.type === "error" && reply.token !== undefined) {
       this.#token = reply.token;
       return true;

@@ -8,7 +8,7 @@ import { MAX_TEXT_BYTES } from "./messages.ts";
 
 export interface CoordinatorLimits {
   /** The participants' heartbeat interval. The heartbeat timeouts are multiples of it. */
-  readonly signOfLifeMs: Millis;
+  readonly heartbeatMs: Millis;
   /** How long answers are kept to deduplicate retries. Must be longer than any client retries. */
   readonly rememberMs: Millis;
   /**
@@ -29,7 +29,7 @@ export interface CoordinatorLimits {
 
 /** The defaults. */
 export const COORDINATOR_LIMITS: CoordinatorLimits = {
-  signOfLifeMs: 1000,
+  heartbeatMs: 1000,
   rememberMs: 300_000,
   giveUpMs: 3_600_000,
   windowBytes: MAX_TEXT_BYTES + 1024,
@@ -41,7 +41,7 @@ export const COORDINATOR_LIMITS: CoordinatorLimits = {
  * A process is suspected after this many missed heartbeats. Another process may then replace it
  * without `takeOver`.
  */
-export const SILENT_SIGNS = 3;
+export const MISSED_HEARTBEATS = 3;
 
 /** {@linkcode MISSED_HEARTBEATS} as a duration. */
-export const SILENCE_MS: Millis = SILENT_SIGNS * COORDINATOR_LIMITS.signOfLifeMs;
+export const HEARTBEAT_TIMEOUT_MS: Millis = MISSED_HEARTBEATS * COORDINATOR_LIMITS.heartbeatMs;

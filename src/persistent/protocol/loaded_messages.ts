@@ -4,7 +4,7 @@
  */
 
 import type { Message } from "./messages.ts";
-import { type Page, pagesOf } from "./recent_messages.ts";
+import { type Page, splitIntoPages } from "./recent_messages.ts";
 
 /** A page has at most this many messages. */
 const PAGE_MESSAGES = 256;
@@ -26,7 +26,12 @@ export class LoadedMessages {
    * Caches a prefix of `messages`, up to the size of one read. The messages must be consecutive.
    */
   add(messages: readonly Message[]): void {
-    for (const page of pagesOf(upTo(messages, 0, LOAD_MESSAGES, LOAD_BYTES), PAGE_MESSAGES)) {
+    for (
+      const page of splitIntoPages(
+        takeMessages(messages, 0, LOAD_MESSAGES, LOAD_BYTES),
+        PAGE_MESSAGES,
+      )
+    ) {
       this.#pages.push(page);
       this.#bytes += page.bytes;
     }
@@ -47,12 +52,12 @@ export class LoadedMessages {
     const { messages, bytes } = page;
     const isWhole = messages[0]!.seq === seq + 1 && messages.length <= maxMessages &&
       bytes <= maxBytes;
-    return isWhole ? messages : upTo(messages, seq, maxMessages, maxBytes);
+    return isWhole ? messages : takeMessages(messages, seq, maxMessages, maxBytes);
   }
 }
 
 /** Returns the messages after `after` within both limits, but at least one if any exists. */
-export function upTo(
+export function takeMessages(
   source: Iterable<Message>,
   after: number,
   maxMessages: number,

@@ -30,7 +30,7 @@ export interface LogState {
 }
 
 /** A log line that isn't a message. */
-export type Remark =
+export type LogMarker =
   /** The following messages are from this store. Those up to `after` aren't needed. */
   | {
     readonly type: "store";
@@ -44,10 +44,10 @@ export type Remark =
   | { readonly type: "deregistered" }
   /** The coordinator has a new store that is unrelated to the previous one. */
   | { readonly type: "replaced" }
-  | LossRemark;
+  | LossMarker;
 
 /** Messages that the store has lost. */
-export type LossRemark =
+export type LossMarker =
   | ({ readonly type: "restored" } & Loss)
   | ({ readonly type: "deleted" } & Deletion);
 
@@ -66,17 +66,17 @@ export type Gap =
    * The coordinator has a different store, so the remaining messages of the log's store are lost.
    */
   | { readonly type: "other store" }
-  | LossRemark;
+  | LossMarker;
 
 /**
  * The markers that the host must append to the log, and the gaps that it must report to the user.
  */
 export interface LogUpdate {
-  readonly remarks: readonly Remark[];
+  readonly markers: readonly LogMarker[];
   readonly gaps: readonly Gap[];
 }
 
-export const NO_UPDATE: LogUpdate = { remarks: [], gaps: [] };
+export const NO_UPDATE: LogUpdate = { markers: [], gaps: [] };
 
 /** A coordinator's offer to deliver the messages after `after`. */
 export interface Offer extends Timeline {
@@ -96,7 +96,7 @@ export interface Continuation extends LogUpdate {
 }
 
 /** Returns the state after a marker. */
-export function applyRemark(state: LogState, marker: Remark): LogState {
+export function applyMarker(state: LogState, marker: LogMarker): LogState {
   switch (marker.type) {
     case "store":
       return { store: marker.store, logged: marker.after, isMember: true };
@@ -112,8 +112,8 @@ export function applyRemark(state: LogState, marker: Remark): LogState {
 }
 
 /** Returns the markers that start a new file of an existing log. */
-export function remarksOf({ store, logged, isMember, epochs = [] }: LogState, id: MemberId) {
-  const markers: Remark[] = [];
+export function headerMarkers({ store, logged, isMember, epochs = [] }: LogState, id: MemberId) {
+  const markers: LogMarker[] = [];
   if (store === null) return markers;
   markers.push({ type: "store", store, after: logged, id });
   if (epochs.length > 0) markers.push({ type: "epochs", epochs });
@@ -122,7 +122,7 @@ export function remarksOf({ store, logged, isMember, epochs = [] }: LogState, id
 }
 
 /** Returns the end position of a log, or undefined if the log is new. */
-export function positionOf(state: LogState): LogPosition | undefined {
+export function logEndPosition(state: LogState): LogPosition | undefined {
   const { store, logged, at, isMember, epochs = [] } = state;
   if (store === null) return undefined;
   return { store, logged, isMember, epochs, ...(at === undefined ? {} : { at }) };
@@ -132,7 +132,7 @@ export function positionOf(state: LogState): LogPosition | undefined {
  * Applies an offer to a log. Returns null if the store was restored and hasn't recorded that yet.
  */
 export function continueLog(state: LogState, offer: Offer): Continuation | null {
-  const position = positionOf(state);
+  const position = logEndPosition(state);
   const relation: Relation = position ? relate(position, offer) : { type: "unrelated" };
   if (relation.type === "diverged") return null;
   const kept = relation.type === "same"
@@ -141,7 +141,9 @@ export function continueLog(state: LogState, offer: Offer): Continuation | null 
     ? relation.kept
     : 0;
   const gaps = findGaps(state, offer, relation, kept);
-  const markers: Remark[] = gaps.filter((gap) => gap.type === "restored" || gap.type === "deleted");
+  const markers: LogMarker[] = gaps.filter((gap) =>
+    gap.type === "restored" || gap.type === "deleted"
+  );
   if (relation.type === "unrelated" && state.store !== null) markers.push({ type: "replaced" });
 
   const { store, id, after } = offer;
@@ -155,7 +157,7 @@ export function continueLog(state: LogState, offer: Offer): Continuation | null 
   if (isVerified && epochs.at(-1)?.id !== before.at(-1)?.id) {
     markers.push({ type: "epochs", epochs });
   }
-  return { remarks: markers, gaps, kept };
+  return { markers, gaps, kept };
 }
 
 function findGaps(state: LogState, offer: Offer, relation: Relation, kept: number): Gap[] {

@@ -4,22 +4,22 @@ import type { Millis } from "../../core/protocol/process.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import {
   MAX_MEMBERS,
+  type MemberStatus,
   type ReconnectRequest,
   type RegisterRequest,
   type Request,
-  type Standing,
 } from "./messages.ts";
 import type { MessageLog } from "./message_log.ts";
 import type { Member, Roster } from "./roster.ts";
 import type { cursorAfterReturn } from "./td_rule.ts";
-import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
-import { describePlace } from "./outbound_address.ts";
+import { PERSISTENT_COVERAGE_POINTS } from "./landmarks.ts";
+import { describeLocation } from "./outbound_address.ts";
 import type { Presence } from "./presence.ts";
 import type { Recovery } from "./recovery.ts";
 
 export interface Refusal {
   readonly reason: string;
-  readonly standing?: Standing;
+  readonly standing?: MemberStatus;
 }
 
 /** A request to change the membership. */
@@ -63,8 +63,8 @@ export class MembershipRules {
     const member = this.#roster.get(id);
     if (member?.record) {
       // A process with a different log may have taken over the member.
-      if (position.isMember || member.isHeard) return;
-      PERSISTENT_LANDMARKS.revivedRemoved.pass();
+      if (position.isMember || member.hasSentHeartbeat) return;
+      PERSISTENT_COVERAGE_POINTS.revivedRemoved.hit();
       this.#remove(member);
       return;
     }
@@ -74,10 +74,13 @@ export class MembershipRules {
     const hasJoinedSince = position.isMember &&
       (isAhead || position.logged >= Math.min(cursor, restore.after));
     if (!hasJoinedSince || this.#refuseIfFull() !== null) return;
-    PERSISTENT_LANDMARKS.readmitted.pass();
+    PERSISTENT_COVERAGE_POINTS.readmitted.hit();
     const session = request.request;
     const offlineSince = restore.at;
-    this.#roster.begin({ id, address, state: "offline", session, cursor, offlineSince }, now);
+    this.#roster.startSession(
+      { id, address, state: "offline", session, cursor, offlineSince },
+      now,
+    );
   }
 
   /** Returns the reason to refuse a request, or null if it is allowed. */
@@ -95,12 +98,12 @@ export class MembershipRules {
         this.#refuseIfPending(member, request, now);
     }
     if (request.session !== undefined && request.session !== record.session) {
-      PERSISTENT_LANDMARKS.replacedRefused.pass();
+      PERSISTENT_COVERAGE_POINTS.replacedRefused.hit();
       return { reason: `Another process has taken over ${id}`, standing: "replaced" };
     }
     const isLeaving = type === "disconnect" || type === "deregister";
     if (isLeaving && request.session === undefined && this.#presence.isAlive(member, now)) {
-      PERSISTENT_LANDMARKS.strangerRefused.pass();
+      PERSISTENT_COVERAGE_POINTS.sessionlessRefused.hit();
       return refuseWithoutSession(member, type);
     }
     if (type === "deregister" || record.state === "online") return null;
@@ -114,7 +117,7 @@ export class MembershipRules {
   }
 
   /** Returns the number of messages that the member would receive if it reconnected now. */
-  waitingFor(member: Member, now: Millis): number {
+  pendingCount(member: Member, now: Millis): number {
     return this.#log.lastSeq - this.#resumeCursor(member, now);
   }
 
@@ -124,7 +127,7 @@ export class MembershipRules {
     now: Millis,
   ): Refusal | null {
     if (request.type === "reconnect" || !request.unlessWaiting) return null;
-    const count = this.waitingFor(member, now);
+    const count = this.pendingCount(member, now);
     if (count === 0) return null;
     const waiting = count === 1 ? "1 message is" : `${count} messages are`;
     const reason = `${waiting} waiting for ${member.id}: join to get them, or deregister first`;
@@ -135,13 +138,13 @@ export class MembershipRules {
   apply(request: MembershipRequest, now: Millis): number {
     switch (request.type) {
       case "register":
-        this.#recovery.noteChange(request.id);
+        this.#recovery.recordChange(request.id);
         return this.#startSession(request, this.#log.lastSeq, now);
       case "reconnect":
         return this.#reconnect(request, this.#roster.get(request.id)!, now);
       case "move":
         // The next connection attempt uses the new address.
-        PERSISTENT_LANDMARKS.moved.pass();
+        PERSISTENT_COVERAGE_POINTS.moved.hit();
         this.#roster.save(this.#roster.get(request.id)!, { address: request.address });
         return this.#log.lastSeq;
       case "disconnect": {
@@ -156,14 +159,14 @@ export class MembershipRules {
   }
 
   #remove(member: Member): void {
-    this.#recovery.noteChange(member.id);
+    this.#recovery.recordChange(member.id);
     this.#roster.remove(member);
   }
 
   #reconnect(request: ReconnectRequest, member: Member, now: Millis): number {
     const cursor = this.#resumeCursor(member, now);
-    const { returnedInTime, returnedLate } = PERSISTENT_LANDMARKS;
-    (cursor === member.cursor ? returnedInTime : returnedLate).pass();
+    const { returnedInTime, returnedLate } = PERSISTENT_COVERAGE_POINTS;
+    (cursor === member.cursor ? returnedInTime : returnedLate).hit();
     return this.#startSession(request, cursor, now);
   }
 
@@ -171,7 +174,7 @@ export class MembershipRules {
   #startSession(request: RegisterRequest | ReconnectRequest, cursor: number, now: Millis): number {
     const { id, address, request: session } = request;
     const before = this.#roster.get(id)?.record;
-    this.#roster.begin(
+    this.#roster.startSession(
       { ...before, id, address, state: "online", session, cursor, offlineSince: null },
       now,
     );
@@ -191,7 +194,7 @@ export class MembershipRules {
   #offlineSince(member: Member, now: Millis): Millis {
     const { state, offlineSince } = member.record!;
     if (state === "offline") return offlineSince!;
-    return this.#presence.isAlive(member, now) ? now : member.lostSince ?? member.aliveAt;
+    return this.#presence.isAlive(member, now) ? now : member.suspectedSince ?? member.aliveAt;
   }
 }
 
@@ -202,8 +205,8 @@ function refuseSecondProcess(
 ): Refusal | null {
   const { address: other } = liveMember.record!;
   if (takeOver || isSameAddress(address, other)) return null;
-  PERSISTENT_LANDMARKS.placeRefused.pass();
-  return { reason: `${id} is already online ${describePlace(other)}`, standing: "online" };
+  PERSISTENT_COVERAGE_POINTS.takeOverRefused.hit();
+  return { reason: `${id} is already online ${describeLocation(other)}`, standing: "online" };
 }
 
 /**
@@ -212,7 +215,7 @@ function refuseSecondProcess(
 function refuseWithoutSession({ id, record }: Member, type: "disconnect" | "deregister"): Refusal {
   const { address } = record!;
   return {
-    reason: `${id} is online ${describePlace(address)}: only the process there can ${type} it`,
+    reason: `${id} is online ${describeLocation(address)}: only the process there can ${type} it`,
     standing: "online",
   };
 }

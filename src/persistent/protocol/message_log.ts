@@ -1,7 +1,7 @@
 /** The interfaces that the coordinator requires from its host: a store and a network. */
 
 import type { Address } from "../../core/protocol/address.ts";
-import type { LinkEnd, MemberId, Message, Reply } from "./messages.ts";
+import type { LinkCloseReason, MemberId, Message, Reply } from "./messages.ts";
 import type { HistoryLog, Timeline } from "./store_history.ts";
 
 /** The stored state of a member. */
@@ -51,7 +51,7 @@ export interface MessageLog extends HistoryLog {
    * Reserves space for a message. Returns the reason if the store is full, otherwise null. A full
    * store refuses messages here, so that the batch's other requests still succeed.
    */
-  makeRoom?(payloadBytes: number): string | null;
+  reserveSpace?(payloadBytes: number): string | null;
   /**
    * Appends a message with sequence number `lastSeq + 1`, and records it as the answer to
    * `request`.
@@ -128,5 +128,5 @@ export interface CoordinatorOutbox {
    */
   deliver(link: number, messages: readonly Message[]): void;
   /** Sends the reason and closes the connection. The host need not call `linkClosed`. */
-  closeLink(link: number, why: LinkEnd): void;
+  closeLink(link: number, why: LinkCloseReason): void;
 }

@@ -7,7 +7,13 @@ import type { Address } from "../../core/protocol/address.ts";
 import type { History, LogPosition } from "./store_history.ts";
 
 // The wire layer validates histories against these limits.
-export { MAX_CHANGED, MAX_DELETIONS, MAX_EPOCH_ID, MAX_EPOCHS, MAX_RESTORES } from "./store_history.ts";
+export {
+  MAX_CHANGED,
+  MAX_DELETIONS,
+  MAX_EPOCH_ID,
+  MAX_EPOCHS,
+  MAX_RESTORES,
+} from "./store_history.ts";
 
 /** The longest member ID, in characters. */
 export const MAX_ID = 64;
@@ -119,7 +125,7 @@ export type Request =
  * - `unknown`: not a member.
  * - `replaced`: a member, but another process has taken over.
  */
-export type Standing = "online" | "offline" | "unknown" | "replaced";
+export type MemberStatus = "online" | "offline" | "unknown" | "replaced";
 
 /** The request was executed and is on disk. */
 export interface OkReply {
@@ -145,7 +151,7 @@ export interface ErrorReply {
   /** Identifies the error for programs. Only `no_leader` is defined; clients accept unknown codes. */
   readonly code?: string | undefined;
   /** Omitted if it is unrelated to the reason. */
-  readonly standing?: Standing;
+  readonly standing?: MemberStatus;
   /** The fencing token to retry with, if the request didn't have the current one. */
   readonly token?: string | undefined;
 }
@@ -172,9 +178,9 @@ export interface Message {
  * - `invalid`: the participant sent something invalid, or needs a new `open`. The coordinator will
  *   reconnect.
  */
-export type LinkEnd = "replaced" | "left" | "silent" | "invalid";
+export type LinkCloseReason = "replaced" | "left" | "silent" | "invalid";
 
-export function isStart(request: Request): request is RegisterRequest | ReconnectRequest {
+export function startsSession(request: Request): request is RegisterRequest | ReconnectRequest {
   return request.type === "register" || request.type === "reconnect";
 }
 

@@ -26,6 +26,6 @@ export function isOutbound({ host }: Address): boolean {
 }
 
 /** Returns `at HOST:PORT` or `over an outbound connection`. */
-export function describePlace(address: Address): string {
+export function describeLocation(address: Address): string {
   return isOutbound(address) ? "over an outbound connection" : `at ${formatAddress(address)}`;
 }

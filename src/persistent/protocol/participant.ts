@@ -17,25 +17,25 @@
 import { assert } from "../../core/protocol/assert.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { type Address, isUnspecified } from "../../core/protocol/address.ts";
-import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
+import { PERSISTENT_COVERAGE_POINTS } from "./landmarks.ts";
 import {
-  applyRemark,
+  applyMarker,
   continueLog,
+  logEndPosition,
   type LogState,
   type LogUpdate,
   NO_UPDATE,
   type Offer,
-  positionOf,
 } from "./log_state.ts";
 import type {
-  LinkEnd,
+  LinkCloseReason,
   MemberId,
+  MemberStatus,
   Message,
   MoveRequest,
   OkReply,
   Reply,
   Request,
-  Standing,
 } from "./messages.ts";
 import {
   COMMAND_TABLE,
@@ -47,7 +47,7 @@ import {
 import type { LogPosition, Timeline } from "./store_history.ts";
 
 /** The default heartbeat interval. */
-export const SIGN_OF_LIFE_MS: Millis = 1000;
+export const HEARTBEAT_MS: Millis = 1000;
 
 /** A command with its arguments. */
 export type Command =
@@ -66,7 +66,7 @@ export type Command =
   };
 
 /** The fields of `open`, the coordinator's first message on a delivery connection. */
-export interface OpenWords extends Timeline {
+export interface OpenParams extends Timeline {
   /** The member that the coordinator expects at this address. */
   readonly id: MemberId;
   /** The ID of the `register` or `reconnect` request that started the session. */
@@ -76,7 +76,7 @@ export interface OpenWords extends Timeline {
 }
 
 /** The participant's response to `open`. */
-export type OpenAnswer =
+export type OpenResult =
   | {
     readonly type: "opened";
     /** The position to report to the coordinator. */
@@ -95,7 +95,7 @@ export type OpenAnswer =
 
 export class Participant {
   readonly #id: MemberId;
-  readonly #signOfLifeMs: Millis;
+  readonly #heartbeatMs: Millis;
   #state: ParticipantState;
   /** The state to return to if the pending command is refused. */
   #previousState: ParticipantState;
@@ -132,16 +132,16 @@ export class Participant {
   #acknowledgeAt: Millis = Infinity;
 
   /** @param heartbeatMs How often to send a heartbeat when there is nothing to acknowledge. */
-  constructor(id: MemberId, log: LogState, signOfLifeMs: Millis = SIGN_OF_LIFE_MS) {
-    this.#signOfLifeMs = signOfLifeMs;
+  constructor(id: MemberId, log: LogState, heartbeatMs: Millis = HEARTBEAT_MS) {
+    this.#heartbeatMs = heartbeatMs;
     this.#id = id;
     this.#state = this.#previousState = "unregistered";
     this.#log = log;
-    this.begin(log);
+    this.resetFromLog(log);
   }
 
   /** Initializes the state from the log. Called again if another process has used the log since. */
-  begin(log: LogState): void {
+  resetFromLog(log: LogState): void {
     this.#state = this.#previousState = log.isMember ? "offline" : "unregistered";
     this.#log = log;
     this.#logged = log.logged;
@@ -221,7 +221,7 @@ export class Participant {
     const { type, address, takeOver } = command;
     this.#addresses = [address];
     this.#sessionStart = null;
-    const position = positionOf(this.#log);
+    const position = logEndPosition(this.#log);
     const fields = { ...head, address, takeOver, ...(position === undefined ? {} : { position }) };
     if (type === "register") return { type, ...fields, unlessWaiting: true };
     return { type: "reconnect", ...fields };
@@ -246,8 +246,8 @@ export class Participant {
     if (this.#state === "deregistering") {
       if (!this.#log.isMember) return NO_UPDATE;
       const marker = { type: "deregistered" } as const;
-      this.#log = applyRemark(this.#log, marker);
-      return { remarks: [marker], gaps: [] };
+      this.#log = applyMarker(this.#log, marker);
+      return { markers: [marker], gaps: [] };
     }
     // If the delivery connection opened before the reply arrived, its information is more recent.
     if (this.#starting === null || this.#sessionStart !== null) return NO_UPDATE;
@@ -268,11 +268,11 @@ export class Participant {
     const granted = this.#sessionStart === null ? this.#starting : null;
     const next = continueLog(this.#log, { store, history, after, id: this.#id, granted });
     if (next === null) return null;
-    this.#log = next.remarks.reduce(applyRemark, this.#log);
+    this.#log = next.markers.reduce(applyMarker, this.#log);
     // Messages up to `after` won't be redelivered, even if they are still being written.
     this.#logged = Math.max(after, Math.min(this.#logged, next.kept));
     this.#sessionStart ??= this.#log.logged;
-    return { remarks: next.remarks, gaps: next.gaps };
+    return { markers: next.markers, gaps: next.gaps };
   }
 
   /** Handles a request that timed out. It may or may not have been executed. */
@@ -288,9 +288,9 @@ export class Participant {
   }
 
   /** Returns this process's status, given the member's entry in the coordinator's status. */
-  standingOf(
+  statusFrom(
     member: { readonly state: "online" | "offline"; readonly address: Address } | undefined,
-  ): Standing {
+  ): MemberStatus {
     if (member?.state !== "online") return member?.state ?? "unknown";
     const isElsewhere = this.#addresses.length > 0 &&
       !this.#addresses.some((address) => matchesAddress(address, member.address));
@@ -316,7 +316,7 @@ export class Participant {
    * Applies the coordinator's view of this member. Ignored if `changes` has increased since the
    * status was requested.
    */
-  told(standing: Standing, changes: number): void {
+  applyStatus(standing: MemberStatus, changes: number): void {
     const isSettled = this.#state === "online" || this.#state === "offline";
     if (!isSettled || changes !== this.#changes) return;
     this.#adopt(standing === "online" && this.#hasSessionMismatch ? "replaced" : standing);
@@ -331,13 +331,13 @@ export class Participant {
   }
 
   /** The coordinator's view overrides the local state. */
-  #adopt(standing: Standing | undefined): void {
+  #adopt(standing: MemberStatus | undefined): void {
     const previousState = this.#state;
     if (standing === "unknown") this.#enter("unregistered");
     if (standing === "replaced") this.#enter("offline");
     this.#isReplaced ||= standing === "replaced";
     if (standing === "offline" && this.#state === "online") this.#enter("offline");
-    if (this.#state !== previousState) PERSISTENT_LANDMARKS.toldOtherwise.pass();
+    if (this.#state !== previousState) PERSISTENT_COVERAGE_POINTS.stateCorrected.hit();
   }
 
   #enter(state: ParticipantState): void {
@@ -350,23 +350,23 @@ export class Participant {
   // --- deliveries
 
   /** Handles `open` on a new delivery connection. */
-  open(link: number, { store, history, id, session, after }: OpenWords, now: Millis): OpenAnswer {
+  open(link: number, { store, history, id, session, after }: OpenParams, now: Millis): OpenResult {
     if (id !== this.#id) return refuse(`This is ${this.#id}, not ${id}`);
     if (!this.isListening || session !== this.#session) {
       // The attempt predates a disconnection, or is meant for an earlier process. If it recurs, the
       // coordinator's store was restored from an older copy.
-      PERSISTENT_LANDMARKS.attemptRefused.pass();
+      PERSISTENT_COVERAGE_POINTS.attemptRefused.hit();
       this.#hasSessionMismatch = this.#link === null;
       return refuse(`${this.#id} hasn't asked for this session`);
     }
     this.#hasSessionMismatch = false;
     const update = this.#continueLog({ store, history, after });
-    if (update === null) return { type: "diverged", position: positionOf(this.#log)! };
+    if (update === null) return { type: "diverged", position: logEndPosition(this.#log)! };
     const replaces = this.#link;
-    if (replaces !== null) PERSISTENT_LANDMARKS.linkReplaced.pass();
+    if (replaces !== null) PERSISTENT_COVERAGE_POINTS.linkReplaced.hit();
     this.#link = link;
     this.#acknowledged = this.#logged;
-    this.#acknowledgeAt = now + this.#signOfLifeMs;
+    this.#acknowledgeAt = now + this.#heartbeatMs;
     return { type: "opened", logged: this.#logged, update, replaces };
   }
 
@@ -380,7 +380,7 @@ export class Participant {
     const received = this.#log.logged;
     if (first > received + 1) return null;
     const fresh = messages.slice(received + 1 - first);
-    if (fresh.length < messages.length) PERSISTENT_LANDMARKS.repeatedDropped.pass();
+    if (fresh.length < messages.length) PERSISTENT_COVERAGE_POINTS.repeatedDropped.hit();
     const last = fresh.at(-1);
     if (last !== undefined) this.#log = { ...this.#log, logged: last.seq, at: last.at };
     return fresh;
@@ -397,12 +397,12 @@ export class Participant {
     if (this.#link === null) return null;
     if (this.#logged === this.#acknowledged && now < this.#acknowledgeAt) return null;
     this.#acknowledged = this.#logged;
-    this.#acknowledgeAt = now + this.#signOfLifeMs;
+    this.#acknowledgeAt = now + this.#heartbeatMs;
     return { link: this.#link, seq: this.#logged };
   }
 
   /** Handles a closed delivery connection. `why` is the coordinator's reason, if it gave one. */
-  linkClosed(link: number, why: LinkEnd | null): void {
+  linkClosed(link: number, why: LinkCloseReason | null): void {
     if (link !== this.#link) return;
     this.#link = null;
     const isOver = why === "replaced" || why === "left";
@@ -418,6 +418,6 @@ function matchesAddress(announced: Address, { host, port }: Address): boolean {
   return port === announced.port && (host === announced.host || isUnspecified(announced.host));
 }
 
-function refuse(reason: string): OpenAnswer {
+function refuse(reason: string): OpenResult {
   return { type: "refused", reason };
 }

@@ -52,14 +52,14 @@ export class MessageQueue {
   }
 
   /** Marks the first message as about to be sent. */
-  tried(): void {
+  markTried(): void {
     const [first] = this.#messages;
     assert(first !== undefined, "the queue has a message to send");
     this.#messages[0] = { ...first, isTried: true };
   }
 
   /** Removes the first message, which the coordinator has stored. */
-  done(): void {
+  removeFirst(): void {
     const first = this.#messages.shift();
     assert(first !== undefined, "the queue has a message to remove");
     this.#bytes -= first.payload.length;

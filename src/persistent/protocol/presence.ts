@@ -3,8 +3,8 @@
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Member, Roster } from "./roster.ts";
 import type { SteadyClock } from "./td_rule.ts";
-import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
-import { SILENT_SIGNS } from "./limits.ts";
+import { PERSISTENT_COVERAGE_POINTS } from "./landmarks.ts";
+import { MISSED_HEARTBEATS } from "./limits.ts";
 
 /**
  * The coordinator reads the clock at least once per heartbeat interval. A gap of more than this
@@ -18,13 +18,13 @@ export class Presence {
   readonly #clock: SteadyClock;
   readonly #stallMs: Millis;
   /** A member is suspected after being silent for this long. */
-  readonly silenceMs: Millis;
+  readonly timeoutMs: Millis;
   /** When the clock was last read. */
   #readAt: Millis;
 
-  constructor(roster: Roster, clock: SteadyClock, now: Millis, signOfLifeMs: Millis) {
-    this.#stallMs = STALL_HEARTBEATS * signOfLifeMs;
-    this.silenceMs = SILENT_SIGNS * signOfLifeMs;
+  constructor(roster: Roster, clock: SteadyClock, now: Millis, heartbeatMs: Millis) {
+    this.#stallMs = STALL_HEARTBEATS * heartbeatMs;
+    this.timeoutMs = MISSED_HEARTBEATS * heartbeatMs;
     this.#roster = roster;
     this.#clock = clock;
     this.#readAt = now;
@@ -34,10 +34,10 @@ export class Presence {
   time(now: Millis): Millis {
     const at = this.#clock.read(now);
     if (at - this.#readAt > this.#stallMs) {
-      PERSISTENT_LANDMARKS.overslept.pass();
+      PERSISTENT_COVERAGE_POINTS.pauseDetected.hit();
       // Don't count the pause as silence: members that appeared alive still do, as after a restart.
       for (const member of this.#roster.values()) {
-        if (member.lostSince === null) member.aliveAt = at;
+        if (member.suspectedSince === null) member.aliveAt = at;
       }
     }
     return this.#readAt = at;
@@ -54,29 +54,29 @@ export class Presence {
       const { record } = member;
       if (record === null || record.offlineSince === null) continue;
       const offlineSince = Math.min(at, record.offlineSince + jumpMs);
-      if (member.lostSince !== null) member.lostSince = offlineSince;
+      if (member.suspectedSince !== null) member.suspectedSince = offlineSince;
       this.#roster.save(member, { offlineSince });
     }
   }
 
   /** Records a heartbeat. */
-  heard(member: Member, now: Millis): void {
+  recordHeartbeat(member: Member, now: Millis): void {
     member.aliveAt = now;
-    member.isHeard = true;
-    member.isGone = false;
-    member.lostSince = null;
+    member.hasSentHeartbeat = true;
+    member.hasExited = false;
+    member.suspectedSince = null;
     if (member.record!.offlineSince !== null) this.#roster.save(member, { offlineSince: null });
   }
 
   /** Whether the member's process appears to be alive and reachable. */
-  isAlive({ record, aliveAt, lostSince: suspectedSince }: Member, now: Millis): boolean {
-    return record!.state === "online" && suspectedSince === null && now - aliveAt <= this.silenceMs;
+  isAlive({ record, aliveAt, suspectedSince }: Member, now: Millis): boolean {
+    return record!.state === "online" && suspectedSince === null && now - aliveAt <= this.timeoutMs;
   }
 
   /** Marks a member as suspected, as of its last heartbeat. */
-  lost(member: Member): void {
-    if (member.lostSince !== null) return;
-    member.lostSince = member.aliveAt;
-    this.#roster.save(member, { offlineSince: member.lostSince });
+  suspect(member: Member): void {
+    if (member.suspectedSince !== null) return;
+    member.suspectedSince = member.aliveAt;
+    this.#roster.save(member, { offlineSince: member.suspectedSince });
   }
 }

@@ -47,7 +47,7 @@ export interface PushOptions {
 }
 
 /** Pushes committed messages to members. */
-export class Pushes {
+export class PushScheduler {
   readonly #log: MessageLog;
   readonly #outbox: CoordinatorOutbox;
   readonly #recent: RecentMessages;

@@ -3,7 +3,7 @@
  * without reading the store.
  */
 
-import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
+import { PERSISTENT_COVERAGE_POINTS } from "./landmarks.ts";
 import type { CoordinatorLimits } from "./limits.ts";
 import type { Message } from "./messages.ts";
 
@@ -21,7 +21,7 @@ export interface Page {
 }
 
 /** Splits messages into pages of at most `pageMessages`. */
-export function pagesOf(messages: readonly Message[], pageMessages: number): Page[] {
+export function splitIntoPages(messages: readonly Message[], pageMessages: number): Page[] {
   const pages: Page[] = [];
   let bytes = 0;
   let begin = 0;
@@ -62,7 +62,7 @@ export class RecentMessages {
 
   /** Adds committed messages. */
   add(messages: readonly Message[]): void {
-    for (const page of pagesOf(messages, this.#limits.pageMessages)) {
+    for (const page of splitIntoPages(messages, this.#limits.pageMessages)) {
       this.#pages.push(page);
       this.#messages += page.messages.length;
       this.#bytes += page.bytes;
@@ -92,7 +92,7 @@ export class RecentMessages {
 
   #evict(): void {
     while (this.#messages > this.#limits.keptMessages || this.#bytes > KEPT_BYTES) {
-      PERSISTENT_LANDMARKS.recentForgotten.pass();
+      PERSISTENT_COVERAGE_POINTS.recentForgotten.hit();
       const { messages, bytes } = this.#pages[this.#begin++]!;
       this.#messages -= messages.length;
       this.#bytes -= bytes;

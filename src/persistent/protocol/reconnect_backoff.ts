@@ -2,7 +2,7 @@
 
 import { Backoff } from "../../core/protocol/backoff.ts";
 import type { Millis } from "../../core/protocol/process.ts";
-import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
+import { PERSISTENT_COVERAGE_POINTS } from "./landmarks.ts";
 
 const INITIAL_DELAY_MS = 50;
 
@@ -16,7 +16,7 @@ export class ReconnectBackoff extends Backoff {
 
   /** Returns the time of the next attempt, and doubles the following delay. */
   after(now: Millis): Millis {
-    if (this.delayMs === MAX_DELAY_MS) PERSISTENT_LANDMARKS.slowestRetry.pass();
+    if (this.delayMs === MAX_DELAY_MS) PERSISTENT_COVERAGE_POINTS.slowestRetry.hit();
     return now + this.next();
   }
 }

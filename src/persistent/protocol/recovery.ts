@@ -4,7 +4,7 @@
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
-import { PERSISTENT_LANDMARKS } from "./landmarks.ts";
+import { PERSISTENT_COVERAGE_POINTS } from "./landmarks.ts";
 import type { MessageLog } from "./message_log.ts";
 import type { MemberId, Message } from "./messages.ts";
 import {
@@ -106,7 +106,7 @@ export class Recovery {
     const log = this.#log;
     const count = (this.#restoresInRun ?? 0) + 1;
     if (count > RESTORES_PER_RUN) return;
-    PERSISTENT_LANDMARKS.restoreNoticed.pass();
+    PERSISTENT_COVERAGE_POINTS.restoreNoticed.hit();
     const id = `${this.#epoch.id}+${count}`;
     const epochs = withEpoch(this.#epochs, { id, after: log.lastSeq });
     log.saveHistory(log.store, { ...log.history, epochs });
@@ -129,7 +129,7 @@ export class Recovery {
   }
 
   /** Records in the open batch that a member has registered or deregistered. */
-  noteChange(id: MemberId): void {
+  recordChange(id: MemberId): void {
     const { store, history } = this.#log;
     if (history.restores.length === 0 || this.#hasChanged(id)) return;
     this.#log.saveHistory(store, { ...history, changed: [...history.changed, id] });

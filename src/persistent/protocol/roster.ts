@@ -19,7 +19,7 @@ interface Progress {
    * The time since which an online member has been suspected, or null while it appears alive. The
    * record has the same value, unless the store has failed since.
    */
-  lostSince: Millis | null;
+  suspectedSince: Millis | null;
 }
 
 /** The in-memory state of a current or just removed member. */
@@ -29,11 +29,11 @@ export class Member implements Progress {
   record: MemberRecord | null;
   cursor: number;
   aliveAt: Millis;
-  lostSince: Millis | null;
+  suspectedSince: Millis | null;
   /** Whether the member has sent a heartbeat since the coordinator started. */
-  isHeard = false;
+  hasSentHeartbeat = false;
   /** Whether the member's process is known to have exited. */
-  isGone = false;
+  hasExited = false;
   link: DeliveryLink | null = null;
   /** The session for which a connection attempt is in progress, if any. */
   connecting: string | null = null;
@@ -52,7 +52,7 @@ export class Member implements Progress {
     this.record = record;
     this.cursor = record?.cursor ?? 0;
     this.aliveAt = now;
-    this.lostSince = record?.state === "online" ? record.offlineSince : null;
+    this.suspectedSince = record?.state === "online" ? record.offlineSince : null;
   }
 }
 
@@ -99,18 +99,18 @@ export class Roster {
   }
 
   /** Starts a session for a new or existing member. This counts as a heartbeat. */
-  begin(record: MemberRecord, now: Millis): void {
+  startSession(record: MemberRecord, now: Millis): void {
     const member = this.#members.get(record.id) ?? new Member(record.id, null, now);
     this.#members.set(record.id, member);
     const before = this.#saveUndo(member);
-    const { cursor, aliveAt, lostSince: suspectedSince } = member;
-    before.progress ??= { cursor, aliveAt, lostSince: suspectedSince };
+    const { cursor, aliveAt, suspectedSince } = member;
+    before.progress ??= { cursor, aliveAt, suspectedSince };
     if (member.record === null) this.#size++;
     member.record = record;
     member.cursor = record.cursor;
     member.aliveAt = now;
-    member.lostSince = null;
-    member.isGone = false;
+    member.suspectedSince = null;
+    member.hasExited = false;
     this.#log.saveMember(record);
   }
 

@@ -12,7 +12,7 @@ import type { Millis } from "../../core/protocol/process.ts";
 import type { MessageLog } from "./message_log.ts";
 import type { Member } from "./roster.ts";
 
-export interface Return {
+export interface Reconnection {
   /** The member has all messages up to this one. */
   readonly cursor: number;
   /** The time since which it counts as offline. */
@@ -24,7 +24,7 @@ export interface Return {
 
 /** Returns the sequence number after which a reconnecting member resumes. */
 export function cursorAfterReturn(
-  reconnection: Return,
+  reconnection: Reconnection,
   log: Pick<MessageLog, "firstSince">,
 ): number {
   const { cursor, since, arrival, tdMs } = reconnection;
@@ -44,8 +44,8 @@ export function cursorAfterReturn(
  * time, and would need messages that a later time had pruned. No other stored time is suitable: a
  * member's offline time is erased when it reconnects.
  */
-export function prunable(
-  members: Iterable<Pick<Member, "record" | "cursor" | "isGone">>,
+export function prunableUpTo(
+  members: Iterable<Pick<Member, "record" | "cursor" | "hasExited">>,
   log: MessageLog,
   tdMs: Millis,
   ages: Pick<MessageLog, "firstSince"> = log,
@@ -53,7 +53,7 @@ export function prunable(
   const now = log.lastAt;
   let upTo = log.lastSeq;
   let expiredUpTo: number | null = null;
-  for (const { record, cursor, isGone: hasExited } of members) {
+  for (const { record, cursor, hasExited } of members) {
     if (record === null || cursor >= upTo) continue;
     const { state, offlineSince } = record;
     const isOffline = state === "offline" || hasExited && offlineSince !== null;

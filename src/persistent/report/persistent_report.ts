@@ -5,45 +5,45 @@ import type {
   MembershipChange,
   PersistentEvent,
   PersistentHistory,
-  Reconciled,
-  Stored,
+  ReconciledEvent,
+  StoredEvent,
 } from "../history/persistent_history.ts";
 import { Timelines } from "../history/timelines.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import {
-  beginningOf,
   type FoundViolation,
-  inMicros,
-  type SimulatedRunParts,
-  type SimulatedWorld,
-  simulatedWorld,
+  roundToMicros,
+  type SimulatedRunInput,
+  type SimulatedRunReport,
+  simulatedRunReport,
+  truncateText,
 } from "../../report/simulated_run.ts";
 
 /** A run of a persistent multicast. Times are in milliseconds since its start, on the observer's
  * clock. */
-export interface PersistentReport extends SimulatedWorld {
+export interface PersistentReport extends SimulatedRunReport {
   /** The names of the participants. */
   readonly members: readonly string[];
   readonly tdMs: Millis;
   /** Deliveries within this time count as immediate. */
-  readonly momentMs: Millis;
+  readonly immediateMs: Millis;
   /** The online and offline periods of each member, according to the coordinator. */
-  readonly stays: readonly MemberStay[];
+  readonly periods: readonly MemberPeriod[];
   /** In storage order. Sequence numbers are reused after a restore. */
   readonly messages: readonly MulticastMessage[];
   /** The number of stored messages that the report omits. */
-  readonly messagesLeft: number;
+  readonly messagesOmitted: number;
   /** When senders received acknowledgements; at most the first `MESSAGES_MAX`. */
   readonly acknowledged: readonly (readonly [at: Millis, member: MemberNumber, seq: number])[];
   /** By violated property: the second message that its violation involves, if any. */
   readonly otherSeqs: Readonly<Record<string, number>>;
   /** The numbers of immediate and later deliveries, including those of omitted messages. */
-  readonly atOnce: number;
+  readonly immediate: number;
   readonly later: number;
 }
 
 /** A period in which a registered member stayed in one state. */
-export interface MemberStay {
+export interface MemberPeriod {
   readonly member: MemberNumber;
   readonly state: "online" | "offline";
   readonly from: Millis;
@@ -76,7 +76,7 @@ export const DELIVERIES_MAX = 20_000;
 export const MESSAGES_MAX = 5000;
 
 /** The description of each property, as shown in the report. */
-export const PERSISTENT_MEANINGS: Readonly<Record<string, string>> = {
+export const PERSISTENT_DESCRIPTIONS: Readonly<Record<string, string>> = {
   durable:
     "Messages that were acknowledged to their senders stay stored, except in a restore or deletion",
   once: "No request is stored twice, and no message is in a log twice",
@@ -94,22 +94,22 @@ export const PERSISTENT_MEANINGS: Readonly<Record<string, string>> = {
 };
 
 /** The additional properties of replicated coordinators. */
-export const TERM_MEANINGS: Readonly<Record<string, string>> = {
+export const TERM_DESCRIPTIONS: Readonly<Record<string, string>> = {
   leader: "No coordinator answers a request that it received after another one had taken over",
   time: "A new leader's clock continues from the time that it received from an earlier leader",
 };
 
-export interface PersistentReportParts extends SimulatedRunParts {
+export interface PersistentReportInput extends SimulatedRunInput {
   readonly history: PersistentHistory;
   readonly violations: readonly (FoundViolation & { readonly otherSeq?: number })[];
   /** When each event of the history happened, on the observer's clock. */
   readonly seenAt: readonly Millis[];
   readonly endAt: Millis;
-  readonly momentMs: Millis;
+  readonly immediateMs: Millis;
 }
 
-export function persistentReport(input: PersistentReportParts): PersistentReport {
-  const { history, endAt, momentMs: immediateMs } = input;
+export function persistentReport(input: PersistentReportInput): PersistentReport {
+  const { history, endAt, immediateMs } = input;
   const timelines = new Timelines(history.events);
   const all = collectMessages(input, timelines);
   const messages = truncateToFit(all);
@@ -118,30 +118,32 @@ export function persistentReport(input: PersistentReportParts): PersistentReport
   );
   const immediate = delays.filter((delayMs) => delayMs <= immediateMs).length;
   return {
-    ...simulatedWorld(input, endAt, propertyDescriptions(history)),
+    ...simulatedRunReport(input, endAt, propertyDescriptions(history)),
     members: history.members,
     tdMs: history.tdMs,
-    momentMs: immediateMs,
-    stays: memberPeriods(input, timelines),
+    immediateMs,
+    periods: memberPeriods(input, timelines),
     messages,
-    messagesLeft: all.length - messages.length,
+    messagesOmitted: all.length - messages.length,
     acknowledged: acknowledgements(input),
     otherSeqs: Object.fromEntries(
-input.violations.flatMap(({ property, otherSeq }) => otherSeq === undefined ? [] : [[property, otherSeq]]),
-),
-    atOnce: immediate,
+      input.violations.flatMap(({ property, otherSeq }) =>
+        otherSeq === undefined ? [] : [[property, otherSeq]]
+      ),
+    ),
+    immediate,
     later: delays.length - immediate,
   };
 }
 
 /** The `pace` property isn't checked if the store is on external servers. */
 function propertyDescriptions({ terms }: PersistentHistory): Readonly<Record<string, string>> {
-  const { pace: _, ...others } = PERSISTENT_MEANINGS;
-  return terms === undefined ? PERSISTENT_MEANINGS : { ...others, ...TERM_MEANINGS };
+  const { pace: _, ...others } = PERSISTENT_DESCRIPTIONS;
+  return terms === undefined ? PERSISTENT_DESCRIPTIONS : { ...others, ...TERM_DESCRIPTIONS };
 }
 
 /** The state after each change. */
-const STATE_AFTER: Readonly<Record<MembershipChange["event"], MemberStay["state"] | null>> = {
+const STATE_AFTER: Readonly<Record<MembershipChange["event"], MemberPeriod["state"] | null>> = {
   register: "online",
   reconnect: "online",
   disconnect: "offline",
@@ -149,18 +151,18 @@ const STATE_AFTER: Readonly<Record<MembershipChange["event"], MemberStay["state"
 };
 
 /** A period that hasn't ended yet. */
-interface OpenPeriod extends Pick<MemberStay, "state" | "from" | "begunBy"> {
+interface OpenPeriod extends Pick<MemberPeriod, "state" | "from" | "begunBy"> {
   /** The start, on the coordinator's clock. */
   readonly since: Millis;
 }
 
 function memberPeriods(
-  { history, seenAt, endAt }: PersistentReportParts,
+  { history, seenAt, endAt }: PersistentReportInput,
   timelines: Timelines,
-): MemberStay[] {
+): MemberPeriod[] {
   const current = new Map<MemberNumber, OpenPeriod>();
   const sent: SentMessage[] = [];
-  const periods: MemberStay[] = [];
+  const periods: MemberPeriod[] = [];
   const closePeriod = (member: MemberNumber, to: Millis, end: PersistentEvent | null) => {
     const opened = current.get(member);
     current.delete(member);
@@ -173,7 +175,7 @@ function memberPeriods(
     periods.push({ member, ...period, to, missesUntil, ...cause });
   };
   for (const [i, event] of history.events.entries()) {
-    const at = inMicros(seenAt[i]!);
+    const at = roundToMicros(seenAt[i]!);
     if (event.event === "stored") sent.push({ sentAt: event.at, seenAt: at });
     if (event.event === "restored") {
       const changes = timelines.at(i).inherited.filter(changesState);
@@ -191,16 +193,16 @@ function memberPeriods(
       if (period !== null) current.set(event.member, period);
     }
   }
-  for (const member of [...current.keys()]) closePeriod(member, inMicros(endAt), null);
+  for (const member of [...current.keys()]) closePeriod(member, roundToMicros(endAt), null);
   return periods.sort((a, b) => a.from - b.from || a.member - b.member);
 }
 
-function changesState(event: PersistentEvent): event is MembershipChange | Reconciled {
+function changesState(event: PersistentEvent): event is MembershipChange | ReconciledEvent {
   return isChange(event) || event.event === "readmitted" || event.event === "removed";
 }
 
 /** Returns the period that the event starts, or null if the event ends the membership. */
-function periodAfter(event: MembershipChange | Reconciled, from: Millis): OpenPeriod | null {
+function periodAfter(event: MembershipChange | ReconciledEvent, from: Millis): OpenPeriod | null {
   if (event.event === "removed") return null;
   if (event.event === "readmitted") {
     return { state: "offline", from, since: event.since, begunBy: "readmission" };
@@ -251,32 +253,37 @@ function missedUntil(offline: OfflinePeriod, sent: readonly SentMessage[]): Mill
 }
 
 function acknowledgements(
-  { history: { events }, seenAt }: PersistentReportParts,
+  { history: { events }, seenAt }: PersistentReportInput,
 ): PersistentReport["acknowledged"] {
   const all = events.flatMap((event, i) =>
-    event.event === "acknowledged" ? [[inMicros(seenAt[i]!), event.member, event.seq] as const] : []
+    event.event === "acknowledged"
+      ? [[roundToMicros(seenAt[i]!), event.member, event.seq] as const]
+      : []
   );
   return all.slice(0, MESSAGES_MAX);
 }
 
 function collectMessages(
-  { history, seenAt }: PersistentReportParts,
+  { history, seenAt }: PersistentReportInput,
   timelines: Timelines,
 ): MulticastMessage[] {
-  const messages = new Map<Stored, MulticastMessage & { deliveries: [MemberNumber, Millis][] }>();
+  const messages = new Map<
+    StoredEvent,
+    MulticastMessage & { deliveries: [MemberNumber, Millis][] }
+  >();
   for (const [i, event] of history.events.entries()) {
     if (event.event === "stored") {
       const { seq, sender, text } = event;
-      const storedAt = inMicros(seenAt[i]!);
+      const storedAt = roundToMicros(seenAt[i]!);
       const key = timelines.keyOf(event);
       const names = key === String(seq) ? { seq } : { seq, key };
-      messages.set(event, { ...names, sender, text: beginningOf(text), storedAt, deliveries: [] });
+      messages.set(event, { ...names, sender, text: truncateText(text), storedAt, deliveries: [] });
     } else if (event.event === "logged") {
       // The checker reports messages that were never stored or that differ.
       const { member, seq, at, text } = event;
       const message = timelines.find(i, seq, at, text) ?? timelines.find(i, seq);
       if (message !== undefined) {
-        messages.get(message)?.deliveries.push([member, inMicros(seenAt[i]!)]);
+        messages.get(message)?.deliveries.push([member, roundToMicros(seenAt[i]!)]);
       }
     }
   }

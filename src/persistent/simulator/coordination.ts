@@ -10,7 +10,7 @@ import type { Request } from "../protocol/messages.ts";
 import type { ConnectionEnd, RequestConnection } from "./simulated_connection.ts";
 
 /** The coordinators and their store. */
-export interface Coordination {
+export interface CoordinatorGroup {
   /** The leader's view of the members; null if there is no leader. */
   readonly members: MemberView[] | null;
   /** The number of open delivery connections. */

@@ -10,13 +10,13 @@ import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 export type MachineNumber = number;
 
 /** The two machines that a connection joins. */
-export interface Ends {
+export interface Endpoints {
   readonly machine: MachineNumber;
   readonly coordinator: number;
 }
 
 /** The endpoints of a connection, and which of them opened it. */
-export interface Way extends Ends {
+export interface Route extends Endpoints {
   readonly isFromCoordinator: boolean;
   /** Called when the connection breaks; `isSilent` if neither side is notified. */
   readonly onBreak?: (isSilent: boolean) => void;
@@ -25,7 +25,7 @@ export interface Way extends Ends {
 }
 
 /** What happens to blocked packets: they get a TCP reset, or are dropped silently. */
-export type Block = "reject" | "drop";
+export type BlockMode = "reject" | "drop";
 
 /**
  * Why a connection is refused. The coordinator can't tell the two cases apart.
@@ -47,7 +47,7 @@ export interface Firewall {
    */
   readonly blocksFromCoordinator: boolean;
   readonly blocksToCoordinator: boolean;
-  readonly block: Block;
+  readonly block: BlockMode;
   readonly until: Millis;
 }
 
@@ -79,7 +79,7 @@ export class Firewalls {
   /**
    * Returns how a packet is blocked on a connection that was opened in `epoch`; null if it passes.
    */
-  blockOf(route: Way, epoch: number = this.epoch): Block | null {
+  blockOf(route: Route, epoch: number = this.epoch): BlockMode | null {
     for (let move = epoch; move < this.#moves.length; move++) {
       if (isEndpoint(this.#moves[move]!, route)) return "drop";
     }
@@ -98,6 +98,6 @@ export class Firewalls {
   }
 }
 
-function isEndpoint(site: Site, { machine, coordinator }: Ends): boolean {
+function isEndpoint(site: Site, { machine, coordinator }: Endpoints): boolean {
   return "machine" in site ? site.machine === machine : site.coordinator === coordinator;
 }

@@ -4,11 +4,11 @@ import type { Millis } from "../../core/protocol/process.ts";
 import type {
   MembershipChange,
   PersistentEvent,
-  Reconciled,
+  ReconciledEvent,
 } from "../history/persistent_history.ts";
 import type { MemberRecord } from "../protocol/message_log.ts";
-import { isStart, type MemberId, type Message, type Request } from "../protocol/messages.ts";
-import { textOf } from "./payload_text.ts";
+import { type MemberId, type Message, type Request, startsSession } from "../protocol/messages.ts";
+import { decodeText } from "./payload_text.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 
 interface Grant {
@@ -33,7 +33,7 @@ export function grantedEvent(
   const member = world.numberOf(request.id);
   const { request: name } = request;
   if (request.type === "msend") {
-    const text = textOf(request.payload);
+    const text = decodeText(request.payload);
     const { seq, at: assignedAt } = message!;
     const stored = { event: "stored", seq, sender: member, request: name, text } as const;
     return { ...stored, session: request.session, at: assignedAt, handledAt: at };
@@ -58,8 +58,8 @@ export function reconciledEvent(
   world: PersistentWorld,
   request: Request,
   { id, record, lastSeq }: RecordChange,
-): Reconciled | null {
-  if (!isStart(request) || record?.state === "online") return null;
+): ReconciledEvent | null {
+  if (!startsSession(request) || record?.state === "online") return null;
   const subject = {
     member: world.numberOf(id),
     log: world.machineAt(request.address).number,

@@ -3,7 +3,7 @@
 import type { Random } from "../../core/protocol/random.ts";
 import type { MemberView } from "../protocol/coordinator.ts";
 import type { Request } from "../protocol/messages.ts";
-import type { Coordination } from "./coordination.ts";
+import type { CoordinatorGroup } from "./coordination.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 import type { ConnectionEnd, RequestConnection } from "./simulated_connection.ts";
 import { COORDINATOR_STEPS, SimulatedCoordinator } from "./simulated_coordinator.ts";
@@ -11,7 +11,7 @@ import { COORDINATOR_STEPS, SimulatedCoordinator } from "./simulated_coordinator
 /** A coordinator crashes within this many steps. */
 export const CRASH_STEPS = 12;
 
-export class LoneCoordination implements Coordination {
+export class SingleCoordinator implements CoordinatorGroup {
   readonly unsettled = null;
   readonly #world: PersistentWorld;
   readonly #random: Random;
@@ -70,14 +70,14 @@ export class LoneCoordination implements Coordination {
   failStore(): void {
     const { store } = this.#coordinator;
     if (store.failure !== null) return;
-    const { spans, watch: waitTracker, time, options } = this.#world;
+    const { spans, waitTracker, time, options } = this.#world;
     store.failure = "the disk is full";
     spans.begin("store", null);
-    waitTracker.hold(null);
-    time.at(this.#world.endOf(options.faults.storeFailureMaxMs), () => {
+    waitTracker.faultStarted(null);
+    time.at(this.#world.drawFaultEnd(options.faults.storeFailureMaxMs), () => {
       store.failure = null;
       spans.end("store", null);
-      waitTracker.release(null);
+      waitTracker.faultEnded(null);
     });
   }
 

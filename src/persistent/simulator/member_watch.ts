@@ -8,15 +8,15 @@
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type {
-  Awaited,
   MemberNumber,
   PersistentEvent,
   Wait,
+  WaitKind,
 } from "../history/persistent_history.ts";
 import { DeliveryCosts } from "./delivery_costs.ts";
 import { PersistentBounds } from "./persistent_bounds.ts";
 import type { PersistentSimulationOptions } from "./persistent_simulation_options.ts";
-import type { SimulatedInternet } from "./simulated_connection.ts";
+import type { SimulatedTcpNetwork } from "./simulated_connection.ts";
 
 /** The tracked state of a participant's process. */
 interface TrackedProcess {
@@ -24,7 +24,7 @@ interface TrackedProcess {
   /** The member that the process acts for. */
   readonly owner: MemberNumber;
   /** The number of faults that currently affect the process. */
-  troubles: number;
+  activeFaults: number;
   /** The normal bounds apply from this time on. */
   calmAt: Millis;
   /** The process's session, if the coordinator is serving it. */
@@ -47,17 +47,17 @@ interface TrackedProcess {
   redialSince: Millis | null;
 }
 
-export class MemberWatch {
+export class WaitTracker {
   readonly costs: DeliveryCosts;
-  readonly #net: SimulatedInternet;
+  readonly #net: SimulatedTcpNetwork;
   readonly #bounds: PersistentBounds;
   readonly #processes: TrackedProcess[] = [];
-  readonly #worst = new Map<Awaited, Wait & { readonly excessMs: Millis }>();
+  readonly #worst = new Map<WaitKind, Wait & { readonly excessMs: Millis }>();
   #lastSeq = 0;
   /** The number of faults that currently affect all processes. */
   #globalFaults = 0;
 
-  constructor(options: PersistentSimulationOptions, net: SimulatedInternet) {
+  constructor(options: PersistentSimulationOptions, net: SimulatedTcpNetwork) {
     this.#net = net;
     this.#bounds = new PersistentBounds(options);
     this.costs = new DeliveryCosts(options, net.time);
@@ -73,7 +73,7 @@ export class MemberWatch {
     this.#processes.push({
       number: this.#processes.length,
       owner,
-      troubles: this.#globalFaults,
+      activeFaults: this.#globalFaults,
       calmAt: 0,
       session: null,
       deadSince: null,
@@ -89,10 +89,10 @@ export class MemberWatch {
   // --- faults
 
   /** Records the start of a fault that affects one process, or all if `number` is null. */
-  hold(number: MemberNumber | null): void {
+  faultStarted(number: MemberNumber | null): void {
     if (number === null) this.#globalFaults++;
     for (const tracked of this.#select(number)) {
-      tracked.troubles++;
+      tracked.activeFaults++;
       if (number === null) {
         tracked.redialSince = null;
         tracked.isCounted = false;
@@ -101,10 +101,10 @@ export class MemberWatch {
   }
 
   /** Records the end of such a fault. */
-  release(number: MemberNumber | null): void {
+  faultEnded(number: MemberNumber | null): void {
     if (number === null) this.#globalFaults--;
     for (const tracked of this.#select(number)) {
-      tracked.troubles--;
+      tracked.activeFaults--;
       // A coordinator that was asleep restarts its silence timers.
       if (number === null && tracked.deadSince !== null) tracked.deadSince = this.#net.time.nowMs;
       this.#allowRecovery(tracked, this.#bounds.retryMs(tracked.failures));
@@ -207,7 +207,7 @@ export class MemberWatch {
   }
 
   /** Records that the coordinator has noticed a failed attempt or a closed connection. */
-  unconnected(session: string, isSilent = false): void {
+  disconnected(session: string, isSilent = false): void {
     const tracked = this.#findBySession(session);
     if (tracked === undefined) return;
     tracked.failures++;
@@ -232,14 +232,14 @@ export class MemberWatch {
   }
 
   /** Records a heartbeat from a process. */
-  heard(session: string): void {
+  heartbeat(session: string): void {
     const tracked = this.#findBySession(session);
     if (tracked === undefined) return;
     const { heardAt, calmAt } = tracked;
     tracked.heardAt = this.#net.time.nowMs;
     tracked.deadSince = null;
     if (heardAt === null || heardAt < calmAt) return;
-    this.#recordWait("sign", tracked, heardAt, this.#bounds.signMs(this.#net.longestMs));
+    this.#recordWait("sign", tracked, heardAt, this.#bounds.heartbeatMs(this.#net.longestMs));
   }
 
   // --- messages
@@ -260,7 +260,7 @@ export class MemberWatch {
       const since = Math.max(tracked.owedSince, tracked.calmAt);
       this.#recordWait("message", tracked, since, this.#bounds.messageMs(this.#net.longestMs));
     }
-    this.costs.logged(number, seq, tracked.troubles === 0 ? tracked.calmAt : Infinity);
+    this.costs.logged(number, seq, tracked.activeFaults === 0 ? tracked.calmAt : Infinity);
     this.#advanceLog(tracked, seq);
   }
 
@@ -279,8 +279,8 @@ export class MemberWatch {
 
   /** Records a wait that ends now, if it is the worst of its kind. */
   #recordWait(
-    what: Awaited,
-    { number, troubles: activeFaults }: TrackedProcess,
+    what: WaitKind,
+    { number, activeFaults }: TrackedProcess,
     since: Millis,
     boundMs: Millis,
   ): void {

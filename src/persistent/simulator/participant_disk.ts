@@ -7,11 +7,11 @@ import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import type { MemberNumber } from "../history/persistent_history.ts";
 import type { Message } from "../protocol/messages.ts";
-import { applyRemark, type LogState, type Remark } from "../protocol/log_state.ts";
-import { textOf } from "./payload_text.ts";
+import { applyMarker, type LogMarker, type LogState } from "../protocol/log_state.ts";
+import { decodeText } from "./payload_text.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 
-type Line = Message | Remark;
+type Line = Message | LogMarker;
 
 /** The disk outlives the processes that write to it. */
 export class ParticipantDisk {
@@ -26,7 +26,7 @@ export class ParticipantDisk {
   /** Written, but not yet durable. */
   #unsynced: Line[] = [];
   /** The pending flush: its callback, and how many lines it still waits for. */
-  #flush: { left: number; readonly then: () => void } | null = null;
+  #flush: { remaining: number; readonly onDurable: () => void } | null = null;
   /** Whether a sync is in progress, or the process hasn't handled its completion yet. */
   #isBusy = false;
   #failsUntil: Millis = 0;
@@ -46,7 +46,7 @@ export class ParticipantDisk {
   }
 
   /** Whether a crash could lose lines. */
-  get isBehind(): boolean {
+  get hasUnsynced(): boolean {
     return this.#unsynced.length > 0;
   }
 
@@ -64,7 +64,7 @@ export class ParticipantDisk {
 
   /** Calls `onDurable` once all lines written so far are durable. Only one flush may be pending. */
   flush(onDurable: () => void): void {
-    if (this.isBehind) this.#flush = { left: this.#unsynced.length, then: onDurable };
+    if (this.hasUnsynced) this.#flush = { remaining: this.#unsynced.length, onDurable };
     else onDurable();
   }
 
@@ -73,9 +73,9 @@ export class ParticipantDisk {
     this.#isBusy = false;
     this.#sync();
     const flush = this.#flush;
-    if (flush === null || flush.left > 0) return;
+    if (flush === null || flush.remaining > 0) return;
     this.#flush = null;
-    flush.then();
+    flush.onDurable();
   }
 
   /** Simulates a crash. A random prefix of the unsynced lines survives. */
@@ -106,14 +106,21 @@ export class ParticipantDisk {
   #makeDurable(count: number): void {
     const lines = this.#unsynced.splice(0, count);
     this.durable = stateAfter(this.durable, lines);
-    if (this.#flush !== null) this.#flush.left -= count;
+    if (this.#flush !== null) this.#flush.remaining -= count;
     const member = this.#number;
     for (const line of lines) {
       if ("seq" in line) {
         const { seq, at, payload } = line;
         const sender = this.#world.numberOf(line.sender);
-        this.#world.observe({ event: "logged", member, seq, at, sender, text: textOf(payload) });
-        this.#world.watch.logged(member, seq);
+        this.#world.observe({
+          event: "logged",
+          member,
+          seq,
+          at,
+          sender,
+          text: decodeText(payload),
+        });
+        this.#world.waitTracker.logged(member, seq);
       } else if (line.type !== "epochs") {
         this.#world.observe({ event: "remarked", member, remark: line });
       }
@@ -123,7 +130,7 @@ export class ParticipantDisk {
 
 function stateAfter(state: LogState, lines: readonly Line[]): LogState {
   for (const line of lines) {
-    state = "seq" in line ? { ...state, logged: line.seq, at: line.at } : applyRemark(state, line);
+    state = "seq" in line ? { ...state, logged: line.seq, at: line.at } : applyMarker(state, line);
   }
   return state;
 }

@@ -10,10 +10,10 @@ import type { PersistentSimulationOptions } from "./persistent_simulation_option
 import { NOTICE_MAX_MS } from "./simulated_connection.ts";
 
 /** The heartbeat interval of participants, unless the run overrides it. */
-export const USUAL_SIGN_MS: Millis = 1000;
+export const DEFAULT_HEARTBEAT_MS: Millis = 1000;
 
 /** How long the coordinator waits for a silent member, unless the run overrides it. */
-export const USUAL_GIVE_UP_MS: Millis = 3_600_000;
+export const DEFAULT_GIVE_UP_MS: Millis = 3_600_000;
 
 /** A silent connection is closed after this many missed heartbeats. */
 const MISSED_HEARTBEATS_MAX = 10;
@@ -37,7 +37,7 @@ export class PersistentBounds {
   readonly #pushPauseMs: Millis;
 
   constructor(options: PersistentSimulationOptions) {
-    this.#heartbeatMs = options.signOfLifeMs ?? USUAL_SIGN_MS;
+    this.#heartbeatMs = options.heartbeatMs ?? DEFAULT_HEARTBEAT_MS;
     this.#syncMs = options.syncMaxMs;
     this.#pushPauseMs = Math.min(PUSH_PAUSE_MAX_MS, options.pushPauseMs * options.participants);
   }
@@ -76,7 +76,7 @@ export class PersistentBounds {
   }
 
   /** From one heartbeat to the next. */
-  signMs(oneWayMs: Millis): Millis {
+  heartbeatMs(oneWayMs: Millis): Millis {
     return this.#heartbeatMs + oneWayMs + 2 * TURN_MAX_MS;
   }
 

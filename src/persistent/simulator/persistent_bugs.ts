@@ -6,14 +6,14 @@
 import type { Millis } from "../../core/protocol/process.ts";
 import { withOverrides } from "../../simulation/simulator/with_overrides.ts";
 import { Coordinator, type CoordinatorOptions } from "../protocol/coordinator.ts";
-import { DeliveryLink, type Source, type Window } from "../protocol/delivery_link.ts";
+import { DeliveryLink, type MessageSource, type Window } from "../protocol/delivery_link.ts";
 import type { CoordinatorOutbox, MessageLog } from "../protocol/message_log.ts";
 import type { Address } from "../../core/protocol/address.ts";
 import type { MemberId, Message } from "../protocol/messages.ts";
-import { type OpenAnswer, type OpenWords, Participant } from "../protocol/participant.ts";
-import type { Return } from "../protocol/td_rule.ts";
+import { type OpenParams, type OpenResult, Participant } from "../protocol/participant.ts";
+import type { Reconnection } from "../protocol/td_rule.ts";
 import {
-  type PersistentMakers,
+  type PersistentFactories,
   REAL_PROTOCOLS,
   withParts,
 } from "./persistent_simulation_options.ts";
@@ -215,10 +215,10 @@ export const PERSISTENT_BUGS: ReadonlyMap<string, PersistentBug> = new Map(
 
 // --- changes to the real protocol
 
-type MakeCoordinator = PersistentMakers["makeCoordinator"];
+type MakeCoordinator = PersistentFactories["makeCoordinator"];
 
 /** Returns the real protocol, with some methods of the coordinator's log replaced. */
-function withLog(change: (log: MessageLog) => Partial<MessageLog>): PersistentMakers {
+function withLog(change: (log: MessageLog) => Partial<MessageLog>): PersistentFactories {
   return {
     ...REAL_PROTOCOLS,
     makeCoordinator: ({ log, ...options }, ...world) =>
@@ -230,7 +230,7 @@ function withLog(change: (log: MessageLog) => Partial<MessageLog>): PersistentMa
  * Pairs a faulty coordinator with participants that trust it. A real participant would close a
  * connection that skips messages.
  */
-function withTrustingParticipants(makeCoordinator: MakeCoordinator): PersistentMakers {
+function withTrustingParticipants(makeCoordinator: MakeCoordinator): PersistentFactories {
   return { makeCoordinator, makeParticipant: (...args) => new TrustingParticipant(...args) };
 }
 
@@ -255,7 +255,7 @@ class LiveFirstLink extends DeliveryLink {
   #live: DeliveryLink | null = null;
   #missed: readonly Message[] = [];
 
-  override next(source: Source, window: Window): readonly Message[] | null {
+  override next(source: MessageSource, window: Window): readonly Message[] | null {
     if (this.#live === null) {
       const { lastSeq } = source.recent;
       if (this.sent < lastSeq) this.#missed = source.log.read(this.sent, Infinity, Infinity);
@@ -276,7 +276,7 @@ class LiveFirstLink extends DeliveryLink {
   }
 }
 
-function cursorInSeconds(reconnect: Return, log: Pick<MessageLog, "firstSince">): number {
+function cursorInSeconds(reconnect: Reconnection, log: Pick<MessageLog, "firstSince">): number {
   const inSeconds = (ms: Millis) => Math.floor(ms / 1000);
   const arrival = inSeconds(reconnect.arrival);
   const td = inSeconds(reconnect.tdMs);
@@ -284,7 +284,7 @@ function cursorInSeconds(reconnect: Return, log: Pick<MessageLog, "firstSince">)
   return Math.max(reconnect.cursor, log.firstSince(oldest) - 1);
 }
 
-function cursorByCount(reconnect: Return, log: Pick<MessageLog, "firstSince">): number {
+function cursorByCount(reconnect: Reconnection, log: Pick<MessageLog, "firstSince">): number {
   const { cursor, since, arrival, tdMs } = reconnect;
   if (arrival - since <= tdMs) return cursor;
   const lastSeq = log.firstSince(Infinity) - 1;
@@ -292,7 +292,7 @@ function cursorByCount(reconnect: Return, log: Pick<MessageLog, "firstSince">): 
 }
 
 class NoDedupParticipant extends Participant {
-  override open(link: number, args: OpenWords, now: Millis): OpenAnswer {
+  override open(link: number, args: OpenParams, now: Millis): OpenResult {
     const answer = super.open(link, args, now);
     return answer.type === "opened" ? { ...answer, logged: args.after } : answer;
   }
@@ -320,9 +320,9 @@ class NoMoveParticipant extends Participant {
 class OverreportingParticipant extends Participant {
   #last = 0;
 
-  override open(...args: Parameters<Participant["open"]>): OpenAnswer {
+  override open(...args: Parameters<Participant["open"]>): OpenResult {
     const answer = super.open(...args);
-    if (answer.type !== "opened" || answer.update.remarks.some(({ type }) => type === "store")) {
+    if (answer.type !== "opened" || answer.update.markers.some(({ type }) => type === "store")) {
       return answer;
     }
     this.logged(this.#last);
@@ -340,7 +340,7 @@ class OverreportingParticipant extends Participant {
 class PerPageAckLink extends DeliveryLink {
   readonly #ends: number[] = [];
 
-  override next(source: Source, window: Window): readonly Message[] | null {
+  override next(source: MessageSource, window: Window): readonly Message[] | null {
     const page = super.next(source, window);
     if (page !== null) this.#ends.push(page.at(-1)!.seq);
     return page;

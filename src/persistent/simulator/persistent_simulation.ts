@@ -10,7 +10,7 @@ import type { PersistentEvent, PersistentHistory } from "../history/persistent_h
 import type { Address } from "../../core/protocol/address.ts";
 import { BrokenInvariant } from "../../core/protocol/assert.ts";
 import type { MemberView } from "../protocol/coordinator.ts";
-import { SILENT_SIGNS } from "../protocol/limits.ts";
+import { MISSED_HEARTBEATS } from "../protocol/limits.ts";
 import type { MemberId } from "../protocol/messages.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import {
@@ -19,19 +19,19 @@ import {
   type PersistentSimulationOptions,
   REAL_PROTOCOLS,
 } from "./persistent_simulation_options.ts";
-import { MemberWatch } from "./member_watch.ts";
-import { USUAL_GIVE_UP_MS, USUAL_SIGN_MS } from "./persistent_bounds.ts";
-import { SimulatedInternet } from "./simulated_connection.ts";
-import type { Coordination } from "./coordination.ts";
-import type { Block, Site } from "./firewalls.ts";
-import { LoneCoordination } from "./lone_coordination.ts";
-import { ReplicatedCoordination } from "./replication/replicated_coordination.ts";
+import { WaitTracker } from "./member_watch.ts";
+import { DEFAULT_GIVE_UP_MS, DEFAULT_HEARTBEAT_MS } from "./persistent_bounds.ts";
+import { SimulatedTcpNetwork } from "./simulated_connection.ts";
+import type { CoordinatorGroup } from "./coordination.ts";
+import type { BlockMode, Site } from "./firewalls.ts";
+import { SingleCoordinator } from "./lone_coordination.ts";
+import { ReplicatedCoordinators } from "./replication/replicated_coordination.ts";
 import type { ParticipantMachine, PersistentWorld } from "./persistent_world.ts";
 import { SimulatedParticipant } from "./simulated_participant.ts";
 import { SimulatedUser } from "./simulated_user.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import { type WorldResult, WorldSimulation } from "../../simulation/simulator/world_simulation.ts";
-import { streamOf } from "../../simulation/simulator/streams.ts";
+import { randomStream } from "../../simulation/simulator/streams.ts";
 
 /** Independent random streams. The numbers are part of what a seed means. */
 const STREAM = { network: 1, workload: 3, coordinator: 4, participant: 5 } as const;
@@ -95,9 +95,9 @@ export interface PersistentSimulationResult extends WorldResult {
 export class PersistentSimulation extends WorldSimulation<PersistentSimulationOptions>
   implements PersistentWorld {
   readonly counts = noPersistentFaultCounts();
-  readonly net: SimulatedInternet;
-  readonly watch: MemberWatch;
-  readonly coordination: Coordination;
+  readonly net: SimulatedTcpNetwork;
+  readonly waitTracker: WaitTracker;
+  readonly coordinatorGroup: CoordinatorGroup;
   /** The members' first processes, followed by their duplicates. Each has a user. */
   readonly #participants: SimulatedParticipant[] = [];
   readonly #users: SimulatedUser[] = [];
@@ -114,21 +114,21 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     const { faults, participants } = options;
     const makers = options.makers ?? REAL_PROTOCOLS;
     super({ ...options, makers });
-    this.net = new SimulatedInternet(
+    this.net = new SimulatedTcpNetwork(
       this.time,
-      streamOf(options, STREAM.network),
+      randomStream(options, STREAM.network),
       faults,
       this.counts,
     );
-    this.watch = new MemberWatch(options, this.net);
-    const random = streamOf(options, STREAM.coordinator);
-    const Coordination = options.servers === undefined ? LoneCoordination : ReplicatedCoordination;
-    this.coordination = new Coordination(this, this.random, random);
+    this.waitTracker = new WaitTracker(options, this.net);
+    const random = randomStream(options, STREAM.coordinator);
+    const Coordination = options.servers === undefined ? SingleCoordinator : ReplicatedCoordinators;
+    this.coordinatorGroup = new Coordination(this, this.random, random);
     for (let p = 0; p < participants; p++) {
       this.#numbers.set(memberName(p), p);
       this.#addParticipant(memberName(p), p);
     }
-    this.coordination.start();
+    this.coordinatorGroup.start();
     for (const user of this.#users) user.start();
     this.#scheduleFaults();
     this.time.after(options.faultPeriodMs, () => this.#heal());
@@ -167,7 +167,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     return this.#byHost.get(host)!;
   }
 
-  inquire(
+  queryStatus(
     { number, coordinator, id }: ParticipantMachine,
     onAnswer: (member: MemberView | undefined) => void,
   ): void {
@@ -177,13 +177,13 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       const member = members.find((member) => member.id === id);
       this.time.at(this.net.arrivalMs(endpoints, false), () => onAnswer(member));
     };
-    const ask = () => this.coordination.status(coordinator, answer);
+    const ask = () => this.coordinatorGroup.status(coordinator, answer);
     this.time.at(this.net.arrivalMs(endpoints, true), ask);
   }
 
   /** Returns the result of the finished run. */
   result(): PersistentSimulationResult {
-    const { tdMs, signOfLifeMs = USUAL_SIGN_MS } = this.options;
+    const { tdMs, heartbeatMs = DEFAULT_HEARTBEAT_MS } = this.options;
     const isCommitted = (_: unknown, i: number) => !this.#undone.has(this.#events[i]!);
     const events = this.#undone.size === 0 ? this.#events : this.#events.filter(isCommitted);
     const seenAt = this.#undone.size === 0 ? this.#seenAt : this.#seenAt.filter(isCommitted);
@@ -193,16 +193,16 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       if (event === "stored") stored++;
       else if (event === "logged") logged++;
     }
-    const { terms } = this.coordination;
+    const { terms } = this.coordinatorGroup;
     return {
       ...this.outcome,
       history: {
         members: this.#participants.map(({ host }) => host),
         owners: this.#participants.map(({ member }) => member),
-        waits: this.watch.waits,
+        waits: this.waitTracker.waits,
         tdMs,
-        silenceMs: SILENT_SIGNS * signOfLifeMs,
-        giveUpMs: Math.max(tdMs, this.options.giveUpMs ?? USUAL_GIVE_UP_MS),
+        silenceMs: MISSED_HEARTBEATS * heartbeatMs,
+        giveUpMs: Math.max(tdMs, this.options.giveUpMs ?? DEFAULT_GIVE_UP_MS),
         events,
         ...(terms === undefined ? {} : { terms }),
         isSettled: this.isOver && this.isHealed,
@@ -213,7 +213,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       stored,
       logged,
       // The baseline costs only apply to a single coordinator with a file.
-      costs: terms === undefined ? this.watch.costs.costs : {},
+      costs: terms === undefined ? this.waitTracker.costs.costs : {},
     };
   }
 
@@ -223,17 +223,17 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     const machine = { host, number, id: memberName(member), member };
     const participant = new SimulatedParticipant(
       this,
-      streamOf(this.options, STREAM.participant, number),
+      randomStream(this.options, STREAM.participant, number),
       machine,
     );
-    const random = streamOf(this.options, STREAM.workload, number);
+    const random = randomStream(this.options, STREAM.workload, number);
     const user = new SimulatedUser(this, random, participant);
-    participant.onFallen = () => user.fallen();
-    participant.onFuse = () => this.#crash(number);
+    participant.onForcedOffline = () => user.forcedOffline();
+    participant.onPlannedCrash = () => this.#crash(number);
     this.#byHost.set(participant.hostName, participant);
     this.#participants.push(participant);
     this.#users.push(user);
-    this.watch.add(member);
+    this.waitTracker.add(member);
     participant.start();
     return user;
   }
@@ -246,27 +246,27 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
 
   #scheduleFaults(): void {
     const { faults } = this.options;
-    this.schedule(faults.coordinatorCrashes, () => this.coordination.crash());
-    this.schedule(faults.coordinatorSleeps, () => this.coordination.sleep());
+    this.schedule(faults.coordinatorCrashes, () => this.coordinatorGroup.crash());
+    this.schedule(faults.coordinatorSleeps, () => this.coordinatorGroup.sleep());
     this.schedule(faults.participantCrashes, () => this.#crashParticipant());
     this.schedule(faults.pauses, () => this.#pauseParticipant());
     this.schedule(faults.cuts, () => this.#cutParticipant());
     this.schedule(faults.diskFailures, () => this.#failDisk());
     this.schedule(faults.twins, () => this.#startDuplicate());
-    this.schedule(faults.storeFailures, () => this.coordination.failStore());
+    this.schedule(faults.storeFailures, () => this.coordinatorGroup.failStore());
     this.schedule(faults.firewalls, () => this.#addFirewall());
     this.schedule(faults.addressChanges, () => this.#changeAddress());
   }
 
-  endOf(maxMs: Millis): Millis {
+  drawFaultEnd(maxMs: Millis): Millis {
     return Math.min(this.options.faultPeriodMs, this.time.nowMs + this.random.between(0, maxMs));
   }
 
   /** After a restart, may crash another process that takes part in the recovery. */
   #relapse(): void {
-    const { relapseRate } = this.options.faults;
-    if (relapseRate === 0 || this.isHealed || !this.random.chance(relapseRate)) return;
-    if (this.random.chance(0.5)) this.coordination.crash();
+    const { repeatCrashRate } = this.options.faults;
+    if (repeatCrashRate === 0 || this.isHealed || !this.random.chance(repeatCrashRate)) return;
+    if (this.random.chance(0.5)) this.coordinatorGroup.crash();
     else this.#crashParticipant();
   }
 
@@ -276,10 +276,10 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
 
   /** Records a fault that affects a participant until `end`, or all of them if `number` is null. */
   #recordFault(number: number | null, end: Millis, kind: "clog" | "store"): void {
-    this.watch.hold(number);
+    this.waitTracker.faultStarted(number);
     this.spans.begin(kind, number);
     this.time.at(end, () => {
-      this.watch.release(number);
+      this.waitTracker.faultEnded(number);
       this.spans.end(kind, number);
     });
   }
@@ -288,7 +288,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     const { number } = this.#pickParticipant();
     const isBothWays = this.random.chance(0.5);
     const isOutward = this.random.chance(0.5);
-    const end = this.endOf(this.options.faults.cutMaxMs);
+    const end = this.drawFaultEnd(this.options.faults.cutMaxMs);
     this.counts.cuts++;
     this.net.cut(number, {
       toCoordinator: isBothWays || isOutward,
@@ -299,11 +299,11 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
 
   #pickSite(): Site {
     return this.random.chance(COORDINATOR_SHARE)
-      ? { coordinator: this.coordination.pick() }
+      ? { coordinator: this.coordinatorGroup.pick() }
       : { machine: this.#pickParticipant().number };
   }
 
-  #pickBlockMode(): Block {
+  #pickBlockMode(): BlockMode {
     return this.random.chance(this.options.faults.rejectRate) ? "reject" : "drop";
   }
 
@@ -312,7 +312,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     const block = this.#pickBlockMode();
     const isBothWays = this.random.chance(0.4);
     const isFromCoordinator = this.random.chance(0.6);
-    const until = this.endOf(this.options.faults.firewallMaxMs);
+    const until = this.drawFaultEnd(this.options.faults.firewallMaxMs);
     this.counts.firewalls++;
     if (block === "reject") this.counts.rejectingFirewalls++;
     if (!isBothWays) this.counts.oneWayFirewalls++;
@@ -325,7 +325,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     });
     this.#recordFault("machine" in site ? site.machine : null, until, "clog");
     if ("coordinator" in site && block === "reject") {
-      this.coordination.rejected?.(site.coordinator, until);
+      this.coordinatorGroup.rejected?.(site.coordinator, until);
     }
   }
 
@@ -341,7 +341,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       return;
     }
     // Participants use the old address until the DNS name is updated.
-    const until = this.endOf(NAME_UPDATE_MAX_MS);
+    const until = this.drawFaultEnd(NAME_UPDATE_MAX_MS);
     this.net.firewalls.add({
       site,
       blocksFromCoordinator: false,
@@ -350,14 +350,14 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       until,
     });
     this.#recordFault(null, until, "clog");
-    this.coordination.moved?.(site.coordinator);
+    this.coordinatorGroup.moved?.(site.coordinator);
   }
 
   #failDisk(): void {
     const participant = this.#pickParticipant();
-    const end = this.endOf(this.options.faults.diskFailureMaxMs);
+    const end = this.drawFaultEnd(this.options.faults.diskFailureMaxMs);
     this.counts.diskFailures++;
-    participant.failDisk(end, this.options.faults.relapseRate > 0);
+    participant.failDisk(end, this.options.faults.repeatCrashRate > 0);
     this.#recordFault(participant.number, end, "store");
   }
 
@@ -367,7 +367,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
     const host = `${memberName(member)}/2`;
     if (this.#participants.some((other) => other.host === host)) return;
     this.counts.twins++;
-    this.#users[member]!.rivalled();
+    this.#users[member]!.duplicateStarted();
     this.#addParticipant(host, member).start();
   }
 
@@ -437,7 +437,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
 
   #heal(): void {
     this.isHealed = true;
-    this.coordination.heal();
+    this.coordinatorGroup.heal();
     this.net.heal();
     for (const [p, participant] of this.#participants.entries()) {
       if (this.#isDuplicate(p)) {
@@ -461,7 +461,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
 
   /** Returns why the run can't end yet, or null. */
   #findUnsettled(): string | null {
-    const { members, unsettled } = this.coordination;
+    const { members, unsettled } = this.coordinatorGroup;
     if (unsettled !== null) return unsettled;
     if (members === null) return "the coordinator is down";
     for (let p = 0; p < this.options.participants; p++) {
@@ -475,7 +475,7 @@ export class PersistentSimulation extends WorldSimulation<PersistentSimulationOp
       if (member.backlog > 0) return `${id} has not acknowledged ${member.backlog} messages`;
     }
     const connected = members.filter(({ connected }) => connected).length;
-    const left = this.coordination.openLinks - connected;
+    const left = this.coordinatorGroup.openLinks - connected;
     return left === 0 ? null : `${left} delivery connections are open without a member`;
   }
 }

@@ -40,20 +40,20 @@ import type { Refusal } from "./firewalls.ts";
 import {
   NO_REPLICATION_FAULTS,
   noReplicationFaultCounts,
+  type ReplicationFactories,
   type ReplicationFaultCounts,
   type ReplicationFaults,
-  type ReplicationMakers,
   type ReplicationOptions,
 } from "./replication/replication_options.ts";
 
 /** Factories for the coordinator and the participant, or for variants of them. */
-export interface PersistentMakers extends ReplicationMakers {
+export interface PersistentFactories extends ReplicationFactories {
   makeCoordinator(
     options: CoordinatorOptions,
     outbox: CoordinatorOutbox,
     now: Millis,
   ): Coordinator;
-  makeParticipant(id: MemberId, log: LogState, signOfLifeMs?: Millis): Participant;
+  makeParticipant(id: MemberId, log: LogState, heartbeatMs?: Millis): Participant;
   /**
    * Whether the coordinator's host treats a refused connection as proof that the participant has
    * exited.
@@ -61,13 +61,13 @@ export interface PersistentMakers extends ReplicationMakers {
   readonly isProofOfExit?: (refusal: Refusal) => boolean;
 }
 
-export const REAL_PROTOCOLS: PersistentMakers = {
+export const REAL_PROTOCOLS: PersistentFactories = {
   makeCoordinator: (options, outbox, now) => new Coordinator(options, outbox, now),
-  makeParticipant: (id, log, signOfLifeMs) => new Participant(id, log, signOfLifeMs),
+  makeParticipant: (id, log, heartbeatMs) => new Participant(id, log, heartbeatMs),
 };
 
 /** Returns the real protocols, with some parts of the coordinator replaced. */
-export function withParts(parts: Partial<CoordinatorParts>): PersistentMakers {
+export function withParts(parts: Partial<CoordinatorParts>): PersistentFactories {
   return {
     ...REAL_PROTOCOLS,
     makeCoordinator: (...args) => new Coordinator(...args, { ...COORDINATOR_PARTS, ...parts }),
@@ -140,7 +140,7 @@ const LOAD_KNOBS = {
 };
 
 const LIMIT_KNOBS = {
-  signOfLifeMs: optional(
+  heartbeatMs: optional(
     ["--heartbeat", "--sign-of-life"],
     duration(10, HOUR_MS),
     "Time between a participant's heartbeats; other timeouts are derived from it (default: 1s)",
@@ -257,7 +257,7 @@ export const PERSISTENT_FAULT_KNOBS = {
   ),
   participantCrashes: fault("--participant-crashes", TIMES, 0, "How often a participant crashes"),
   /** The second crash hits the same process, or one that takes part in its recovery. */
-  relapseRate: fault(
+  repeatCrashRate: fault(
     ["--repeat-crashes", "--relapses"],
     SHARE,
     0,
@@ -332,7 +332,7 @@ export interface PersistentSimulationOptions
     ReplicationOptions {
   readonly seed: number;
   readonly faults: PersistentFaults;
-  readonly makers?: PersistentMakers;
+  readonly makers?: PersistentFactories;
 }
 
 export interface PersistentFaults
@@ -412,7 +412,7 @@ export function noPersistentFaultCounts(): PersistentFaultCounts {
 const LIMITS = Object.keys(COORDINATOR_LIMITS) as (keyof CoordinatorLimits)[];
 
 /** Returns the coordinator limits that a run overrides. */
-export function limitsOf(options: PersistentSimulationOptions): Partial<CoordinatorLimits> {
+export function overriddenLimits(options: PersistentSimulationOptions): Partial<CoordinatorLimits> {
   const limits: Partial<Record<keyof CoordinatorLimits, number>> = {};
   for (const name of LIMITS) {
     const limit = options[name];

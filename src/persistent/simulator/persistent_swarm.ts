@@ -11,13 +11,13 @@ import {
   type PersistentSimulationOptions,
 } from "./persistent_simulation_options.ts";
 import { NO_REPLICATION_FAULTS } from "./replication/replication_options.ts";
-import { REQUEST_SIGNS } from "./simulated_requests.ts";
+import { REQUEST_LIFETIME_HEARTBEATS } from "./simulated_requests.ts";
 
 /** Separate from the streams that the run itself uses. */
 const STREAM = { run: 6, firewalls: 9, late: 21, store: 22 } as const;
 
 /** A message rarely takes longer than this multiple of the mean delay. */
-export const DELAY_MEANS = 20;
+export const DELAY_TAIL_FACTOR = 20;
 
 /** Draws a run from its seed. Times are whole microseconds and rates whole thousandths, so that a
  * command line can express them exactly. */
@@ -118,7 +118,7 @@ function drawFaults(
     repeatRate: isOn() ? between(0, 0.3) : 0,
     coordinatorCrashes: maybeUpTo(6),
     participantCrashes: maybeUpTo(6),
-    relapseRate: isOn(0.5) ? 0.5 : 0,
+    repeatCrashRate: isOn(0.5) ? 0.5 : 0,
     downMaxMs: isLong ? 20_000 : between(1, 1500),
     clockStepMaxMs: isOn(0.4) ? between(0, 10_000) : 0,
     coordinatorSleeps: maybeUpTo(3, 0.3),
@@ -144,13 +144,13 @@ function drawLimits(
 ): Partial<CoordinatorLimits> {
   const limits: Partial<Record<keyof CoordinatorLimits, number>> = {};
   if (random.chance(0.6)) {
-    const signOfLifeMs = 100 + random.below(200);
-    limits.signOfLifeMs = signOfLifeMs;
+    const heartbeatMs = 100 + random.below(200);
+    limits.heartbeatMs = heartbeatMs;
     if (random.chance(0.5)) {
-      const lateMs = cutMaxMs + sleepMaxMs + DELAY_MEANS * delayMeanMs;
-      limits.rememberMs = Math.ceil(REQUEST_SIGNS * signOfLifeMs + lateMs);
+      const lateMs = cutMaxMs + sleepMaxMs + DELAY_TAIL_FACTOR * delayMeanMs;
+      limits.rememberMs = Math.ceil(REQUEST_LIFETIME_HEARTBEATS * heartbeatMs + lateMs);
     }
-    if (random.chance(0.3)) limits.giveUpMs = (4 + random.below(20)) * signOfLifeMs;
+    if (random.chance(0.3)) limits.giveUpMs = (4 + random.below(20)) * heartbeatMs;
   }
   if (random.chance(0.3)) limits.windowBytes = 1 + random.below(300);
   if (random.chance(0.4)) limits.pageMessages = 1 + random.below(5);

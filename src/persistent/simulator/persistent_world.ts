@@ -7,9 +7,9 @@ import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 import type { MemberNumber, PersistentEvent } from "../history/persistent_history.ts";
 import type { MemberView } from "../protocol/coordinator.ts";
 import type { MemberId } from "../protocol/messages.ts";
-import type { Coordination } from "./coordination.ts";
-import type { Block } from "./firewalls.ts";
-import type { MemberWatch } from "./member_watch.ts";
+import type { CoordinatorGroup } from "./coordination.ts";
+import type { BlockMode } from "./firewalls.ts";
+import type { WaitTracker } from "./member_watch.ts";
 import type {
   PersistentFaultCounts,
   PersistentSimulationOptions,
@@ -18,7 +18,7 @@ import type {
   ConnectionEnd,
   Delivery,
   DeliveryConnection,
-  SimulatedInternet,
+  SimulatedTcpNetwork,
 } from "./simulated_connection.ts";
 
 /** A participant's machine, as the network sees it. */
@@ -28,7 +28,7 @@ export interface ParticipantMachine {
   /** The coordinator that the participant sends its requests to. */
   readonly coordinator: number;
   /** Returns how a connection to `host` fails; null if that is the machine's current address. */
-  blockAt(host: string): Block | null;
+  blockAt(host: string): BlockMode | null;
   /** Accepts a delivery connection. Returns null if no process listens at `address`. */
   accept(address: Address, connection: DeliveryConnection): ConnectionEnd<Delivery> | null;
 }
@@ -38,9 +38,9 @@ export interface PersistentWorld {
   readonly time: VirtualTime;
   readonly spans: FaultSpans;
   readonly counts: PersistentFaultCounts;
-  readonly net: SimulatedInternet;
-  readonly watch: MemberWatch;
-  readonly coordination: Coordination;
+  readonly net: SimulatedTcpNetwork;
+  readonly waitTracker: WaitTracker;
+  readonly coordinatorGroup: CoordinatorGroup;
 
   /** Appends an event to the history. */
   observe(event: PersistentEvent): void;
@@ -52,12 +52,15 @@ export interface PersistentWorld {
   numberOf(id: MemberId): MemberNumber;
   machineAt(address: Address): ParticipantMachine;
   /** Asks the machine's coordinator for its member's status. There may be no answer. */
-  inquire(machine: ParticipantMachine, onAnswer: (member: MemberView | undefined) => void): void;
+  queryStatus(
+    machine: ParticipantMachine,
+    onAnswer: (member: MemberView | undefined) => void,
+  ): void;
 
   /** Schedules `count` faults at random times in the fault period. */
   schedule(count: number, fault: () => void): void;
   /** Draws the end of a fault that starts now: within `maxMs`, and within the fault period. */
-  endOf(maxMs: Millis): Millis;
+  drawFaultEnd(maxMs: Millis): Millis;
   /** Calls `start` after a random downtime, with the step that the machine's clock has made. */
   restartCoordinator(start: (clockStepMs: Millis) => void): void;
 }

@@ -1,4 +1,4 @@
-import type { PersistentMakers } from "./persistent_simulation_options.ts";
+import type { PersistentFactories } from "./persistent_simulation_options.ts";
 
 /** A planted bug: a variant of the real protocol with one deliberate error. */
 export interface PersistentBug {
@@ -9,7 +9,7 @@ export interface PersistentBug {
   /** The property that the bug violates, or `liveness`. */
   readonly caughtBy: string;
   /** Creates the processes that have the bug. */
-  readonly makers: PersistentMakers;
+  readonly makers: PersistentFactories;
   /** Whether the bug needs a replicated store. */
   readonly needsServers?: true;
 }

@@ -5,12 +5,12 @@ import { DeliveryLink } from "../protocol/delivery_link.ts";
 import { FencingTokens } from "../protocol/fencing.ts";
 import type { LogState, LogUpdate } from "../protocol/log_state.ts";
 import type { MemberId, Reply, Request } from "../protocol/messages.ts";
-import { type OpenAnswer, type OpenWords, Participant } from "../protocol/participant.ts";
+import { type OpenParams, type OpenResult, Participant } from "../protocol/participant.ts";
 import { Recovery } from "../protocol/recovery.ts";
 import type { History, LogPosition, Timeline } from "../protocol/store_history.ts";
 import type { PersistentBug } from "./planted_bug.ts";
 import {
-  type PersistentMakers,
+  type PersistentFactories,
   REAL_PROTOCOLS,
   withParts,
 } from "./persistent_simulation_options.ts";
@@ -103,7 +103,7 @@ export const RECOVERY_BUGS: readonly PersistentBug[] = [
 ];
 
 /** Returns the real protocol, but changes the history that logs are compared with. */
-function withHistory(change: (history: History) => History): PersistentMakers {
+function withHistory(change: (history: History) => History): PersistentFactories {
   class PartialRecovery extends Recovery {
     override get timeline(): Timeline {
       const { store, history } = super.timeline;
@@ -116,7 +116,7 @@ function withHistory(change: (history: History) => History): PersistentMakers {
 /**
  * Returns the real protocol, but the matching logs don't correct the members of a restored store.
  */
-function ignoringLogs(isIgnored: (position: LogPosition) => boolean): PersistentMakers {
+function ignoringLogs(isIgnored: (position: LogPosition) => boolean): PersistentFactories {
   class TrustingRecovery extends Recovery {
     override restoreAfter(
       id: MemberId,
@@ -154,8 +154,8 @@ class StallingLink extends DeliveryLink {
 class RewindingParticipant extends Participant {
   #store: string | null;
 
-  constructor(id: MemberId, log: LogState, signOfLifeMs?: Millis) {
-    super(id, log, signOfLifeMs);
+  constructor(id: MemberId, log: LogState, heartbeatMs?: Millis) {
+    super(id, log, heartbeatMs);
     this.#store = log.store;
   }
 
@@ -163,7 +163,7 @@ class RewindingParticipant extends Participant {
     return super.answered(reply.type === "ok" && reply.history ? this.#strip(reply) : reply);
   }
 
-  override open(link: number, args: OpenWords, now: Millis): OpenAnswer {
+  override open(link: number, args: OpenParams, now: Millis): OpenResult {
     return super.open(link, this.#strip(args), now);
   }
 

@@ -5,12 +5,12 @@
  * through.
  */
 
-import type { LinkEnd, Message, Reply, Request } from "../protocol/messages.ts";
-import type { OpenWords } from "../protocol/participant.ts";
+import type { LinkCloseReason, Message, Reply, Request } from "../protocol/messages.ts";
+import type { OpenParams } from "../protocol/participant.ts";
 import type { LogPosition } from "../protocol/store_history.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
-import { type Ends, Firewalls, type MachineNumber, type Way } from "./firewalls.ts";
+import { type Endpoints, Firewalls, type MachineNumber, type Route } from "./firewalls.ts";
 import type { PersistentFaultCounts, PersistentFaults } from "./persistent_simulation_options.ts";
 import type { VirtualTime } from "../../simulation/simulator/virtual_time.ts";
 
@@ -28,9 +28,9 @@ export interface ConnectionEnd<In> {
 
 /** The coordinator's messages on a delivery connection. */
 export type Delivery =
-  | ({ readonly type: "open" } & OpenWords)
+  | ({ readonly type: "open" } & OpenParams)
   | { readonly type: "deliver"; readonly messages: readonly Message[] }
-  | { readonly type: "end"; readonly why: LinkEnd };
+  | { readonly type: "end"; readonly why: LinkCloseReason };
 
 /** The participant's messages on a delivery connection. */
 export type DeliveryAnswer =
@@ -59,7 +59,7 @@ export interface Cut {
 }
 
 /** The delays and faults that all connections share. */
-export class SimulatedInternet {
+export class SimulatedTcpNetwork {
   readonly time: VirtualTime;
   readonly counts: PersistentFaultCounts;
   readonly firewalls: Firewalls;
@@ -103,7 +103,7 @@ export class SimulatedInternet {
   }
 
   /** Draws the arrival time of a message that is sent now. */
-  arrivalMs({ machine, coordinator }: Ends, isToCoordinator: boolean): Millis {
+  arrivalMs({ machine, coordinator }: Endpoints, isToCoordinator: boolean): Millis {
     const delayMs = this.#delayMs();
     if (delayMs > this.longestMs) this.longestMs = delayMs;
     const cuts = isToCoordinator ? this.#toCoordinator : this.#fromCoordinator;
@@ -142,21 +142,21 @@ interface Side<In> {
   readonly isCoordinator: boolean;
   /** The earliest arrival of this side's next message, which keeps the order. */
   nextMs: Millis;
-  isOver: boolean;
+  isClosed: boolean;
 }
 
 /** A connection between a caller (the side that opened it) and a callee. */
 export class SimulatedConnection<ToCaller, ToCallee> {
-  readonly #net: SimulatedInternet;
+  readonly #net: SimulatedTcpNetwork;
   readonly #caller: Side<ToCaller>;
   readonly #callee: Side<ToCallee>;
-  readonly #route: Way;
+  readonly #route: Route;
   readonly #epoch: number;
   #isBroken = false;
 
   constructor(
-    net: SimulatedInternet,
-    route: Way,
+    net: SimulatedTcpNetwork,
+    route: Route,
     caller: ConnectionEnd<ToCaller>,
     callee: ConnectionEnd<ToCallee>,
   ) {
@@ -164,8 +164,8 @@ export class SimulatedConnection<ToCaller, ToCallee> {
     this.#route = route;
     this.#epoch = net.firewalls.epoch;
     const { isFromCoordinator } = route;
-    this.#caller = { end: caller, isCoordinator: isFromCoordinator, nextMs: 0, isOver: false };
-    this.#callee = { end: callee, isCoordinator: !isFromCoordinator, nextMs: 0, isOver: false };
+    this.#caller = { end: caller, isCoordinator: isFromCoordinator, nextMs: 0, isClosed: false };
+    this.#callee = { end: callee, isCoordinator: !isFromCoordinator, nextMs: 0, isClosed: false };
   }
 
   /** Whether the connection is broken, even if neither side has noticed. */
@@ -174,27 +174,27 @@ export class SimulatedConnection<ToCaller, ToCallee> {
   }
 
   /** Sends a message from the caller. */
-  call(message: ToCallee): void {
+  sendToCallee(message: ToCallee): void {
     this.#send(this.#caller, this.#callee, message);
   }
 
   /** Sends a message from the callee. */
-  answer(message: ToCaller): void {
+  sendToCaller(message: ToCaller): void {
     this.#send(this.#callee, this.#caller, message);
   }
 
   /** Closes the connection from the caller's side. */
-  hangUp(): void {
+  closeCaller(): void {
     this.#close(this.#caller, this.#callee);
   }
 
   /** Closes the caller's side without notifying the callee, which is already done. */
-  leave(): void {
-    this.#caller.isOver = true;
+  releaseCaller(): void {
+    this.#caller.isClosed = true;
   }
 
   /** Closes the connection from the callee's side. */
-  end(): void {
+  closeCallee(): void {
     this.#close(this.#callee, this.#caller);
   }
 
@@ -216,7 +216,7 @@ export class SimulatedConnection<ToCaller, ToCallee> {
   }
 
   #send<In>(from: Side<unknown>, to: Side<In>, message: In): void {
-    if (from.isOver) return;
+    if (from.isClosed) return;
     const breaksAfterMs = this.#net.breaksAfterMs();
     if (breaksAfterMs !== null) {
       this.#net.counts.broken++;
@@ -226,8 +226,8 @@ export class SimulatedConnection<ToCaller, ToCallee> {
   }
 
   #close(from: Side<unknown>, to: Side<unknown>): void {
-    if (from.isOver) return;
-    from.isOver = true;
+    if (from.isClosed) return;
+    from.isClosed = true;
     this.#arrive(to, () => this.#finish(to));
   }
 
@@ -239,13 +239,13 @@ export class SimulatedConnection<ToCaller, ToCallee> {
     const arrivalMs = this.#net.arrivalMs(this.#route, to.isCoordinator);
     to.nextMs = Math.max(to.nextMs, arrivalMs);
     time.at(to.nextMs, () => {
-      if (!this.#isBroken && !to.isOver) action();
+      if (!this.#isBroken && !to.isClosed) action();
     });
   }
 
   #finish(side: Side<unknown>): void {
-    if (side.isOver) return;
-    side.isOver = true;
+    if (side.isClosed) return;
+    side.isClosed = true;
     side.end.closed();
   }
 }

@@ -7,14 +7,14 @@ import type { PersistentEvent } from "../history/persistent_history.ts";
 import { Coordinator, type MemberView } from "../protocol/coordinator.ts";
 import type { CoordinatorOutbox, MemberRecord } from "../protocol/message_log.ts";
 import type { Address } from "../../core/protocol/address.ts";
-import type { LinkEnd, MemberId, Message, Reply, Request } from "../protocol/messages.ts";
+import type { LinkCloseReason, MemberId, Message, Reply, Request } from "../protocol/messages.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import { PauseGate } from "../../simulation/simulator/pause_gate.ts";
 import { DeadlineTimer } from "../../simulation/simulator/virtual_time.ts";
 import { grantedEvent, reconciledEvent } from "./granted_event.ts";
-import { USUAL_SIGN_MS } from "./persistent_bounds.ts";
-import { limitsOf, type PersistentMakers } from "./persistent_simulation_options.ts";
+import { DEFAULT_HEARTBEAT_MS } from "./persistent_bounds.ts";
+import { overriddenLimits, type PersistentFactories } from "./persistent_simulation_options.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 import type { Timeline } from "../protocol/store_history.ts";
 import type { ConnectionEnd, DeliveryAnswer, RequestConnection } from "./simulated_connection.ts";
@@ -46,7 +46,7 @@ interface Incarnation {
   /** The events that take effect when the open batch is committed. */
   batch: PersistentEvent[];
   /** The heartbeats that a crash would make the coordinator forget. */
-  signs: { isUnsaved: boolean }[];
+  unsavedHeartbeats: { isUnsaved: boolean }[];
   /** When the store last failed. */
   failedAtMs: Millis;
   turnIsDue: boolean;
@@ -58,7 +58,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   readonly operator: StoreOperator;
   readonly #world: PersistentWorld;
   readonly #random: Random;
-  readonly #makers: PersistentMakers;
+  readonly #makers: PersistentFactories;
   /** The offset of the machine's clock. */
   #wallAheadMs: Millis;
   /** Null while the process is down. */
@@ -79,7 +79,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   /** Called after a crash. */
   onCrash: () => void = () => {};
 
-  constructor(world: PersistentWorld, random: Random, makers: PersistentMakers) {
+  constructor(world: PersistentWorld, random: Random, makers: PersistentFactories) {
     this.#world = world;
     this.#random = random;
     this.#makers = makers;
@@ -124,7 +124,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#isDead = false;
     const isFirst = this.#lastId === 0;
     const wallMs = time.nowMs + this.#wallAheadMs;
-    this.operator.work(wallMs);
+    this.operator.runJobs(wallMs);
     const clockMs = Math.max(wallMs, this.store.latestTime);
     const pendingDials: (() => void)[] = [];
     const outbox: CoordinatorOutbox = {
@@ -137,7 +137,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
       },
     };
     const { tdMs, windowMessages, pushPauseMs } = options;
-    const limits = limitsOf(options);
+    const limits = overriddenLimits(options);
     const epoch = `run-${this.#lastId}`;
     const coordinatorOptions = {
       tdMs,
@@ -155,7 +155,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
       connections: new Map(),
       links: this.#makeLinks(() => incarnation),
       batch: [],
-      signs: [],
+      unsavedHeartbeats: [],
       failedAtMs: -Infinity,
       turnIsDue: false,
       timer: new DeadlineTimer(time, () => this.#onDeadline(incarnation)),
@@ -164,7 +164,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#lastId++;
     if (!isFirst) {
       this.#world.observe({ event: "restart", at: this.clockMs });
-      this.#world.watch.restarted();
+      this.#world.waitTracker.restarted();
       this.#markAvailable();
     }
     for (const dial of pendingDials) dial();
@@ -194,12 +194,12 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
 
   /** Suspends the latency bounds while the coordinator is unavailable. */
   #markUnavailable(): void {
-    if (!this.#isUnavailable) this.#world.watch.hold(null);
+    if (!this.#isUnavailable) this.#world.waitTracker.faultStarted(null);
     this.#isUnavailable = true;
   }
 
   #markAvailable(): void {
-    if (this.#isUnavailable) this.#world.watch.release(null);
+    if (this.#isUnavailable) this.#world.waitTracker.faultEnded(null);
     this.#isUnavailable = false;
   }
 
@@ -228,10 +228,10 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     this.#markUnavailable();
     this.store.rollBack();
     this.#world.undo(incarnation.batch);
-    for (const heartbeat of incarnation.signs) heartbeat.isUnsaved = true;
+    for (const heartbeat of incarnation.unsavedHeartbeats) heartbeat.isUnsaved = true;
     const isClean = this.#random.chance(0.5);
     for (const connection of incarnation.connections.values()) {
-      if (isClean) connection.end();
+      if (isClean) connection.closeCallee();
       else connection.break();
     }
     incarnation.links.end(isClean);
@@ -290,16 +290,16 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
       this.#isTicking = false;
     }
     core.endTurn(now);
-    if (incarnation.signs.length > 0) this.#saveHeartbeats(incarnation);
+    if (incarnation.unsavedHeartbeats.length > 0) this.#saveHeartbeats(incarnation);
     incarnation.timer.fireBy(this.#world.time.nowMs + Math.max(core.deadline - now, 0.001));
   }
 
   /** Marks the heartbeats as saved, unless the store is failing or has just failed. */
   #saveHeartbeats(incarnation: Incarnation): void {
-    const { time, options: { signOfLifeMs = USUAL_SIGN_MS } } = this.#world;
+    const { time, options: { heartbeatMs = DEFAULT_HEARTBEAT_MS } } = this.#world;
     const sinceFailureMs = time.nowMs - incarnation.failedAtMs;
-    if (this.#isDead || sinceFailureMs <= CATCH_UP_HEARTBEATS * signOfLifeMs) return;
-    incarnation.signs = [];
+    if (this.#isDead || sinceFailureMs <= CATCH_UP_HEARTBEATS * heartbeatMs) return;
+    incarnation.unsavedHeartbeats = [];
   }
 
   #onDeadline(incarnation: Incarnation): void {
@@ -311,7 +311,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   #onCommitted(): void {
     const { batch } = this.#process!;
     if (batch.length > 0) {
-      this.#world.watch.granted(batch);
+      this.#world.waitTracker.granted(batch);
       this.#process!.batch = [];
     }
     this.operator.committed(batch);
@@ -346,7 +346,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     return {
       receive: (request) => {
         // An idle connection is reset when it is used after a crash.
-        if (this.#process !== incarnation) return connection.end();
+        if (this.#process !== incarnation) return connection.closeCallee();
         incarnation.connections.set(number, connection);
         this.#gate.run(() =>
           this.#input(incarnation, (core, now) => this.#handle(core, number, request, now))
@@ -383,7 +383,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   reply(connection: number, reply: Reply): void {
     if (!this.#step("reply")) return;
     const { connections } = this.#process!;
-    connections.get(connection)?.answer(reply);
+    connections.get(connection)?.sendToCaller(reply);
     connections.delete(connection);
   }
 
@@ -395,7 +395,7 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     timeline: Timeline,
   ): void {
     if (!this.#step("connect")) return;
-    this.#world.watch.dialed(session);
+    this.#world.waitTracker.dialed(session);
     const args = { ...timeline, id, session, after };
     this.#process!.links.connect(++this.#lastId, address, args);
   }
@@ -403,8 +403,8 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
   #makeLinks(owner: () => Incarnation): SimulatedLinks {
     return new SimulatedLinks(this.#world, {
       coordinator: 0,
-      awake: (action) => this.#gate.run(action),
-      heard: (served, answer) =>
+      whenRunning: (action) => this.#gate.run(action),
+      received: (served, answer) =>
         this.#input(owner(), (core, now) => {
           if (answer.type === "opened") return this.#onOpened(served, answer, now);
           this.#observeAlive(served.id, served.session);
@@ -436,12 +436,12 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
     core.linkOpened(link, id, session, logged, now, at, diverged);
     if (!links.has(link) || this.#isDead) return;
     this.#observeAlive(id, session);
-    this.#world.watch.connected(session, logged);
+    this.#world.waitTracker.connected(session, logged);
   }
 
   /** Records that a member's connection has ended or couldn't be opened. */
   #observeLost({ id, session }: ServedLink): void {
-    this.#world.watch.unconnected(session);
+    this.#world.waitTracker.disconnected(session);
     this.#world.observe({ event: "lost", member: this.#world.numberOf(id), session });
   }
 
@@ -456,24 +456,24 @@ export class SimulatedCoordinator implements CoordinatorOutbox {
       isUnsaved: false,
     };
     this.#world.observe(heartbeat);
-    this.#world.watch.heard(session);
-    this.#process!.signs.push(heartbeat);
+    this.#world.waitTracker.heartbeat(session);
+    this.#process!.unsavedHeartbeats.push(heartbeat);
   }
 
   deliver(link: number, messages: readonly Message[]): void {
     if (!this.#step("deliver")) return;
-    this.#world.watch.costs.sent += messages.length;
+    this.#world.waitTracker.costs.sent += messages.length;
     this.#process!.links.deliver(link, messages);
   }
 
-  closeLink(link: number, why: LinkEnd): void {
+  closeLink(link: number, why: LinkCloseReason): void {
     if (!this.#step("deliver")) return;
     const served = this.#process!.links.close(link, why);
     if (served === undefined) return;
     const { session } = served;
     const member = this.#world.numberOf(served.id);
     if (why === "silent" || why === "invalid") {
-      this.#world.watch.unconnected(session, why === "silent");
+      this.#world.waitTracker.disconnected(session, why === "silent");
     } else this.#world.observe({ event: "dismissed", member, session });
   }
 }

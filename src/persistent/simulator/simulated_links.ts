@@ -1,10 +1,10 @@
 /** The host side of a coordinator's delivery connections. */
 
 import type { Address } from "../../core/protocol/address.ts";
-import type { LinkEnd, MemberId, Message } from "../protocol/messages.ts";
-import type { OpenWords } from "../protocol/participant.ts";
+import type { LinkCloseReason, MemberId, Message } from "../protocol/messages.ts";
+import type { OpenParams } from "../protocol/participant.ts";
 import type { Refusal } from "./firewalls.ts";
-import { USUAL_SIGN_MS } from "./persistent_bounds.ts";
+import { DEFAULT_HEARTBEAT_MS } from "./persistent_bounds.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 import {
   type ConnectionEnd,
@@ -29,9 +29,9 @@ export interface LinksHost {
   /** The number of the coordinator's machine. */
   readonly coordinator: number;
   /** Runs `action` as soon as the process isn't paused. */
-  awake(action: () => void): void;
+  whenRunning(action: () => void): void;
   /** Called when the participant accepts the connection or sends an acknowledgement. */
-  heard(served: ServedLink, answer: Exclude<DeliveryAnswer, { type: "refused" }>): void;
+  received(served: ServedLink, answer: Exclude<DeliveryAnswer, { type: "refused" }>): void;
   /**
    * Called when the connection couldn't be opened; `isGone` if the participant is known to have
    * exited.
@@ -68,7 +68,7 @@ export class SimulatedLinks {
   }
 
   /** Connects to a participant. */
-  connect(link: number, address: Address, open: OpenWords): void {
+  connect(link: number, address: Address, open: OpenParams): void {
     const host = this.#host;
     let isDecided = false;
     let isGone = false;
@@ -78,14 +78,14 @@ export class SimulatedLinks {
     };
     const end: ConnectionEnd<DeliveryAnswer> = {
       receive: (answer) =>
-        host.awake(() => {
+        host.whenRunning(() => {
           if (!this.#links.has(link)) return; // Timed out or closed.
           if (answer.type === "refused") return void (isGone = true);
           served.isOpened = isDecided = true;
-          host.heard(served, answer);
+          host.received(served, answer);
         }),
       closed: () =>
-        host.awake(() => {
+        host.whenRunning(() => {
           if (!this.#links.delete(link)) return; // Timed out or closed.
           if (isDecided) host.closed(served);
           else fail();
@@ -97,34 +97,34 @@ export class SimulatedLinks {
     const connection = callParticipant(this.#world, host.coordinator, address, end, onRefused);
     const served = { link, id: open.id, session: open.session, connection, isOpened: false };
     this.#links.set(link, served);
-    connection.call({ type: "open", ...open });
-    const { signOfLifeMs = USUAL_SIGN_MS } = this.#world.options;
-    this.#world.time.after(CONNECT_TIMEOUT_HEARTBEATS * signOfLifeMs, () =>
-      host.awake(() => {
+    connection.sendToCallee({ type: "open", ...open });
+    const { heartbeatMs = DEFAULT_HEARTBEAT_MS } = this.#world.options;
+    this.#world.time.after(CONNECT_TIMEOUT_HEARTBEATS * heartbeatMs, () =>
+      host.whenRunning(() => {
         if (isDecided) return;
-        connection.hangUp();
+        connection.closeCaller();
         this.#links.delete(link);
         fail();
       }));
   }
 
   deliver(link: number, messages: readonly Message[]): void {
-    this.#links.get(link)?.connection.call({ type: "deliver", messages });
+    this.#links.get(link)?.connection.sendToCallee({ type: "deliver", messages });
   }
 
   /** Sends the reason and closes a connection. Returns the link, unless it was already closed. */
-  close(link: number, why: LinkEnd): ServedLink | undefined {
+  close(link: number, why: LinkCloseReason): ServedLink | undefined {
     const served = this.#links.get(link);
     this.#links.delete(link);
-    served?.connection.call({ type: "end", why });
-    served?.connection.hangUp();
+    served?.connection.sendToCallee({ type: "end", why });
+    served?.connection.closeCaller();
     return served;
   }
 
   /** Closes all connections without a reason. Unless `isClean`, messages in flight are lost. */
   end(isClean: boolean): void {
     for (const { connection } of this.#links.values()) {
-      if (isClean) connection.hangUp();
+      if (isClean) connection.closeCaller();
       else connection.break();
     }
   }
@@ -147,7 +147,7 @@ function callParticipant(
     machine: machine.number,
     coordinator,
     isFromCoordinator: true,
-    onBreak: (isSilent: boolean) => world.watch.broken(machine.number, isSilent),
+    onBreak: (isSilent: boolean) => world.waitTracker.broken(machine.number, isSilent),
     onRejected: () => onRefused("blocked"),
   };
   const connection: DeliveryConnection = new SimulatedConnection(world.net, route, end, {
@@ -157,7 +157,7 @@ function callParticipant(
       if (message.type === "open" && block === null) callee = machine.accept(address, connection);
       if (callee === null) {
         onRefused(block === null ? "absent" : "blocked");
-        connection.end();
+        connection.closeCallee();
       } else callee.receive(message);
     },
     closed: () => callee?.closed(),

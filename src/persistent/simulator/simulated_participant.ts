@@ -12,9 +12,9 @@ import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import { PauseGate } from "../../simulation/simulator/pause_gate.ts";
 import { DeadlineTimer } from "../../simulation/simulator/virtual_time.ts";
-import type { Block } from "./firewalls.ts";
+import type { BlockMode } from "./firewalls.ts";
 import { ParticipantDisk } from "./participant_disk.ts";
-import { USUAL_SIGN_MS } from "./persistent_bounds.ts";
+import { DEFAULT_HEARTBEAT_MS } from "./persistent_bounds.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 import type { ConnectionEnd, Delivery, DeliveryConnection } from "./simulated_connection.ts";
 import { SimulatedRequests } from "./simulated_requests.ts";
@@ -42,7 +42,7 @@ interface Incarnation {
 }
 
 /** The identity of a participant's machine. */
-export interface Machine {
+export interface MachineIdentity {
   readonly host: string;
   /** The index among all participant machines, which also identifies the log. */
   readonly number: MemberNumber;
@@ -51,9 +51,9 @@ export interface Machine {
   readonly member: MemberNumber;
 }
 
-export type Outcome = "ok" | "refused" | "unanswered";
+export type CommandOutcome = "ok" | "refused" | "unanswered";
 
-export class SimulatedParticipant implements Machine {
+export class SimulatedParticipant implements MachineIdentity {
   readonly host: string;
   readonly number: MemberNumber;
   readonly id: MemberId;
@@ -68,7 +68,7 @@ export class SimulatedParticipant implements Machine {
   #links = 0;
   readonly #heartbeatMs: Millis;
   /** How connections to each of the machine's earlier addresses are blocked. */
-  readonly #oldHosts = new Map<string, Block>();
+  readonly #oldHosts = new Map<string, BlockMode>();
   /** Whether the machine has moved, and no coordinator has reached it since. */
   #isUnreached = false;
   /** Whether requests always ask to take over from another process. */
@@ -78,14 +78,14 @@ export class SimulatedParticipant implements Machine {
   /** The number of steps before a planned crash; null if none is planned. */
   #stepsLeft: number | null = null;
   /** Called when a planned crash is due. */
-  onFuse: () => void = () => {};
+  onPlannedCrash: () => void = () => {};
   /** Called when the participant finds itself offline without having asked to be. */
-  onFallen: () => void = () => {};
+  onForcedOffline: () => void = () => {};
 
   constructor(
     world: PersistentWorld,
     random: Random,
-    { host, number, id, member }: Machine,
+    { host, number, id, member }: MachineIdentity,
   ) {
     this.#world = world;
     this.#random = random;
@@ -95,7 +95,7 @@ export class SimulatedParticipant implements Machine {
     this.member = member;
     this.coordinator = number % (world.options.coordinators ?? 1);
     this.#disk = new ParticipantDisk(world, random, number, () => this.#onSynced());
-    this.#heartbeatMs = world.options.signOfLifeMs ?? USUAL_SIGN_MS;
+    this.#heartbeatMs = world.options.heartbeatMs ?? DEFAULT_HEARTBEAT_MS;
   }
 
   /** The participant's own view of its state; null while the process is down. */
@@ -110,15 +110,15 @@ export class SimulatedParticipant implements Machine {
   }
 
   /** Gives the machine a new address. Connections to the old one are blocked by `block`. */
-  move(block: Block): void {
+  move(block: BlockMode): void {
     this.#oldHosts.set(this.hostName, block);
     if (this.#isUnreached) return;
     this.#isUnreached = true;
-    this.#world.watch.hold(this.number);
+    this.#world.waitTracker.faultStarted(this.number);
     this.#world.spans.begin("clog", this.number);
   }
 
-  blockAt(host: string): Block | null {
+  blockAt(host: string): BlockMode | null {
     return this.#oldHosts.get(host) ?? null;
   }
 
@@ -128,7 +128,7 @@ export class SimulatedParticipant implements Machine {
 
   /** Whether the log has lines that aren't durable yet. */
   get isWriting(): boolean {
-    return this.#disk.isBehind;
+    return this.#disk.hasUnsynced;
   }
 
   /** Ends the fault period. */
@@ -160,7 +160,7 @@ export class SimulatedParticipant implements Machine {
   #step(): void {
     if (this.#stepsLeft === null || this.#stepsLeft-- > 0) return;
     this.#stepsLeft = null;
-    this.onFuse();
+    this.onPlannedCrash();
   }
 
   // --- the process
@@ -168,11 +168,11 @@ export class SimulatedParticipant implements Machine {
   /** Starts the process from its log. */
   start(): void {
     const makers = this.#world.options.makers!;
-    const { signOfLifeMs } = this.#world.options;
+    const { heartbeatMs } = this.#world.options;
     const gate = new PauseGate();
     const asProcess = (action: () => void) => gate.run(action);
     const incarnation: Incarnation = {
-      core: makers.makeParticipant(this.id, this.#disk.durable, signOfLifeMs),
+      core: makers.makeParticipant(this.id, this.#disk.durable, heartbeatMs),
       address: { host: this.hostName, port: 0 },
       links: new Map(),
       requests: new SimulatedRequests(this.#world, this.#random, this, asProcess),
@@ -190,7 +190,7 @@ export class SimulatedParticipant implements Machine {
     const incarnation = this.#process;
     if (incarnation === null) return;
     this.#world.counts.participantCrashes++;
-    if (incarnation.gate.isPaused) this.#world.watch.release(this.number);
+    if (incarnation.gate.isPaused) this.#world.waitTracker.faultEnded(this.number);
     incarnation.gate.crash();
     this.#process = null;
     this.#stepsLeft = null;
@@ -198,7 +198,7 @@ export class SimulatedParticipant implements Machine {
     this.#disk.crash();
     const isClean = this.#random.chance(0.5);
     for (const link of incarnation.links.values()) {
-      if (isClean) link.end();
+      if (isClean) link.closeCallee();
       else link.break();
     }
     incarnation.requests.crash();
@@ -207,12 +207,12 @@ export class SimulatedParticipant implements Machine {
   pause(): void {
     if (!this.#process?.gate.pause()) return;
     this.#world.counts.paused++;
-    this.#world.watch.hold(this.number);
+    this.#world.waitTracker.faultStarted(this.number);
   }
 
   resume(): void {
     if (!this.#process?.gate.isPaused) return;
-    this.#world.watch.release(this.number);
+    this.#world.waitTracker.faultEnded(this.number);
     this.#process.gate.resume();
   }
 
@@ -224,7 +224,11 @@ export class SimulatedParticipant implements Machine {
   }
 
   /** Runs a command and reports its outcome. After a crash, `onOutcome` isn't called. */
-  command(name: CommandName, payload: Uint8Array, onOutcome: (outcome: Outcome) => void): void {
+  command(
+    name: CommandName,
+    payload: Uint8Array,
+    onOutcome: (outcome: CommandOutcome) => void,
+  ): void {
     const incarnation = this.#process!;
     incarnation.gate.run(() => {
       if (incarnation.core.refusal(name) !== null) return onOutcome("refused");
@@ -257,13 +261,13 @@ export class SimulatedParticipant implements Machine {
     { core }: Incarnation,
     { type, request }: Request,
     reply: Reply | null,
-    onOutcome: (outcome: Outcome) => void,
+    onOutcome: (outcome: CommandOutcome) => void,
   ): void {
     if (reply === null) {
       core.unanswered(request);
       return onOutcome("unanswered");
     }
-    this.#disk.write(core.answered(reply).remarks);
+    this.#disk.write(core.answered(reply).markers);
     if (reply.type === "error") {
       this.#world.observe({ event: "refused", member: this.number, request });
       return onOutcome("refused");
@@ -293,10 +297,10 @@ export class SimulatedParticipant implements Machine {
     // A real host closes a connection on which the coordinator's heartbeats have stopped.
     for (const link of links.keys()) this.#drop(incarnation, link);
     const { changes } = core;
-    this.#world.inquire(this, (member) =>
+    this.#world.queryStatus(this, (member) =>
       incarnation.gate.run(() => {
-        core.told(core.standingOf(member), changes);
-        if (core.state !== "online") this.onFallen();
+        core.applyStatus(core.statusFrom(member), changes);
+        if (core.state !== "online") this.onForcedOffline();
         else if (core.changes === changes) this.#reportAddress(incarnation, member!.address);
       }));
   }
@@ -314,8 +318,8 @@ export class SimulatedParticipant implements Machine {
     this.#requests++;
     incarnation.requests.sendOnce(request, (reply) => {
       if (reply.type === "ok" || reply.standing === undefined) return;
-      core.told(reply.standing, changes);
-      if (core.state !== "online") this.onFallen();
+      core.applyStatus(reply.standing, changes);
+      if (core.state !== "online") this.onForcedOffline();
     });
   }
 
@@ -327,7 +331,7 @@ export class SimulatedParticipant implements Machine {
     if (incarnation.address.host !== host || incarnation.address.port !== port) return null;
     if (this.#isUnreached) {
       this.#isUnreached = false;
-      this.#world.watch.release(this.number);
+      this.#world.waitTracker.faultEnded(this.number);
       this.#world.spans.end("clog", this.number);
     }
     const link = ++this.#links;
@@ -348,7 +352,7 @@ export class SimulatedParticipant implements Machine {
       case "open": {
         const answer = core.open(link, message, this.#world.time.nowMs);
         if (answer.type !== "opened") {
-          links.get(link)?.answer(
+          links.get(link)?.sendToCaller(
             answer.type === "refused"
               ? answer
               : { type: "opened", logged: message.after, diverged: answer.position },
@@ -356,11 +360,11 @@ export class SimulatedParticipant implements Machine {
           return this.#drop(incarnation, link);
         }
         if (answer.replaces !== null) this.#drop(incarnation, answer.replaces);
-        this.#disk.write(answer.update.remarks);
+        this.#disk.write(answer.update.markers);
         const { logged } = answer;
         const { written } = this.#disk;
         const at = written.logged === logged ? written.at : undefined;
-        links.get(link)?.answer({ type: "opened", logged, at });
+        links.get(link)?.sendToCaller({ type: "opened", logged, at });
         this.#injectCrash(incarnation);
         return incarnation.timer.fireBy(incarnation.core.deadline);
       }
@@ -380,19 +384,19 @@ export class SimulatedParticipant implements Machine {
         const wasOnline = core.state === "online";
         links.delete(link);
         core.linkClosed(link, message.why);
-        if (wasOnline && core.state !== "online") this.onFallen();
+        if (wasOnline && core.state !== "online") this.onForcedOffline();
       }
     }
   }
 
   #drop(incarnation: Incarnation, link: number): void {
-    incarnation.links.get(link)?.end();
+    incarnation.links.get(link)?.closeCallee();
     incarnation.links.delete(link);
     incarnation.core.linkClosed(link, null);
   }
 
   #injectReset(incarnation: Incarnation, link: number): void {
-    if (this.#followUpFault !== "reset" || !this.#disk.isBehind) return;
+    if (this.#followUpFault !== "reset" || !this.#disk.hasUnsynced) return;
     this.#followUpFault = "crash";
     this.#drop(incarnation, link);
   }
@@ -400,9 +404,9 @@ export class SimulatedParticipant implements Machine {
   #injectCrash(incarnation: Incarnation): void {
     if (this.#followUpFault !== "crash") return;
     this.#followUpFault = null;
-    if (!this.#disk.isBehind) return;
+    if (!this.#disk.hasUnsynced) return;
     this.#world.time.after(this.#random.between(0, FOLLOW_UP_CRASH_MAX_MS), () => {
-      if (this.#process === incarnation) this.onFuse();
+      if (this.#process === incarnation) this.onPlannedCrash();
     });
   }
 
@@ -430,7 +434,7 @@ export class SimulatedParticipant implements Machine {
     const acknowledgement = incarnation.core.acknowledgement(this.#world.time.nowMs);
     if (acknowledgement !== null) {
       const { link, seq } = acknowledgement;
-      incarnation.links.get(link)?.answer({ type: "logged", seq });
+      incarnation.links.get(link)?.sendToCaller({ type: "logged", seq });
       this.#step();
     }
     incarnation.timer.fireBy(incarnation.core.deadline);

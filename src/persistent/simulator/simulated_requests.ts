@@ -11,7 +11,7 @@ import type { Random } from "../../core/protocol/random.ts";
 import type { MemberNumber } from "../history/persistent_history.ts";
 import { ConnectionFence } from "../protocol/fencing.ts";
 import type { Reply, Request } from "../protocol/messages.ts";
-import { USUAL_SIGN_MS } from "./persistent_bounds.ts";
+import { DEFAULT_HEARTBEAT_MS } from "./persistent_bounds.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
 import {
   type ConnectionEnd,
@@ -28,7 +28,7 @@ const ATTEMPTS = 8;
 const RETRY_SHARE = 0.1;
 
 /** How long a granted request may arrive again, in heartbeat intervals. */
-export const REQUEST_SIGNS: number = ATTEMPTS * (1 + RETRY_SHARE) + 2;
+export const REQUEST_LIFETIME_HEARTBEATS: number = ATTEMPTS * (1 + RETRY_SHARE) + 2;
 
 /** The resolution of virtual time. */
 const MICRO_MS: Millis = 0.001;
@@ -37,7 +37,7 @@ const MICRO_MS: Millis = 0.001;
 const IGNORE_REPLY: ConnectionEnd<Reply> = { receive: () => {}, closed: () => {} };
 
 /** The machine that sends the requests. */
-export interface Requester {
+export interface RequestSource {
   readonly number: MemberNumber;
   /** The coordinator that requests go to. */
   coordinator: number;
@@ -73,7 +73,7 @@ interface Exchange {
 export class SimulatedRequests {
   readonly #world: PersistentWorld;
   readonly #random: Random;
-  readonly #machine: Requester;
+  readonly #machine: RequestSource;
   readonly #asProcess: (action: () => void) => void;
   readonly #heartbeatMs: Millis;
   /** The persistent connection for `msend`; null until the next `msend` opens it. */
@@ -86,14 +86,14 @@ export class SimulatedRequests {
   constructor(
     world: PersistentWorld,
     random: Random,
-    machine: Requester,
+    machine: RequestSource,
     asProcess: (action: () => void) => void,
   ) {
     this.#world = world;
     this.#random = random;
     this.#machine = machine;
     this.#asProcess = asProcess;
-    this.#heartbeatMs = world.options.signOfLifeMs ?? USUAL_SIGN_MS;
+    this.#heartbeatMs = world.options.heartbeatMs ?? DEFAULT_HEARTBEAT_MS;
   }
 
   /**
@@ -103,7 +103,7 @@ export class SimulatedRequests {
   send(request: Request, onAnswer: (reply: Reply | null) => void): void {
     if (request.type !== "msend") {
       // The next message must not overtake this request, so it needs a new token.
-      this.#persistent?.connection.leave();
+      this.#persistent?.connection.releaseCaller();
       this.#persistent = null;
     }
     const giveUpAt = this.#world.time.nowMs + ATTEMPTS * (1 + RETRY_SHARE) * this.#heartbeatMs;
@@ -117,12 +117,12 @@ export class SimulatedRequests {
       ...IGNORE_REPLY,
       receive: (reply) =>
         this.#asProcess(() => {
-          if (fence.mustRepeat(reply)) return connection.call(fence.stamp(request));
-          connection.leave();
+          if (fence.mustRetry(reply)) return connection.sendToCallee(fence.stamp(request));
+          connection.releaseCaller();
           onAnswer(reply);
         }),
     });
-    connection.call(fence.stamp(request));
+    connection.sendToCallee(fence.stamp(request));
   }
 
   crash(): void {
@@ -149,7 +149,7 @@ export class SimulatedRequests {
       channel.connection.break();
       // The user may abort, as with Ctrl-C.
       if (this.#random.chance(0.5)) pending.giveUpAt = time.nowMs;
-    } else channel.connection.call(sent);
+    } else channel.connection.sendToCallee(sent);
     this.#awaitAnswer();
   }
 
@@ -174,9 +174,9 @@ export class SimulatedRequests {
     const exchange = this.#exchange;
     if (exchange?.channel !== channel) return; // The attempt was abandoned.
     this.#exchange = null;
-    this.#world.watch.answered(this.#machine.number, exchange.sentAt);
-    if (channel.fence.mustRepeat(reply)) return this.#attempt(exchange.pending, channel);
-    if (channel !== this.#persistent) channel.connection.leave();
+    this.#world.waitTracker.answered(this.#machine.number, exchange.sentAt);
+    if (channel.fence.mustRetry(reply)) return this.#attempt(exchange.pending, channel);
+    if (channel !== this.#persistent) channel.connection.releaseCaller();
     const { repeatRate } = this.#world.options.faults;
     if (reply.type === "ok" && this.#random.chance(repeatRate)) this.#repeat(exchange);
     exchange.pending.onAnswer(reply);
@@ -186,7 +186,7 @@ export class SimulatedRequests {
   #awaitAnswer(): void {
     if (this.#isTimerSet) return;
     this.#isTimerSet = true;
-    const { time, watch: waitTracker } = this.#world;
+    const { time, waitTracker } = this.#world;
     time.at(this.#exchange!.sentAt + this.#heartbeatMs, () =>
       this.#asProcess(() => {
         this.#isTimerSet = false;
@@ -230,7 +230,7 @@ export class SimulatedRequests {
     const longestMs = Math.min(faults.lateMaxMs, this.#faultsEndAt - time.nowMs);
     time.after(this.#random.between(0, longestMs), () => {
       counts.lateRequests++;
-      this.#connect(exchange.channel.coordinator, IGNORE_REPLY).call(exchange.sent);
+      this.#connect(exchange.channel.coordinator, IGNORE_REPLY).sendToCallee(exchange.sent);
     });
   }
 
@@ -238,7 +238,7 @@ export class SimulatedRequests {
   #repeat({ sent }: Exchange): void {
     this.#world.time.after(this.#random.between(0, this.#heartbeatMs), () => {
       this.#world.counts.repeated++;
-      this.#connect(this.#machine.coordinator, IGNORE_REPLY).call(sent);
+      this.#connect(this.#machine.coordinator, IGNORE_REPLY).sendToCallee(sent);
     });
   }
 
@@ -255,8 +255,8 @@ export class SimulatedRequests {
     const connection: RequestConnection = new SimulatedConnection(this.#world.net, route, end, {
       receive: (request) => {
         onArrival?.();
-        callee ??= this.#world.coordination.accept(coordinator, connection);
-        if (callee === null) connection.end();
+        callee ??= this.#world.coordinatorGroup.accept(coordinator, connection);
+        if (callee === null) connection.closeCallee();
         else callee.receive(request);
       },
       closed: () => callee?.closed(),

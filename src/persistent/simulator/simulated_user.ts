@@ -3,9 +3,9 @@
 import type { CommandName } from "../protocol/participant_states.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
-import { payloadOf } from "./payload_text.ts";
+import { encodeText } from "./payload_text.ts";
 import type { PersistentWorld } from "./persistent_world.ts";
-import type { Outcome, SimulatedParticipant } from "./simulated_participant.ts";
+import type { CommandOutcome, SimulatedParticipant } from "./simulated_participant.ts";
 
 /** The longest delay before retrying after a refusal or a timeout. */
 const RETRY_MAX_MS: Millis = 500;
@@ -47,12 +47,12 @@ export class SimulatedUser {
   }
 
   /** Called when the participant has gone offline without a command. */
-  fallen(): void {
+  forcedOffline(): void {
     if (!this.#isWaiting) this.#scheduleCommand(this.#random.between(0, RETRY_MAX_MS));
   }
 
   /** Called when another process starts using the same ID. */
-  rivalled(): void {
+  duplicateStarted(): void {
     this.#hasDuplicate = true;
   }
 
@@ -126,10 +126,10 @@ export class SimulatedUser {
     const text = `${this.#participant.host}:${++this.#sent}`;
     const { payloadBytes } = this.#world.options;
     const length = Math.max(text.length, this.#random.below(payloadBytes + 1));
-    return payloadOf(text.padEnd(length, "."));
+    return encodeText(text.padEnd(length, "."));
   }
 
-  #onOutcome(command: CommandName, outcome: Outcome): void {
+  #onOutcome(command: CommandName, outcome: CommandOutcome): void {
     this.#isWaiting = false;
     if (outcome !== "refused") this.#isInDoubt = outcome === "unanswered";
     if (outcome === "refused") this.#prefersJoin = !this.#prefersJoin;

@@ -70,7 +70,7 @@ export class StoreOperator {
    * Runs the pending jobs. The coordinator is down, and about to start at `now` by its machine's
    * clock.
    */
-  work(now: Millis): void {
+  runJobs(now: Millis): void {
     this.#makeBackups();
     for (const job of this.#jobs.splice(0)) job(now);
   }
@@ -89,7 +89,7 @@ export class StoreOperator {
   }
 
   #restore({ copy, last }: Backup, now: Millis): void {
-    const { counts, spans, watch: waitTracker, options: { faults } } = this.#world;
+    const { counts, spans, waitTracker, options: { faults } } = this.#world;
     const store = this.#store;
     const lastSeqBefore = store.lastSeq;
     store.copyFrom(copy);

@@ -5,14 +5,27 @@ import {
   boolean,
   type Check,
   integer,
+  invalidField,
   optional,
   record,
   type Shape,
   text,
-  wrong,
 } from "../../core/wire/validation.ts";
-import { MAX_CHANGED, MAX_DELETIONS, MAX_EPOCH_ID, MAX_EPOCHS, MAX_RESTORES } from "../protocol/messages.ts";
-import type { Deletion, Epoch, History, LogPosition, Restore, StoreHistory } from "../protocol/store_history.ts";
+import {
+  MAX_CHANGED,
+  MAX_DELETIONS,
+  MAX_EPOCH_ID,
+  MAX_EPOCHS,
+  MAX_RESTORES,
+} from "../protocol/messages.ts";
+import type {
+  Deletion,
+  Epoch,
+  History,
+  LogPosition,
+  Restore,
+  StoreHistory,
+} from "../protocol/store_history.ts";
 import { memberId } from "./message_columns.ts";
 
 const count = integer(0, Number.MAX_SAFE_INTEGER);
@@ -23,7 +36,7 @@ const epochId: Check<string> = (value, field) => {
   if (typeof value === "string" && value.length <= MAX_EPOCH_ID && /^[!-~]+$/.test(value)) {
     return value;
   }
-  throw wrong(field, `1 to ${MAX_EPOCH_ID} printable ASCII characters without spaces`);
+  throw invalidField(field, `1 to ${MAX_EPOCH_ID} printable ASCII characters without spaces`);
 };
 
 const epochs = array(record<Epoch>({ id: epochId, after: count }), MAX_EPOCHS);

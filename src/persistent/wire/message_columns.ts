@@ -41,7 +41,7 @@ export function writeColumns(
   }
 }
 
-export function columnsOf(messages: readonly Message[]): unknown[] {
+export function toColumns(messages: readonly Message[]): unknown[] {
   const columns: unknown[] = [];
   for (const { at, sender, payload } of messages) columns.push(at, sender, payload);
   return columns;
@@ -52,7 +52,7 @@ export function columnsOf(messages: readonly Message[]): unknown[] {
  *
  * @throws {TypeError} naming the invalid element.
  */
-export function messagesOf(first: number, columns: readonly unknown[]): Message[] {
+export function fromColumns(first: number, columns: readonly unknown[]): Message[] {
   const result: Message[] = [];
   // Consecutive messages often have the same sender, which is then validated only once.
   let sender: MemberId | undefined;

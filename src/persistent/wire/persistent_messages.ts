@@ -21,7 +21,7 @@ import { type ProcessIdentity, processIdentity } from "../../core/wire/process_i
 import { type Refusals, refusals } from "../../core/wire/refusals.ts";
 import {
   ACKNOWLEDGEMENTS,
-  type LinkEnd,
+  type LinkCloseReason,
   MAX_MEMBERS,
   MAX_REQUEST,
   MAX_TEXT_BYTES,
@@ -31,7 +31,7 @@ import {
   type Request,
 } from "../protocol/messages.ts";
 import type { MemberView } from "../protocol/coordinator.ts";
-import type { OpenWords } from "../protocol/participant.ts";
+import type { OpenParams } from "../protocol/participant.ts";
 import {
   address,
   array,
@@ -50,7 +50,7 @@ import {
 } from "../../core/wire/validation.ts";
 import type { LogPosition } from "../protocol/store_history.ts";
 import { history, logPosition } from "./history_fields.ts";
-import { memberId, messagesOf } from "./message_columns.ts";
+import { fromColumns, memberId } from "./message_columns.ts";
 
 /** The upper bound for sequence numbers and times. */
 const MAX_COUNT = Number.MAX_SAFE_INTEGER;
@@ -128,7 +128,7 @@ export interface Receive {
 }
 
 /** Opens a delivery connection: messages after number `after` will follow. */
-export interface Open extends OpenWords {
+export interface Open extends OpenParams {
   readonly type: "open";
   /** Whether the coordinator will send `alive` every second to a participant that asks for it. */
   readonly alive?: boolean;
@@ -151,7 +151,7 @@ export interface Deliver {
 /** The last message before the coordinator closes the connection. */
 export interface Close {
   readonly type: "close";
-  readonly why: LinkEnd;
+  readonly why: LinkCloseReason;
 }
 
 /** The coordinator's messages on a delivery connection. */
@@ -365,5 +365,5 @@ const decodeColumns = messages<Open | DeliverColumns | Close | Alive>({
 export function decodeDeliveryMessage(value: unknown): DeliveryMessage {
   const decoded = decodeColumns(value);
   if (decoded.type !== "deliver") return decoded;
-  return { type: "deliver", messages: messagesOf(decoded.first, decoded.messages) };
+  return { type: "deliver", messages: fromColumns(decoded.first, decoded.messages) };
 }

@@ -15,6 +15,7 @@ import {
   bytes,
   type Check,
   integer,
+  invalidField,
   nullable,
   number,
   oneOf,
@@ -22,18 +23,23 @@ import {
   record,
   type Shape,
   text,
-  wrong,
 } from "../../core/wire/validation.ts";
 import type { Answer, MemberRecord } from "../protocol/message_log.ts";
 import { MAX_MEMBERS, MAX_REQUEST, type Message } from "../protocol/messages.ts";
-import type { Checkpoint, Entry, Leader, Mark, Pong } from "../protocol/replication/entries.ts";
+import type {
+  Checkpoint,
+  Entry,
+  Leader,
+  Pong,
+  StreamPosition,
+} from "../protocol/replication/entries.ts";
 import type { StoreHistory } from "../protocol/store_history.ts";
 import { storeHistory } from "./history_fields.ts";
 import {
-  columnsOf,
+  fromColumns,
   memberId,
   MESSAGE_HEADER_BYTES,
-  messagesOf,
+  toColumns,
   writeColumns,
 } from "./message_columns.ts";
 
@@ -105,7 +111,7 @@ export function decodeAnswers(bytes: Uint8Array): Answer[] {
 /** Encodes an entry into a new buffer. */
 export function encodeEntry(entry: Entry): Uint8Array {
   const { messages, answers } = entry;
-  return encodeValue({ ...entry, messages: columnsOf(messages), answers: answerColumns(answers) })
+  return encodeValue({ ...entry, messages: toColumns(messages), answers: answerColumns(answers) })
     .slice();
 }
 
@@ -140,7 +146,7 @@ export function decodePong(bytes: Uint8Array): Pong {
 }
 
 function messagesUpTo(values: readonly unknown[], lastSeq: number): Message[] {
-  return messagesOf(lastSeq - values.length / 3 + 1, values);
+  return fromColumns(lastSeq - values.length / 3 + 1, values);
 }
 
 function answerColumns(answers: readonly Answer[]): unknown[] {
@@ -152,7 +158,7 @@ function answerColumns(answers: readonly Answer[]): unknown[] {
 function columns(width: number): Check<readonly unknown[]> {
   return (value, field) => {
     if (Array.isArray(value) && value.length % width === 0) return value;
-    throw wrong(field, `an array of ${width} elements for each`);
+    throw invalidField(field, `an array of ${width} elements for each`);
   };
 }
 
@@ -161,7 +167,7 @@ const answers: Check<Answer[]> = (value, field) => {
   const result: Answer[] = [];
   for (let i = 0; i < values.length; i += 2) {
     const request = values[i];
-    if (typeof request !== "string") throw wrong(field, "requests and numbers");
+    if (typeof request !== "string") throw invalidField(field, "requests and numbers");
     result.push({ request, seq: count(values[i + 1], field) });
   }
   return result;
@@ -177,7 +183,7 @@ export const memberRecord: Check<MemberRecord> = record<MemberRecord>({
   queued: optional(record<Answer>({ request, seq: count })),
 });
 
-const POSITION: Shape<Mark> = {
+const POSITION: Shape<StreamPosition> = {
   index: count,
   lastSeq: count,
   lastAt: count,

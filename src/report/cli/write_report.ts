@@ -1,30 +1,30 @@
 /** Writes report files, after checking that they won't overwrite anything else. */
 
 import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
-import { handOverReport, isRelayed } from "../../core/cli/lab_relay.ts";
+import { isRelayed, sendReportToLab } from "../../core/cli/lab_relay.ts";
 import { undoOnFailure } from "../../core/cli/rollback.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { fileReason, overwrite } from "../../core/host/files.ts";
 import { checkWritable, makeFolders } from "../../core/host/new_paths.ts";
-import { HTML_BEGINNING } from "../html_beginning.ts";
+import { HTML_PREFIX } from "../html_beginning.ts";
 import type { ReportData } from "../report_data.ts";
 
 /** Identifies a type of output file, so that files of other types are never overwritten. */
 export interface FileKind {
   /** Every file of this type starts with this text. */
-  readonly beginning: string;
+  readonly prefix: string;
   /** The name for error messages, with its article. */
   readonly name: string;
 }
 
-const REPORT: FileKind = { beginning: HTML_BEGINNING, name: "an mpcomm report" };
+const REPORT: FileKind = { prefix: HTML_PREFIX, name: "an mpcomm report" };
 
 /**
  * Checks that an output file can be written, without changing it or leaving a new file behind.
  *
  * @throws {UsageError} If the file isn't writable, or exists and is of another type.
  */
-export async function refuseUnwritableFile(
+export async function checkOutputFile(
   file: string,
   option = "--report",
   kind = REPORT,
@@ -43,7 +43,7 @@ export async function refuseUnwritableFile(
 async function checkOverwritable(
   file: string,
   option: string,
-  { beginning: prefix, name }: FileKind,
+  { prefix, name }: FileKind,
 ): Promise<boolean> {
   const info = await Deno.stat(file).catch(() => null); // Opening the file reports any error.
   if (info === null || !info.isFile || info.size === 0) return info !== null;
@@ -83,19 +83,19 @@ export async function writeReport(
   const { htmlReport } = await import("../html_report.ts");
   try {
     // The lab announces the report once it has written it.
-    if (isRelayed()) return handOverReport(htmlReport(data));
+    if (isRelayed()) return sendReportToLab(htmlReport(data));
     const page = htmlReport(data);
     await overwrite(file, () => Deno.writeTextFile(file, page));
   } catch (error) {
     throw new Error(`Cannot write ${file}: ${fileReason(error)}`, { cause: error });
   }
-  tellOfReport(file, terminal);
+  announceReport(file, terminal);
 }
 
 /** Prints the path of a finished report. */
-export function tellOfReport(file: string, terminal: Terminal): void {
+export function announceReport(file: string, terminal: Terminal): void {
   terminal.event({ event: "report", file });
-  terminal.say(`Report: ${file}`);
+  terminal.print(`Report: ${file}`);
 }
 
 /**

@@ -17,7 +17,7 @@ export type AxisKind = "order" | "time";
 export interface Axis {
   readonly kind: AxisKind;
   /** By event: its position. Positions never decrease along a lane. */
-  readonly places: Float64Array;
+  readonly positions: Float64Array;
   /** The lowest and highest position. */
   readonly start: number;
   readonly end: number;
@@ -25,7 +25,7 @@ export interface Axis {
    * Converts a time, in milliseconds since the run's first event, to a position. Only meaningful if
    * times are known.
    */
-  placeOf(atMs: number): number;
+  positionAt(atMs: number): number;
 }
 
 /** The distance between an arrival and the delivery that immediately follows it. */
@@ -64,10 +64,10 @@ export function orderAxis(
   const end = column + IMMEDIATE_OFFSET;
   return {
     kind: "order",
-    places: positions,
+    positions,
     start: 0,
     end,
-    placeOf: timeInterpolator(index.columns.at, positions, end),
+    positionAt: timeInterpolator(index.columns.at, positions, end),
   };
 }
 
@@ -87,7 +87,7 @@ export function timeAxis(index: EventIndex): Axis | null {
     if (position > end) end = position;
   }
   if (index.length === 0) return null;
-  return { kind: "time", places: positions, start, end, placeOf: (atMs) => atMs };
+  return { kind: "time", positions, start, end, positionAt: (atMs) => atMs };
 }
 
 /**
@@ -110,7 +110,7 @@ function timeInterpolator(
     times[e] = latest;
   }
   return (atMs) => {
-    const next = firstAbove(times, atMs);
+    const next = upperBound(times, atMs);
     if (next === 0) return 0;
     const before = positions[next - 1]!;
     if (next === times.length) return atMs > times[next - 1]! ? end : before;
@@ -120,7 +120,7 @@ function timeInterpolator(
 }
 
 /** Returns the first index in a sorted list whose value is greater than `value`. */
-export function firstAbove(values: ArrayLike<number>, value: number): number {
+export function upperBound(values: ArrayLike<number>, value: number): number {
   let low = 0;
   let high = values.length;
   while (low < high) {

@@ -17,7 +17,7 @@ export const PAST = 1;
 /** The selected event could have caused the event. */
 export const FUTURE = 2;
 /** The event is the selected one. */
-export const ITSELF = 3;
+export const SELECTED = 3;
 
 /** The relation of every event to the selected one. */
 export interface CausalCones {
@@ -35,7 +35,7 @@ export function causalCones(index: EventIndex, event: number): CausalCones {
   const relations = new Uint8Array(index.length);
   markPast(index, event, relations);
   markFuture(index, event, relations);
-  relations[event] = ITSELF;
+  relations[event] = SELECTED;
   const counts = [0, 0, 0, 0];
   for (const relation of relations) counts[relation]!++;
   return { event, relations, counts };

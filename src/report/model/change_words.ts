@@ -3,7 +3,7 @@
 import { plural } from "../../core/protocol/plural.ts";
 import type { Departure } from "../../core/history/journal.ts";
 import type { ReportedView, ViewStart } from "../report_data.ts";
-import { milliseconds } from "./event_words.ts";
+import { formatMillis } from "./event_words.ts";
 
 /** The verb for each reason for leaving, in the singular and the plural. */
 const DEPARTURES: Readonly<Record<Departure, readonly [singular: string, plural: string]>> = {
@@ -13,8 +13,8 @@ const DEPARTURES: Readonly<Record<Departure, readonly [singular: string, plural:
 };
 
 /** Describes the members that left or joined: "p2 crashed", "p0 and p1 rejoined". */
-export function changesOf(
-  { left, came: joined, number }: ReportedView,
+export function describeChanges(
+  { left, joined, number }: ReportedView,
   views: readonly ReportedView[],
   names: readonly string[],
 ): string[] {
@@ -45,13 +45,13 @@ export function memberNames({ members }: ReportedView, names: readonly string[])
 
 /** Summarizes the cost of all view changes, without a full stop. Returns null if it is unknown. */
 export function describeCosts(views: readonly ReportedView[]): string | null {
-  const costs = views.slice(1).flatMap((view) => costOf(view) ?? []);
+  const costs = views.slice(1).flatMap((view) => viewCost(view) ?? []);
   if (costs.length === 0) return null;
   const max = (select: (cost: ViewCost) => number) => Math.max(...costs.map(select));
-  return `the longest stall was ${milliseconds(max((cost) => cost.standstillMs))}` +
+  return `the longest stall was ${formatMillis(max((cost) => cost.stallMs))}` +
     (max((cost) => cost.waiting) === 0
       ? ""
-      : `, and messages waited for up to ${milliseconds(max((cost) => cost.longestMs))}`);
+      : `, and messages waited for up to ${formatMillis(max((cost) => cost.longestMs))}`);
 }
 
 /** Describes a view, in a sentence without a full stop. */
@@ -60,14 +60,14 @@ export function describeView(
   views: readonly ReportedView[],
   names: readonly string[],
 ): string {
-  const changes = changesOf(view, views, names);
+  const changes = describeChanges(view, views, names);
   return `View ${view.number}: ${memberNames(view, names)}` +
     (changes.length === 0 ? "" : ` (${changes.join(", ")})`);
 }
 
 /** Describes how one process installed a view, in a sentence without a full stop. */
 export function describeStart(
-  { process, isNew: isJoiner, at, since, restored, waiting, longestMs }: ViewStart,
+  { process, isJoiner, at, since, restored, waiting, longestMs }: ViewStart,
   view: ReportedView,
   views: readonly ReportedView[],
   names: readonly string[],
@@ -79,28 +79,28 @@ export function describeStart(
       : `recovered ${plural(restored, "missed delivery", "missed deliveries")} by state transfer`;
     return `${name} joined in view ${view.number}, and ${state}`;
   }
-  const changes = changesOf(view, views, names);
+  const changes = describeChanges(view, views, names);
   const waited = waiting === 0
     ? "no message waited for it"
-    : `${plural(waiting, "message")} waited for it, for up to ${milliseconds(longestMs)}`;
-  return `${name} stalled for ${milliseconds(at - since)} before view ` +
+    : `${plural(waiting, "message")} waited for it, for up to ${formatMillis(longestMs)}`;
+  return `${name} stalled for ${formatMillis(at - since)} before view ` +
     `${view.number}${changes.length === 0 ? "" : `, because ${changes.join(" and ")}`}; ${waited}`;
 }
 
 /** The longest stall before a view, and the messages that it delayed. */
 export interface ViewCost {
-  readonly standstillMs: number;
+  readonly stallMs: number;
   /** The largest number of waiting messages at any one process. */
   readonly waiting: number;
   readonly longestMs: number;
 }
 
 /** Returns the cost of a view change to the surviving members, or null if no log records it. */
-export function costOf({ starts }: ReportedView): ViewCost | null {
-  const survivors = starts.filter(({ isNew: isJoiner }) => !isJoiner);
+export function viewCost({ starts }: ReportedView): ViewCost | null {
+  const survivors = starts.filter(({ isJoiner }) => !isJoiner);
   if (survivors.length === 0) return null;
   return {
-    standstillMs: Math.max(...survivors.map(({ at, since }) => at - since)),
+    stallMs: Math.max(...survivors.map(({ at, since }) => at - since)),
     waiting: Math.max(...survivors.map(({ waiting }) => waiting)),
     longestMs: Math.max(...survivors.map(({ longestMs }) => longestMs)),
   };

@@ -61,7 +61,7 @@ export class DeliveryMatrix {
   }
 
   /** Whether the process had left the group by this column, and so had nothing to deliver. */
-  isGone(process: number, column: number): boolean {
+  hasLeft(process: number, column: number): boolean {
     return this.#hasLeft[process] === true && column >= this.#rounds[process]!.sender.length;
   }
 

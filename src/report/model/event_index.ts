@@ -149,7 +149,7 @@ export class EventIndex {
 
   #numberMessages(): Int32Array {
     const { sender, seq } = this.columns;
-    for (let e = 0; e < this.length; e++) this.#numbers.survey(sender[e]!, seq[e]!);
+    for (let e = 0; e < this.length; e++) this.#numbers.register(sender[e]!, seq[e]!);
     this.#numbers.layOut();
     return Int32Array.from(sender, (each, e) => this.#numbers.add(each, seq[e]!));
   }

@@ -48,7 +48,7 @@ export function nextOfMessage(
  * Returns the event after (`step` 1) or before (-1) `current`, wrapping around; {@linkcode NONE} if
  * there are no events.
  */
-export function nextOfSome(events: Iterable<number>, current: number, step: 1 | -1): number {
+export function nextAmong(events: Iterable<number>, current: number, step: 1 | -1): number {
   const sorted = [...events].sort((a, b) => (a - b) * step);
   return sorted.find((event) => (event - current) * step > 0) ?? sorted[0] ?? NONE;
 }
@@ -58,7 +58,7 @@ export function nextOfSome(events: Iterable<number>, current: number, step: 1 | 
  * (which have a ring), immediate deliveries inside a multicast, the multicast (which has a label),
  * other deliveries, and finally receipts.
  */
-export function stackOf(
+export function stackingOrder(
   { index, violations }: Pick<Scene, "index" | "violations">,
   events: readonly number[],
 ): number[] {

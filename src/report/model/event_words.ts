@@ -14,7 +14,7 @@ export { formatInteger as grouped };
 export type RunExtent = "whole" | "part" | "growing";
 
 /** The information that event descriptions need. */
-export interface Speaker {
+export interface EventContext {
   readonly index: EventIndex;
   /** The processes' names, by number. */
   readonly names: readonly string[];
@@ -31,14 +31,14 @@ export interface Speaker {
 }
 
 /** The suffix for counts that don't cover a whole run. */
-export const WITHIN: Readonly<Record<RunExtent, string>> = {
+export const EXTENT_SUFFIX: Readonly<Record<RunExtent, string>> = {
   whole: "",
   part: " in this part of the run",
   growing: " so far",
 };
 
 /** Describes an event, in one sentence without a full stop. */
-export function describeEvent(context: Speaker, event: number): string {
+export function describeEvent(context: EventContext, event: number): string {
   const { columns: { kind, time } } = context.index;
   const remarks = kind[event] === MULTICAST
     ? describeMulticast(context, event)
@@ -46,11 +46,11 @@ export function describeEvent(context: Speaker, event: number): string {
     ? describeReceipt(context, event)
     : describeDelivery(context, event);
   const clock = Number.isNaN(time[event]!) ? [] : [`logical time ${time[event]}`];
-  return `${headOf(context, event)} ${parenthesize([...remarks, ...clock])}`.trim();
+  return `${eventHeadline(context, event)} ${parenthesize([...remarks, ...clock])}`.trim();
 }
 
 /** Returns a headline such as "p3 delivered 2:17". */
-export function headOf({ index, names }: Speaker, event: number): string {
+export function eventHeadline({ index, names }: EventContext, event: number): string {
   const { kind, process } = index.columns;
   const verb = ["multicast", "received", "delivered"][kind[event]!]!;
   const name = names[process[event]!] ?? `p${process[event]}`;
@@ -59,14 +59,14 @@ export function headOf({ index, names }: Speaker, event: number): string {
 
 /** Describes the sizes of the causal past and future, without the final full stop. */
 export function describeCones(
-  { extent, unlogged }: Pick<Speaker, "extent" | "unlogged">,
+  { extent, unlogged }: Pick<EventContext, "extent" | "unlogged">,
   { counts }: CausalCones,
 ): string {
   return `Causal past: ${formatEventCount(counts[PAST]!)}, future: ${
     formatEventCount(counts[FUTURE]!)
   }, ` +
     `concurrent: ${formatEventCount(counts[CONCURRENT]!)}${
-      WITHIN[extent] && `,${WITHIN[extent]}`
+      EXTENT_SUFFIX[extent] && `,${EXTENT_SUFFIX[extent]}`
     }` +
     (unlogged === null
       ? ""
@@ -81,7 +81,7 @@ const DAY_MS = 86_400_000;
 const IN_TENTHS = { minimumFractionDigits: 1, maximumFractionDigits: 1 };
 
 /** Formats a duration with a suitable unit and precision. */
-export function milliseconds(ms: number): string {
+export function formatMillis(ms: number): string {
   // Durations this long come from incorrect clocks.
   if (Math.abs(ms) >= 2 * DAY_MS) return `${formatInteger(Math.round(ms / DAY_MS))} days`;
   if (Math.abs(ms) >= 10_000) return `${(ms / 1000).toLocaleString("en-US", IN_TENTHS)} s`;
@@ -90,7 +90,7 @@ export function milliseconds(ms: number): string {
     : `${formatInteger(Math.round(ms))} ms`;
 }
 
-function describeMulticast(context: Speaker, event: number): string[] {
+function describeMulticast(context: EventContext, event: number): string[] {
   const { index, sharesClock, extent, group } = context;
   const { kind, process, at } = index.columns;
   const message = index.messageOf[event]!;
@@ -99,7 +99,7 @@ function describeMulticast(context: Speaker, event: number): string[] {
   );
   const delivered = new Set(Array.from(deliveries, (e) => process[e]!)).size;
   const isAll = delivered === index.processes;
-  const suffix = isAll ? "" : WITHIN[extent];
+  const suffix = isAll ? "" : EXTENT_SUFFIX[extent];
   // Omit the total, because not all processes were in the group at the same time.
   const processes = group !== null
     ? `${delivered} ${delivered === 1 ? "process" : "processes"}`
@@ -107,27 +107,27 @@ function describeMulticast(context: Speaker, event: number): string[] {
   const remarks = [`delivered by ${processes}${suffix}`];
   const last = deliveries.at(-1);
   const elapsedMs = last === undefined ? NaN : at[last]! - at[event]!;
-  if (sharesClock && elapsedMs >= 0) remarks.push(`the last one ${milliseconds(elapsedMs)} later`);
+  if (sharesClock && elapsedMs >= 0) remarks.push(`the last one ${formatMillis(elapsedMs)} later`);
   return remarks;
 }
 
-function describeReceipt(context: Speaker, event: number): string[] {
+function describeReceipt(context: EventContext, event: number): string[] {
   const { index, extent } = context;
   const { at } = index.columns;
   const delivery = index.deliveryOf[event]!;
   const remarks = sinceMulticast(context, event);
-  if (delivery === NONE) return [...remarks, `no delivery follows${WITHIN[extent]}`];
+  if (delivery === NONE) return [...remarks, `no delivery follows${EXTENT_SUFFIX[extent]}`];
   if (isRestored(context, delivery)) return [...remarks, "its delivery was missed"];
   const elapsedMs = at[delivery]! - at[event]!;
   const wait = !index.isHeldBack(delivery)
     ? "delivered immediately"
     : Number.isNaN(elapsedMs)
     ? "held back until delivery"
-    : `held back for ${milliseconds(elapsedMs)}`;
+    : `held back for ${formatMillis(elapsedMs)}`;
   return [...remarks, wait];
 }
 
-function describeDelivery(context: Speaker, event: number): string[] {
+function describeDelivery(context: EventContext, event: number): string[] {
   const { index } = context;
   const { at, kind } = index.columns;
   const arrival = index.arrivalOf[event]!;
@@ -142,16 +142,16 @@ function describeDelivery(context: Speaker, event: number): string[] {
   if (!index.isHeldBack(event)) return [...remarks, "not held back"];
   return [
     ...remarks,
-    Number.isNaN(elapsedMs) ? "held back" : `held back for ${milliseconds(elapsedMs)}`,
+    Number.isNaN(elapsedMs) ? "held back" : `held back for ${formatMillis(elapsedMs)}`,
   ];
 }
 
-function isRestored({ group }: Speaker, event: number): boolean {
+function isRestored({ group }: EventContext, event: number): boolean {
   return group !== null && group.isRestored[event] === 1;
 }
 
 /** Describes the time since the message was multicast, if the clocks are comparable. */
-function sinceMulticast({ index, sharesClock }: Speaker, event: number): string[] {
+function sinceMulticast({ index, sharesClock }: EventContext, event: number): string[] {
   const { at, process } = index.columns;
   const multicast = index.multicastOf(index.messageOf[event]!);
   if (multicast === NONE) return ["its multicast is not among these events"];
@@ -160,7 +160,7 @@ function sinceMulticast({ index, sharesClock }: Speaker, event: number): string[
     return ["immediately after its multicast"];
   }
   const elapsedMs = at[event]! - at[multicast]!;
-  return Number.isNaN(elapsedMs) ? [] : [`${milliseconds(elapsedMs)} after its multicast`];
+  return Number.isNaN(elapsedMs) ? [] : [`${formatMillis(elapsedMs)} after its multicast`];
 }
 
 /** Joins the remarks and puts them in brackets, if there are any. */

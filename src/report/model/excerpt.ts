@@ -6,7 +6,7 @@
 import { MULTICAST } from "../event_columns.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 import type { Scene } from "./scene.ts";
-import { namedWith } from "./violation_events.ts";
+import { relatedEvents } from "./violation_events.ts";
 
 export interface Excerpt {
   /** The processes that have no lane. */
@@ -14,7 +14,7 @@ export interface Excerpt {
   /** The messages that are shown. */
   readonly messages: readonly number[];
   /** Says where the excerpt is from, such as "around a violation". */
-  readonly place: string;
+  readonly description: string;
 }
 
 const PROCESSES_MAX = 12;
@@ -37,7 +37,7 @@ export function excerptAround(
   { index, violations }: Pick<Scene, "index" | "violations">,
   event: number,
 ): Excerpt | null {
-  const violation = namedWith(index, violations, event);
+  const violation = relatedEvents(index, violations, event);
   const named = event === NONE ? [] : [...violation, event];
   const description = event === NONE
     ? "from the beginning"
@@ -55,7 +55,7 @@ export function excerptAround(
       .filter((each) => each < index.processes).slice(0, PROCESSES_MAX),
   );
   const hidden = new Set(all.filter((each) => !shown.has(each)));
-  return { hidden, messages: messagesNear(index, named, shown), place: description };
+  return { hidden, messages: messagesNear(index, named, shown), description };
 }
 
 /**

@@ -3,7 +3,7 @@
  */
 
 import type { NetworkTrace, TracedFault } from "../../core/history/network_trace.ts";
-import { milliseconds } from "./event_words.ts";
+import { formatMillis } from "./event_words.ts";
 
 /** A fault as a band over the lanes. */
 export interface FaultBand {
@@ -36,15 +36,15 @@ export function faultBands(
 }
 
 /** Counts the rows that link faults occupy. */
-export function rowsOf(bands: readonly FaultBand[]): number {
+export function countFaultRows(bands: readonly FaultBand[]): number {
   return Math.max(0, ...bands.map(({ fault, row }) => fault.process === null ? row + 1 : 0));
 }
 
 /** Describes a fault and its times. */
 export function describeFault({ label, from, to, fault }: FaultBand): string {
-  if (to === Infinity || fault.kind === "crash") return `${label} at ${milliseconds(from)}`;
-  const since = from < 0 ? "before the first event" : milliseconds(from);
-  return `${label} from ${since} to ${milliseconds(to)}`;
+  if (to === Infinity || fault.kind === "crash") return `${label} at ${formatMillis(from)}`;
+  const since = from < 0 ? "before the first event" : formatMillis(from);
+  return `${label} from ${since} to ${formatMillis(to)}`;
 }
 
 function takeRow(rows: number[], from: number, to: number): number {
@@ -63,11 +63,14 @@ const STATES: Readonly<Record<TracedFault["kind"], string>> = {
 };
 
 function faultLabel(fault: TracedFault, names: readonly string[]): string {
-  return `${affected(fault, names)} ${STATES[fault.kind]}`;
+  return `${describeAffected(fault, names)} ${STATES[fault.kind]}`;
 }
 
 /** Names the affected process or links: "p2", "p0 → p1", "p0, p1 | p2", "4 links". */
-export function affected({ process, links }: TracedFault, names: readonly string[]): string {
+export function describeAffected(
+  { process, links }: TracedFault,
+  names: readonly string[],
+): string {
   const nameOf = (p: number) => names[p] ?? `p${p}`;
   if (process !== null) return nameOf(process);
   const [first] = links;

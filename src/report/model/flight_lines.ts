@@ -11,7 +11,7 @@ import type { Axis } from "./axis.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 
 /** The style in which a copy is drawn. */
-export type FlightSign =
+export type FlightStyle =
   | "message"
   | "retransmission"
   | "duplicate"
@@ -24,7 +24,7 @@ export type FlightSign =
 /** A copy of a message, linked to the run's events. */
 export interface FlightLine {
   readonly flight: Flight;
-  readonly sign: FlightSign;
+  readonly style: FlightStyle;
   /** {@linkcode NONE} if the message has no events. */
   readonly message: number;
   /** The multicast that sent it; {@linkcode NONE} if it was sent later. */
@@ -71,7 +71,7 @@ export function flightLines(
     const to = hasArrived ? findArrival(index, message, flight.to, dueAt) : NONE;
     return {
       flight,
-      sign: flightStyle(flight),
+      style: flightStyle(flight),
       message,
       from: isFirst ? multicast : NONE,
       to,
@@ -83,21 +83,21 @@ export function flightLines(
 }
 
 /** Whether a copy never arrived, so that it is drawn as a stub. */
-export function isStub({ sign: style }: FlightLine): boolean {
+export function isStub({ style }: FlightLine): boolean {
   return style === "lost" || style === "cut" || style === "underway";
 }
 
 /** Returns the axis position at which a copy's line starts. */
-export function startOf({ from, sentAt }: FlightLine, axis: Axis): number {
-  return from === NONE ? axis.placeOf(sentAt) : axis.places[from]!;
+export function lineStart({ from, sentAt }: FlightLine, axis: Axis): number {
+  return from === NONE ? axis.positionAt(sentAt) : axis.positions[from]!;
 }
 
 /** Returns the axis position at which the line ends, or would have ended. */
-export function endOf({ to, dueAt }: FlightLine, axis: Axis): number {
-  return to === NONE ? axis.placeOf(dueAt) : axis.places[to]!;
+export function lineEnd({ to, dueAt }: FlightLine, axis: Axis): number {
+  return to === NONE ? axis.positionAt(dueAt) : axis.positions[to]!;
 }
 
-function flightStyle({ fate, isDuplicate, isRetransmission }: Flight): FlightSign {
+function flightStyle({ fate, isDuplicate, isRetransmission }: Flight): FlightStyle {
   if (fate !== "arrived") return fate;
   return isDuplicate ? "duplicate" : isRetransmission ? "retransmission" : "message";
 }

@@ -2,7 +2,7 @@
 
 import { formatInteger, plural } from "../../core/protocol/plural.ts";
 import type { ReportedProcess } from "../report_data.ts";
-import { milliseconds } from "./event_words.ts";
+import { formatMillis } from "./event_words.ts";
 
 export { plural as counted };
 
@@ -10,7 +10,7 @@ const UNKNOWN = "–";
 
 /** Formats a duration in milliseconds; a dash if unknown. */
 export function formatMs(ms: number | null | undefined): string {
-  return ms === null || ms === undefined ? UNKNOWN : milliseconds(ms);
+  return ms === null || ms === undefined ? UNKNOWN : formatMillis(ms);
 }
 
 /** Formats a count with thousands separators; a dash if unknown. */
@@ -19,7 +19,7 @@ export function formatCount(count: number | null): string {
 }
 
 /** Formats an average, such as bytes per message; a dash if unknown. */
-export function formatEach(total: number | null, count: number | null): string {
+export function formatAverage(total: number | null, count: number | null): string {
   if (total === null || count === null || count === 0) return UNKNOWN;
   const average = total / count;
   if (average === 0) return "0";
@@ -47,12 +47,12 @@ export function describeSize(
     : `${messages} from each of the first ${senders}`;
 }
 
-export function capital(text: string): string {
+export function capitalize(text: string): string {
   return text.slice(0, 1).toUpperCase() + text.slice(1);
 }
 
 /** Formats a fraction as a percentage with three significant digits and no exponent. */
-export function formatShare(share: number): string {
+export function formatPercent(share: number): string {
   const percent = 100 * share;
   if (percent === 0) return "0 %";
   const digits = Math.max(0, 2 - Math.floor(Math.log10(Math.abs(percent))));
@@ -66,7 +66,7 @@ export function formatAt(ms: number): string {
 }
 
 /** Like `formatAt`, but returns a dash for null. */
-export function formatMaybe(ms: number | null): string {
+export function formatOptionalAt(ms: number | null): string {
   return ms === null ? "–" : formatAt(ms);
 }
 
@@ -89,10 +89,10 @@ export function senderNames(processes: readonly Pick<ReportedProcess, "logName">
  * process is "p2 again (5)".
  */
 export function processLabels(
-  processes: readonly Pick<ReportedProcess, "name" | "logName" | "formerly">[],
+  processes: readonly Pick<ReportedProcess, "name" | "logName" | "previousIncarnation">[],
 ): string[] {
   const senders = senderNames(processes);
-  const isPlain = processes.every(({ name, formerly: previousIncarnation }, i) =>
+  const isPlain = processes.every(({ name, previousIncarnation }, i) =>
     previousIncarnation !== undefined || name === senders[i] || name === `p${senders[i]}`
   );
   const labelOf = (i: number) => {
@@ -103,7 +103,7 @@ export function processLabels(
       ? `p${sender}`
       : sender;
   };
-  return processes.map(({ formerly: previousIncarnation }, i) => {
+  return processes.map(({ previousIncarnation }, i) => {
     if (previousIncarnation === undefined) return labelOf(i);
     const first = firstIncarnation(processes, i);
     return `${isPlain ? labelOf(first) : processes[first]!.name} again (${senders[i]})`;
@@ -114,7 +114,7 @@ export function processLabels(
  * Returns the processes in lane order, with each restarted process after its earlier incarnations.
  */
 export function laneOrder(
-  processes: readonly Pick<ReportedProcess, "name" | "formerly">[],
+  processes: readonly Pick<ReportedProcess, "name" | "previousIncarnation">[],
 ): number[] {
   const first = processes.map((_, process) => firstIncarnation(processes, process));
   return [...processes.keys()].sort((a, b) => first[a]! - first[b]! || a - b);
@@ -122,14 +122,14 @@ export function laneOrder(
 
 /** Returns the number of a process's first incarnation. */
 function firstIncarnation(
-  processes: readonly Pick<ReportedProcess, "name" | "formerly">[],
+  processes: readonly Pick<ReportedProcess, "name" | "previousIncarnation">[],
   process: number,
 ): number {
   let first = process;
   // Later incarnations must have higher numbers, so a malformed file can't cause an endless loop.
-  for (let next = processes[first]?.formerly; next !== undefined && next < first;) {
+  for (let next = processes[first]?.previousIncarnation; next !== undefined && next < first;) {
     first = next;
-    next = processes[first]?.formerly;
+    next = processes[first]?.previousIncarnation;
   }
   return first;
 }

@@ -4,7 +4,7 @@ import type { OrderReport, ReportedView, ViewStart } from "../report_data.ts";
 import { type EventIndex, NONE } from "./event_index.ts";
 
 /** The number of columns that the order axis leaves free to show a stall. */
-export const STANDSTILL_STEPS = 3;
+export const STALL_COLUMNS = 3;
 
 /** The installation of a view at one process. */
 export interface LinkedStart extends ViewStart {
@@ -40,7 +40,7 @@ export class GroupHistory {
     const end = first + index.length;
     // An excerpt doesn't show views that were installed after it.
     const isLater = ({ starts }: ReportedView) =>
-      end < (log?.total ?? end) && starts.every(({ place: position }) => position >= end);
+      end < (log?.total ?? end) && starts.every(({ position }) => position >= end);
     this.views = views.filter((view) => !isLater(view)).map((view, i) => ({
       view,
       starts: view.starts.map((start) => this.#link(view, start, first)),
@@ -60,21 +60,21 @@ export class GroupHistory {
   }
 
   /** Whether a process is in the last view. */
-  isIn(process: number): boolean {
+  isMember(process: number): boolean {
     return this.views.at(-1)?.view.members.includes(process) ?? true;
   }
 
   /** Whether a process was excluded from a view although it was still running. */
-  wasOutside(process: number): boolean {
+  wasExcluded(process: number): boolean {
     const departed = this.views.findIndex(({ view }) =>
       view.left.some((each) => each.process === process)
     );
-    return departed >= 0 && this.endOf(process) === null;
+    return departed >= 0 && this.exitReason(process) === null;
   }
 
   /** Returns why a process left the group permanently; null if it is a member or might rejoin. */
-  endOf(process: number): "crashed" | "left" | null {
-    if (this.isIn(process)) return null;
+  exitReason(process: number): "crashed" | "left" | null {
+    if (this.isMember(process)) return null;
     const departures = this.views.flatMap(({ view }) => view.left);
     const why = departures.findLast((each) => each.process === process)?.why;
     return why === "ended" ? "crashed" : why === "left" ? "left" : null;
@@ -88,7 +88,7 @@ export class GroupHistory {
   droppedAt(arrival: number): number {
     const { process } = this.#index.columns;
     const sender = this.#index.senderOf(this.#index.messageOf[arrival]!);
-    return this.startsOf(process[arrival]!).find(({ view, isNew: isJoiner, before, after }) =>
+    return this.startsOf(process[arrival]!).find(({ view, isJoiner, before, after }) =>
       after !== NONE && after > arrival && before >= arrival &&
       (!view.members.includes(sender) || isJoiner)
     )?.after ?? NONE;
@@ -96,7 +96,7 @@ export class GroupHistory {
 
   #link(view: ReportedView, start: ViewStart, first: number): LinkedStart {
     const lane = this.#index.lane(start.process);
-    const next = lane.findIndex((event) => event + first >= start.place);
+    const next = lane.findIndex((event) => event + first >= start.position);
     return {
       ...start,
       view,

@@ -6,7 +6,7 @@
 import type { ReportedView } from "../report_data.ts";
 import type { Axis } from "./axis.ts";
 import { NONE } from "./event_index.ts";
-import { type LinkedStart, type LinkedView, STANDSTILL_STEPS } from "./group_history.ts";
+import { type LinkedStart, type LinkedView, STALL_COLUMNS } from "./group_history.ts";
 import type { Scene } from "./scene.ts";
 
 export interface AxisSpan {
@@ -26,9 +26,9 @@ export interface ShownStart extends AxisSpan {
 }
 
 /** A segment of a lane. */
-export interface LanePart extends AxisSpan {
+export interface LaneSegment extends AxisSpan {
   /** Whether the process was in the group. */
-  readonly isInside: boolean;
+  readonly isMember: boolean;
 }
 
 export interface LaneEnd {
@@ -39,7 +39,7 @@ export interface LaneEnd {
 /** One process's membership over time. */
 export interface LaneHistory {
   /** In order. Nothing is known about the process outside these segments. */
-  readonly parts: readonly LanePart[];
+  readonly segments: readonly LaneSegment[];
   readonly end: LaneEnd | null;
 }
 
@@ -82,15 +82,15 @@ function layOutStart(axis: Axis, { pause }: LinkedView, start: LinkedStart): Sho
   if (axis.kind === "time") {
     return { start, from: start.since, to: start.at, at: start.at };
   }
-  const { places: positions } = axis;
+  const { positions } = axis;
   // The old view's last deliveries lie between the gap in the axis and `at`.
-  const to = pause === NONE ? axis.placeOf(start.since) : positions[pause]! - 0.5;
+  const to = pause === NONE ? axis.positionAt(start.since) : positions[pause]! - 0.5;
   const min = Math.max(to, start.before === NONE ? -Infinity : positions[start.before]!);
   const max = start.after === NONE ? Infinity : positions[start.after]! - 0.5;
-  const at = Math.max(min, Math.min(axis.placeOf(start.at), max));
-  return start.isNew
+  const at = Math.max(min, Math.min(axis.positionAt(start.at), max));
+  return start.isJoiner
     ? { start, from: at, to: at, at }
-    : { start, from: to - STANDSTILL_STEPS + 1, to, at };
+    : { start, from: to - STALL_COLUMNS + 1, to, at };
 }
 
 function laneHistory(
@@ -104,24 +104,24 @@ function laneHistory(
     starts.filter(({ start }) => start.process === process)
       .map((shown) => [shown.start.view, shown]),
   );
-  const segments: LanePart[] = [];
+  const segments: LaneSegment[] = [];
   for (const { view, from, to } of bands) {
     const last = segments.at(-1);
     const start = startsByView.get(view);
     // A joiner counts as a member only after its state transfer.
     const isMember = view.members.includes(process) &&
-      (start !== undefined || last?.isInside !== false);
+      (start !== undefined || last?.isMember !== false);
     if (last === undefined && !isMember) continue; // The process hadn't started yet.
     const segmentStart = isMember && from !== -Infinity ? start?.at ?? from : from;
     if (last !== undefined) segments[segments.length - 1] = { ...last, to: segmentStart };
-    if (last?.isInside === isMember && start?.start.isNew !== true) {
+    if (last?.isMember === isMember && start?.start.isJoiner !== true) {
       segments[segments.length - 1] = { ...last, to };
-    } else segments.push({ from: segmentStart, to, isInside: isMember });
+    } else segments.push({ from: segmentStart, to, isMember });
   }
   const end = laneEnd(scene, axis, process);
-  if (end === null) return { parts: segments, end };
+  if (end === null) return { segments, end };
   return {
-    parts: segments.filter(({ from }) => from < end.at)
+    segments: segments.filter(({ from }) => from < end.at)
       .map((segment) => ({ ...segment, to: Math.min(segment.to, end.at) })),
     end,
   };
@@ -130,9 +130,9 @@ function laneHistory(
 /** Returns where the process exited, if it did during the run. */
 function laneEnd({ faults, group, index }: Scene, axis: Axis, process: number): LaneEnd | null {
   const crash = faults.find(({ fault }) => fault.kind === "crash" && fault.process === process);
-  if (crash !== undefined) return { at: axis.placeOf(crash.from), why: "crashed" };
-  const why = group!.endOf(process);
+  if (crash !== undefined) return { at: axis.positionAt(crash.from), why: "crashed" };
+  const why = group!.exitReason(process);
   if (why === null) return null;
   const last = index.lane(process).at(-1);
-  return { at: last === undefined ? axis.start : axis.places[last]!, why };
+  return { at: last === undefined ? axis.start : axis.positions[last]!, why };
 }

@@ -120,7 +120,7 @@ export function endOfWait(
   process: number,
 ): number {
   const crash = faults.find(({ fault }) => fault.kind === "crash" && fault.process === process);
-  return crash === undefined ? axis.end : axis.placeOf(crash.from);
+  return crash === undefined ? axis.end : axis.positionAt(crash.from);
 }
 
 function insertSorted(numbers: number[], added: number): void {

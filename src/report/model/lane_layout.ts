@@ -9,14 +9,14 @@ export interface LaneLayout {
   /** The distance between lanes. */
   readonly gap: number;
   /** The space for bars below a lane. */
-  readonly room: number;
+  readonly barSpace: number;
   readonly height: number;
 }
 
 /** The space above the first lane for the axis, in pixels. */
 const AXIS_PX = 48;
 /** The height of a row of faults. */
-export const FAULT_ROW = 17;
+export const FAULT_ROW_PX = 17;
 /** The target height of all lanes together, and limits for the distance between them. */
 const TARGET_HEIGHT_PX = 468;
 const GAP_MIN_PX = 18;
@@ -41,7 +41,7 @@ export function layOutLanes(
 ): LaneLayout {
   const wanted = height / Math.max(1, shown.length);
   const gap = Math.round(Math.min(GAP_MAX_PX, Math.max(GAP_MIN_PX, wanted)));
-  const top = AXIS_PX + faultRows * FAULT_ROW;
+  const top = AXIS_PX + faultRows * FAULT_ROW_PX;
   const yOf = new Float64Array(processes).fill(NaN);
   shown.forEach((process, i) => yOf[process] = top + i * gap + 0.5);
   const barSpace = Math.max(6, gap * 0.64);
@@ -50,7 +50,7 @@ export function layOutLanes(
     shown,
     yOf,
     gap,
-    room: barSpace,
+    barSpace,
     height: top + Math.max(0, shown.length - 1) * gap + footer,
   };
 }
@@ -62,7 +62,7 @@ export type Span = readonly [from: number, to: number];
  * Returns the free position nearest to `wanted` and at most `reach` away, or null. The label
  * extends `half` to each side, and must stay at least `apart` from the other labels.
  */
-export function roomFor(
+export function findLabelPosition(
   wanted: number,
   half: number,
   taken: readonly Span[],

@@ -1,39 +1,39 @@
 /** The data from which a diagram is drawn, independent of the viewport. */
 
 import type { EventColumns } from "../event_columns.ts";
-import { isAboutGroup, isDemanded } from "../judged_properties.ts";
+import { hasMembershipChange, isDemanded } from "../judged_properties.ts";
 import type { OrderReport } from "../report_data.ts";
 import { type Axis, type AxisKind, clocksAgree, orderAxis, timeAxis } from "./axis.ts";
 import { EventIndex, NONE } from "./event_index.ts";
-import type { RunExtent, Speaker } from "./event_words.ts";
+import type { EventContext, RunExtent } from "./event_words.ts";
 import { type FaultBand, faultBands } from "./fault_bands.ts";
 import { type FlightLine, flightLines } from "./flight_lines.ts";
 import { processLabels, senderNames } from "./formats.ts";
-import { GroupHistory, STANDSTILL_STEPS } from "./group_history.ts";
-import { firstViolation, type SeenViolation, seenViolations } from "./violation_events.ts";
+import { GroupHistory, STALL_COLUMNS } from "./group_history.ts";
+import { openingViolation, type ViolationEvent, violationEvents } from "./violation_events.ts";
 
 /** A run, prepared for a diagram. */
-export interface Scene extends Speaker {
+export interface Scene extends EventContext {
   readonly report: OrderReport;
   readonly axes: Readonly<Record<AxisKind, Axis | null>>;
   /** The events that are shown, in order. */
   readonly shown: Int32Array;
   /** Whether the diagram opens at a membership change, unless a promised property was violated. */
-  readonly isOfGroup: boolean;
+  readonly opensAtViewChange: boolean;
   /** The violation at which the diagram opens; null to open at the start. */
-  readonly opening: SeenViolation | null;
-  readonly violations: readonly SeenViolation[];
+  readonly opening: ViolationEvent | null;
+  readonly violations: readonly ViolationEvent[];
   readonly flights: readonly FlightLine[];
   /** By event: 1 if the network trace shows how its message arrived. */
   readonly isTraced: Uint8Array;
   /** The messages in transit, for a run in progress. */
-  readonly underway: readonly MessageUnderway[];
+  readonly inTransit: readonly MessageInTransit[];
   readonly faults: readonly FaultBand[];
   /** When the network healed, in milliseconds since the run's first event; null if it didn't. */
   readonly healedAt: number | null;
 }
 
-export function makeScene(report: OrderReport, events: EventColumns): Scene {
+export function createScene(report: OrderReport, events: EventColumns): Scene {
   const { log, trace, verdicts, processes } = report;
   const index = new EventIndex(
     events,
@@ -50,7 +50,7 @@ export function makeScene(report: OrderReport, events: EventColumns): Scene {
   const flights = trace === null ? [] : flightLines(index, trace, startAt, extent === "part");
   const group = report.views === undefined ? null : new GroupHistory(index, report.views, log);
   const isVisible = (event: number) => group === null || group.isRestored[event] === 0;
-  const opensAtViewChange = isAboutGroup(report);
+  const opensAtViewChange = hasMembershipChange(report);
   return {
     report,
     index,
@@ -60,15 +60,15 @@ export function makeScene(report: OrderReport, events: EventColumns): Scene {
     unlogged: UNLOGGED.get(report.event.order) ?? null,
     axes: { order: orderAxis(index, isVisible, stallGaps(group)), time },
     shown: Int32Array.from(events.kind, (_, event) => event).filter(isVisible),
-    isOfGroup: opensAtViewChange,
-    opening: firstViolation(index, opensAtViewChange ? verdicts.filter(isDemanded) : verdicts),
-    violations: seenViolations(index, verdicts),
+    opensAtViewChange,
+    opening: openingViolation(index, opensAtViewChange ? verdicts.filter(isDemanded) : verdicts),
+    violations: violationEvents(index, verdicts),
     flights,
     isTraced: findTraced(index, flights),
-    underway: extent === "growing"
-      ? messagesUnderway(
+    inTransit: extent === "growing"
+      ? messagesInTransit(
         index,
-        (process) => processes[process]!.isComplete && (group === null || group.isIn(process)),
+        (process) => processes[process]!.isComplete && (group === null || group.isMember(process)),
       )
       : [],
     faults: trace === null ? [] : faultBands(trace, startAt, names),
@@ -78,7 +78,7 @@ export function makeScene(report: OrderReport, events: EventColumns): Scene {
 }
 
 /** Returns a scene of the same run that shows only some events. */
-export function narrowed(scene: Scene, isShown: (event: number) => boolean): Scene {
+export function filterScene(scene: Scene, isShown: (event: number) => boolean): Scene {
   const { index, axes, group } = scene;
   const isVisible = (event: number) => isShown(event) && (group?.isRestored[event] ?? 0) === 0;
   const shown = Int32Array.from(index.columns.kind, (_, event) => event).filter(isVisible);
@@ -89,7 +89,7 @@ export function narrowed(scene: Scene, isShown: (event: number) => boolean): Sce
 
 function stallGaps(group: GroupHistory | null): ReadonlyMap<number, number> {
   const pauses = group?.views.map(({ pause }) => pause) ?? [];
-  return new Map(pauses.filter((event) => event !== NONE).map((e) => [e, STANDSTILL_STEPS]));
+  return new Map(pauses.filter((event) => event !== NONE).map((e) => [e, STALL_COLUMNS]));
 }
 
 /**
@@ -119,7 +119,7 @@ function findTraced(index: EventIndex, flights: readonly FlightLine[]): Uint8Arr
 }
 
 /** A message that a process hasn't received yet. */
-export interface MessageUnderway {
+export interface MessageInTransit {
   /** The multicast event. */
   readonly from: number;
   /** The receiving process. */
@@ -127,14 +127,14 @@ export interface MessageUnderway {
 }
 
 /** Finds the messages in transit to the processes that report all of their events. */
-export function messagesUnderway(
+export function messagesInTransit(
   index: EventIndex,
   reportsAll: (process: number) => boolean,
-): MessageUnderway[] {
+): MessageInTransit[] {
   const { columns: { process }, processes, messages } = index;
   const receivers = Array.from({ length: processes }, (_, each) => each).filter(reportsAll);
   const latest = new Int32Array(processes).fill(NONE);
-  const inTransit: MessageUnderway[] = [];
+  const inTransit: MessageInTransit[] = [];
   for (let message = 0; message < messages; message++) {
     const from = index.multicastOf(message);
     if (from === NONE) continue;

@@ -19,7 +19,7 @@ const SHAPES: readonly (readonly OutlinePoint[])[] = [
 ];
 
 /** Returns the outline of a process's shape. */
-export function shapeOf(process: number): readonly OutlinePoint[] {
+export function processShape(process: number): readonly OutlinePoint[] {
   return SHAPES[process % SHAPES.length]!;
 }
 

@@ -1,9 +1,15 @@
 /** The visible part of a run, and the choice of axis. */
 
-import { type Axis, type AxisKind, firstAbove } from "./axis.ts";
+import { type Axis, type AxisKind, upperBound } from "./axis.ts";
 import { NONE } from "./event_index.ts";
 import type { Scene } from "./scene.ts";
-import { moved, revealing, type Viewport, within, zoomed } from "./viewport.ts";
+import {
+  clampViewport,
+  panViewport,
+  revealPosition,
+  type Viewport,
+  zoomViewport,
+} from "./viewport.ts";
 import { violationsAt } from "./violation_events.ts";
 
 /** The number of events shown initially if they fit, and the width of one in pixels. */
@@ -69,12 +75,13 @@ export class TimeWindow {
     this.#measure();
     if (this.#showsAll) this.showAll();
     else if (showedAll) this.#viewport = this.#around(scene.index.length - 1);
-    else if (follows) this.look({ start: this.#whole.end - (end - start), end: this.#whole.end });
-    else this.look({ start, end });
+    else if (follows) {
+      this.setViewport({ start: this.#whole.end - (end - start), end: this.#whole.end });
+    } else this.setViewport({ start, end });
   }
 
   /** Switches to a differently filtered scene of the same run, staying at about the same events. */
-  narrow(scene: Scene): void {
+  refilter(scene: Scene): void {
     const middle = (this.edge("first") + this.edge("last")) >> 1;
     this.#scene = scene;
     if (this.#kind === "time") return;
@@ -85,31 +92,33 @@ export class TimeWindow {
 
   /** Changes the axis, if it is available. The same events stay visible, and so does `event`
    * (unless it is -1). */
-  chooseAxis(kind: AxisKind, event: number): void {
+  setAxis(kind: AxisKind, event: number): void {
     if (this.#scene.axes[kind] === null || kind === this.#kind) return;
     const first = this.edge("first");
     const last = this.edge("last");
     this.#kind = kind;
     this.#measure();
     this.#viewport = this.#between(first, last);
-    if (event !== NONE) this.look(revealing(this.#viewport, this.axis.places[event]!));
+    if (event !== NONE) {
+      this.setViewport(revealPosition(this.#viewport, this.axis.positions[event]!));
+    }
   }
 
   /** Moves the window, within the limits of the run. */
-  look(viewport: Viewport): void {
+  setViewport(viewport: Viewport): void {
     this.#showsAll = false;
-    this.#viewport = within(this.#whole, viewport, SPAN_MIN[this.#kind]);
+    this.#viewport = clampViewport(this.#whole, viewport, SPAN_MIN[this.#kind]);
   }
 
   /** Shows the whole run, and keeps doing so as it grows. */
   showAll(): void {
-    this.look(this.#whole);
+    this.setViewport(this.#whole);
     this.#showsAll = true;
   }
 
   /** Returns the first or last visible event, or that of the whole run if none is visible. */
   edge(end: "first" | "last"): number {
-    const { places: positions } = this.axis;
+    const { positions } = this.axis;
     const { start, end: last } = this.#viewport;
     const isInside = (position: number) => position >= start && position <= last;
     const event = end === "first"
@@ -120,7 +129,7 @@ export class TimeWindow {
 
   /** Moves by a fraction of the window's width, to the left if negative. */
   pan(fraction: number): void {
-    this.look(moved(this.#viewport, fraction));
+    this.setViewport(panViewport(this.#viewport, fraction));
   }
 
   /**
@@ -129,7 +138,7 @@ export class TimeWindow {
    */
   zoom(factor: number, fraction: number): boolean {
     const { start, end } = this.#viewport;
-    this.look(zoomed(this.#viewport, factor, start + (end - start) * fraction));
+    this.setViewport(zoomViewport(this.#viewport, factor, start + (end - start) * fraction));
     return this.#viewport.end - this.#viewport.start !== end - start;
   }
 
@@ -137,7 +146,7 @@ export class TimeWindow {
   goTo(end: "first" | "last"): void {
     const span = this.#viewport.end - this.#viewport.start;
     const { start: first, end: last } = this.#whole;
-    this.look(
+    this.setViewport(
       end === "first" ? { start: first, end: first + span } : { start: last - span, end: last },
     );
   }
@@ -153,7 +162,7 @@ export class TimeWindow {
     const near = this.#around(event);
     const { start, end } = this.#viewport;
     const isWide = end - start > WIDE_FACTOR * (near.end - near.start);
-    this.look(isWide ? near : revealing(this.#viewport, this.axis.places[event]!));
+    this.setViewport(isWide ? near : revealPosition(this.#viewport, this.axis.positions[event]!));
   }
 
   /**
@@ -164,7 +173,7 @@ export class TimeWindow {
     this.reveal(event);
     this.#widen(event);
     if (this.#kind === "order" || !this.#hasOverlap(event)) return;
-    this.chooseAxis("order", event);
+    this.setAxis("order", event);
     this.#widen(event);
   }
 
@@ -172,15 +181,15 @@ export class TimeWindow {
    * Returns an event's position as a fraction of the window's width; outside 0 to 1 if it isn't
    * visible.
    */
-  shareOf(event: number): number {
+  fractionOf(event: number): number {
     const { start, end } = this.#viewport;
-    return (this.axis.places[event]! - start) / (end - start);
+    return (this.axis.positions[event]! - start) / (end - start);
   }
 
   /** Widens the window until it contains all events of the violations at this event. */
   #widen(event: number): void {
     const positions = violationsAt(this.#scene.violations, event).flat()
-      .map((each) => this.axis.places[each]!);
+      .map((each) => this.axis.positions[each]!);
     const { start, end } = this.#viewport;
     const margin = VIOLATION_MARGIN * (end - start);
     const first = Math.min(...positions) - margin;
@@ -196,7 +205,7 @@ export class TimeWindow {
     const { violations, index: { columns: { process } } } = this.#scene;
     const { start, end } = this.#viewport;
     const apart = APART_PX / this.#width() * (end - start);
-    const { places: positions } = this.axis;
+    const { positions } = this.axis;
     return violationsAt(violations, event).some((all) =>
       all.some((a) =>
         all.some((b) => a < b && process[a] === process[b] && positions[b]! - positions[a]! < apart)
@@ -220,16 +229,16 @@ export class TimeWindow {
     if (length === 0) return this.#whole;
     const padding = Math.max(INITIAL_EVENTS_MIN, Math.round(this.#width() / EVENT_PX));
     const count = Math.min(INITIAL_EVENTS, padding);
-    const rank = firstAbove(shown, event) - 1;
+    const rank = upperBound(shown, event) - 1;
     const first = Math.max(0, Math.min(rank - (count >> 1), length - count));
     const window = this.#between(shown[first]!, shown[Math.min(length, first + count) - 1]!);
     if (event === NONE) return window;
-    return this.#clamp(revealing(window, this.axis.places[event]!));
+    return this.#clamp(revealPosition(window, this.axis.positions[event]!));
   }
 
   /** Returns a window from one event to another. */
   #between(first: number, last: number): Viewport {
-    const { places: positions } = this.axis;
+    const { positions } = this.axis;
     const padding = (positions[last]! - positions[first]!) * PADDING;
     const start = first === 0 ? this.#whole.start : positions[first]! - padding;
     const end = last === positions.length - 1 ? this.#whole.end : positions[last]! + padding;
@@ -237,6 +246,6 @@ export class TimeWindow {
   }
 
   #clamp(viewport: Viewport): Viewport {
-    return within(this.#whole, viewport, SPAN_MIN[this.#kind]);
+    return clampViewport(this.#whole, viewport, SPAN_MIN[this.#kind]);
   }
 }

@@ -17,7 +17,11 @@ export interface Viewport {
  * Moves and resizes a window so that it lies within `whole` and is at least `minSpan` wide. A
  * window that touches an end snaps to it.
  */
-export function within(whole: Viewport, { start, end }: Viewport, minSpan: number): Viewport {
+export function clampViewport(
+  whole: Viewport,
+  { start, end }: Viewport,
+  minSpan: number,
+): Viewport {
   const span = Math.max(minSpan, end - start);
   if (span >= whole.end - whole.start) return { start: whole.start, end: whole.end };
   const first = (start + end - span) / 2;
@@ -28,20 +32,20 @@ export function within(whole: Viewport, { start, end }: Viewport, minSpan: numbe
 }
 
 /** Returns a window `factor` times as wide, in which `fixed` keeps its screen position. */
-export function zoomed({ start, end }: Viewport, factor: number, fixed: number): Viewport {
+export function zoomViewport({ start, end }: Viewport, factor: number, fixed: number): Viewport {
   return { start: fixed - (fixed - start) * factor, end: fixed + (end - fixed) * factor };
 }
 
 /** Returns a window moved by a fraction of its width, to the left if negative. */
-export function moved({ start, end }: Viewport, fraction: number): Viewport {
+export function panViewport({ start, end }: Viewport, fraction: number): Viewport {
   const distance = (end - start) * fraction;
   return { start: start + distance, end: end + distance };
 }
 
 /** Centres the window on a position, unless the position is already well within it. */
-export function revealing(viewport: Viewport, position: number): Viewport {
+export function revealPosition(viewport: Viewport, position: number): Viewport {
   const { start, end } = viewport;
   const margin = (end - start) * 0.1;
   if (position >= start + margin && position <= end - margin) return viewport;
-  return moved(viewport, (position - (start + end) / 2) / (end - start));
+  return panViewport(viewport, (position - (start + end) / 2) / (end - start));
 }

@@ -48,7 +48,7 @@ function markedEvents(index: EventIndex, { property, sightings }: ReportedVerdic
 }
 
 /** One event of a violation. */
-export interface SeenViolation {
+export interface ViolationEvent {
   readonly event: number;
   readonly verdict: ReportedVerdict;
 }
@@ -57,10 +57,10 @@ export interface SeenViolation {
  * Returns the violation at which a diagram opens: the earliest one of a checked property, or else
  * of any property. Returns null if there is none.
  */
-export function firstViolation(
+export function openingViolation(
   index: EventIndex,
   verdicts: readonly ReportedVerdict[],
-): SeenViolation | null {
+): ViolationEvent | null {
   const located = verdicts.filter(({ outcome }) => outcome === "violated")
     .map((verdict) => ({ event: eventOfVerdict(index, verdict), verdict }))
     .filter(({ event }) => event !== NONE)
@@ -69,17 +69,17 @@ export function firstViolation(
 }
 
 /** Returns the events of all violations. */
-export function seenViolations(
+export function violationEvents(
   index: EventIndex,
   verdicts: readonly ReportedVerdict[],
-): SeenViolation[] {
+): ViolationEvent[] {
   return verdicts.filter(({ outcome }) => outcome === "violated").flatMap((verdict) =>
     markedEvents(index, verdict).map((event) => ({ event, verdict }))
   );
 }
 
 /** Returns the events of each violation that includes the given event. */
-export function violationsAt(violations: readonly SeenViolation[], event: number): number[][] {
+export function violationsAt(violations: readonly ViolationEvent[], event: number): number[][] {
   return violations.filter((each) => each.event === event).map(({ verdict }) =>
     violations.filter((each) => each.verdict === verdict).map((each) => each.event)
   );
@@ -90,9 +90,9 @@ export function violationsAt(violations: readonly SeenViolation[], event: number
  * the multicasts and arrivals of their messages, and each sender's earlier deliveries of the other
  * messages.
  */
-export function namedWith(
+export function relatedEvents(
   index: EventIndex,
-  violations: readonly SeenViolation[],
+  violations: readonly ViolationEvent[],
   event: number,
 ): ReadonlySet<number> {
   const marked = violationsAt(violations, event).flat();

@@ -53,7 +53,7 @@ export const PLOT_STYLE = {
   maxWidth: "none",
 } as const;
 
-export interface FigureParts {
+export interface ChartOptions {
   readonly title: string;
   /** Describes the chart for screen readers. */
   readonly description: string;
@@ -71,18 +71,18 @@ export interface FigureParts {
   readonly table?: (() => HTMLElement) | null;
 }
 
-export interface Figure {
+export interface Chart {
   readonly element: HTMLElement;
   /** Redraws the plot after its data has changed. */
   redraw(): void;
   /** Moves the cursor, or removes it if null. */
-  mark(cursor: ChartCursor | null): void;
+  setCursor(cursor: ChartCursor | null): void;
 }
 
 const WIDTH_MIN = 280;
 
 /** Creates a chart, which is drawn once it is in the document. */
-export function figure(options: FigureParts): Figure {
+export function createChart(options: ChartOptions): Chart {
   const { title, description, draw, widthMin = WIDTH_MIN } = options;
   const role = options.isInteractive ? "group" : "img";
   const plot = h("div", { class: "plot scroll", role, "aria-label": `${title}. ${description}` });
@@ -93,7 +93,7 @@ export function figure(options: FigureParts): Figure {
     options.above ?? null,
     plot,
     options.legend ?? null,
-    options.table ? tableBelow(title, options.table) : null,
+    options.table ? collapsibleTable(title, options.table) : null,
   );
   let width = 0;
   let currentCursor: ChartCursor | null = null;
@@ -113,11 +113,11 @@ export function figure(options: FigureParts): Figure {
     width = newWidth;
     redraw();
   }).observe(plot);
-  return { element, redraw, mark: setCursor };
+  return { element, redraw, setCursor };
 }
 
 /** Creates a collapsible table whose content is built when it is first opened. */
-export function tableBelow(
+export function collapsibleTable(
   title: string,
   build: () => HTMLElement,
   { summary = "As a table", isOpen = false } = {},

@@ -47,7 +47,7 @@ const COINCIDING_FRACTION = 0.85;
  * Returns the groups of coinciding curves, as indices; other curves are omitted. Each curve is a
  * list of positions from left to right, and `width` is the plot's width in the same unit.
  */
-export function coinciding(curves: readonly (readonly number[])[], width: number): number[][] {
+export function findCoinciding(curves: readonly (readonly number[])[], width: number): number[][] {
   const groups: number[][] = [];
   curves.forEach((curve, i) => {
     const group = groups.find((members) =>
@@ -74,13 +74,13 @@ export function shortPair(from: string, to: string, maxLength: number): string {
   const available = maxLength - ARROW.length;
   const half = Math.floor(available / 2);
   return [
-    shorten(from, Math.max(half, available - lengthOf(to))),
-    shorten(to, Math.max(half, available - lengthOf(from))),
+    shorten(from, Math.max(half, available - codePointCount(to))),
+    shorten(to, Math.max(half, available - codePointCount(from))),
   ].join(ARROW);
 }
 
 /** Counts the code points in a text. */
-export function lengthOf(text: string): number {
+export function codePointCount(text: string): number {
   return [...text].length;
 }
 

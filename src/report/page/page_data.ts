@@ -48,7 +48,7 @@ async function loadOrder(report: OrderReport): Promise<LoadedOrder> {
 const indexCache = new WeakMap<EventColumns, EventIndex>();
 
 /** Returns the cached index of a run's events; null without logs. */
-export function eventIndexOf({ events, report }: LoadedOrder): EventIndex | null {
+export function getEventIndex({ events, report }: LoadedOrder): EventIndex | null {
   if (events === null) return null;
   let index = indexCache.get(events);
   if (index === undefined) {

@@ -8,7 +8,7 @@ import { type Child, h, sectionElement } from "./elements.ts";
 import type { PageContext } from "./section.ts";
 
 export function provenanceSection({ report }: PageContext): HTMLElement {
-  const { version, command, facts } = report.made;
+  const { version, command, facts } = report.provenance;
   const rows: (readonly [string, string])[] = [["mpcomm", version], ...facts];
   return sectionElement(
     "made",

@@ -24,7 +24,7 @@ export function themeColor(variable: `--${string}`): string {
 }
 
 /** Returns a process's resolved colour, for canvases. */
-export function processPaint(process: number): string {
+export function processCanvasColor(process: number): string {
   return themeColor(`--s${process % 8}`);
 }
 

@@ -6,21 +6,21 @@
 import { EXIT_FAILURE, EXIT_SUCCESS, EXIT_VIOLATED } from "../../core/cli/exit_codes.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { refuseUnwritableFile } from "../../report/cli/write_report.ts";
+import { checkOutputFile } from "../../report/cli/write_report.ts";
 import {
   type CampaignOptions,
   type CampaignPlan,
   type CampaignState,
-  seedOf,
+  nthSeed,
 } from "./campaign_plan.ts";
 import { CampaignPrinter } from "./campaign_printer.ts";
 import { compareCosts } from "./compare_costs.ts";
 import { printCosts } from "./cost_table.ts";
-import { readCosts, usualCosts } from "./earlier_costs.ts";
+import { baselineCosts, readCosts } from "./earlier_costs.ts";
 import { type FinishedRun, simulateRun } from "./finished_run.ts";
 import { keepRun } from "./keep_run.ts";
-import { Turns } from "./turns.ts";
-import { RunThreads } from "./run_threads.ts";
+import { Yielder } from "./turns.ts";
+import { WorkerPool } from "./run_threads.ts";
 import { SAVED_RUN } from "./save_run.ts";
 import { SimulationTally } from "./simulation_tally.ts";
 
@@ -40,22 +40,22 @@ export async function runCampaign<Run extends FinishedRun>(
   terminal: Terminal,
   onEnd?: (campaign: Campaign<Run>) => Promise<void>,
 ): Promise<number> {
-  if (options.report !== undefined) await refuseUnwritableFile(options.report);
+  if (options.report !== undefined) await checkOutputFile(options.report);
   const earlier = options.compare === undefined ? null : await readCosts(options.compare, plan);
-  if (options.save !== undefined) await refuseUnwritableFile(options.save, "--save", SAVED_RUN);
+  if (options.save !== undefined) await checkOutputFile(options.save, "--save", SAVED_RUN);
   using signals = catchSignals({ terminal });
   const campaign = new Campaign(plan, options, signals.stop);
   const { seed, tally } = campaign;
   const printer = new CampaignPrinter(plan, terminal);
-  printer.begin(seed);
+  printer.printStart(seed);
   await campaign.run(printer);
   terminal.progress("");
-  const baseline = plan.isDefault ? await usualCosts(plan) : null;
+  const baseline = plan.isDefault ? await baselineCosts(plan) : null;
   const compared = baseline === null ? [] : compareCosts(tally.costs, baseline);
-  printer.printExcess(seed, tally, compared);
+  printer.printCostRegression(seed, tally, compared);
   printer.printTotals(seed, tally);
-  printer.printUnseen(tally);
-  printCosts(tally, { earlier, usual: baseline }, plan, terminal);
+  printer.printUncovered(tally);
+  printCosts(tally, { earlier, baseline }, plan, terminal);
   await onEnd?.(campaign);
   await keepRun(campaign, terminal);
   printer.printHint(tally, options);
@@ -87,14 +87,14 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
     this.options = options;
     this.stop = stop;
     this.seed = options.seed ?? crypto.getRandomValues(new Uint32Array(1))[0]!;
-    this.tally = new SimulationTally(plan.notDemanded ?? [], plan.noCounts);
+    this.tally = new SimulationTally(plan.notDemanded ?? [], plan.zeroCounts);
   }
 
   /** Simulates the runs, and prints violations as they occur. */
   async run(printer: CampaignPrinter<Run>): Promise<void> {
     const plan = this.plan;
     const { runs = plan.bug === null ? 1 : RUNS_UNTIL_CAUGHT, each } = this.options;
-    const yielder = new Turns(this.stop, () => printer.showProgress(this.tally, runs));
+    const yielder = new Yielder(this.stop, () => printer.showProgress(this.tally, runs));
     // Without --runs, stop as soon as the bug is caught.
     const stopsWhenCaught = plan.bug !== null && this.options.runs === undefined;
     // An endless campaign stops at its first failure, so that shrinking can start.
@@ -105,7 +105,7 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
       this.#recordFailure(run);
       if (each) printer.printRun(run);
       printer.printViolations(run);
-      await printer.room(this.stop);
+      await printer.waitForReader(this.stop);
       if (stopsWhenCaught ? this.isCaught(run) : stopsAtFailure && this.failed !== null) return;
     }
   }
@@ -116,11 +116,11 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
    * This can't be interrupted, because the user wants the results of an interrupted campaign too. A
    * second signal exits the program.
    */
-  async again(run: FinishedRun, terminal: Terminal): Promise<Run> {
+  async completeRun(run: FinishedRun, terminal: Terminal): Promise<Run> {
     if (this.#completeRuns.has(run)) return run as Run;
     const { seed } = run.options;
     const neverAborted = new AbortController().signal;
-    const yielder = new Turns(neverAborted, () => terminal.progress(`Repeating seed ${seed}`));
+    const yielder = new Yielder(neverAborted, () => terminal.progress(`Repeating seed ${seed}`));
     const repeated = await simulateRun(this.plan, this.plan.run(seed), yielder);
     terminal.progress("");
     return repeated!;
@@ -135,11 +135,11 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
   /**
    * Yields finished runs in seed order, until the count is reached or the campaign is interrupted.
    */
-  async *#finishedRuns(runs: number, yielder: Turns): AsyncGenerator<FinishedRun, void> {
+  async *#finishedRuns(runs: number, yielder: Yielder): AsyncGenerator<FinishedRun, void> {
     const { plan: { source }, options: { jobs = navigator.hardwareConcurrency }, stop } = this;
-    const seedOfRun = (i: number) => seedOf(this.seed, i);
-    using threads = new RunThreads({ source, seedOf: seedOfRun, runs, jobs, stop });
-    while (await yielder.goOn()) {
+    const seedOfRun = (i: number) => nthSeed(this.seed, i);
+    using threads = new WorkerPool({ source, seedOf: seedOfRun, runs, jobs, stop });
+    while (await yielder.maybeYield()) {
       const batch = threads.take();
       if (batch === undefined) {
         const seed = threads.claim();
@@ -152,7 +152,7 @@ export class Campaign<Run extends FinishedRun> implements CampaignState<Run> {
       }
       const { runs, error } = await batch;
       for (const run of runs) {
-        if (!await yielder.goOn()) return;
+        if (!await yielder.maybeYield()) return;
         yield run;
       }
       if (error !== undefined) throw error;

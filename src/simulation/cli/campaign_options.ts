@@ -8,15 +8,15 @@ import { runCount, wholeNumber } from "../../core/cli/values/numbers.ts";
 import { word } from "../../core/cli/values/words.ts";
 import { formatTable } from "../../report/table.ts";
 import type { SavedTopology } from "../host/trace_file.ts";
-import type { CampaignOptions, CampaignPlan, Mistake } from "./campaign_plan.ts";
+import type { BugDescription, CampaignOptions, CampaignPlan } from "./campaign_plan.ts";
 import type { FinishedRun } from "./finished_run.ts";
-import { seedFrom, warnOfVersion } from "./replay_command.ts";
+import { seedFrom, warnIfOtherVersion } from "./replay_command.ts";
 
 /** The value of `--bug` that lists all planted bugs. */
 const LIST = "list";
 
 /** Returns the parsers for the options of a campaign. */
-export function campaignOptions(bugs: ReadonlyMap<string, Mistake>) {
+export function campaignOptions(bugs: ReadonlyMap<string, BugDescription>) {
   return {
     seed: maybe(
       "--seed",
@@ -90,7 +90,7 @@ export function campaignNotes(group: string): string[] {
  * @param legacyDefaults The values, as `--OPTION=VALUE`, that apply to runs saved before those
  * options existed.
  */
-export async function explainOrRun<
+export async function runSimulateCommand<
   Options extends CampaignOptions & OutputOptions & {
     readonly bug?: string | undefined;
     readonly replay?: string | undefined;
@@ -99,14 +99,14 @@ export async function explainOrRun<
   Run extends FinishedRun,
 >(
   command: Command<Options>,
-  bugs: ReadonlyMap<string, Mistake>,
+  bugs: ReadonlyMap<string, BugDescription>,
   options: Options,
   terminal: Terminal,
   load: (options: Options, topology: SavedTopology | null) => Promise<CampaignPlan<Run>>,
   legacyDefaults: readonly string[] = [],
 ): Promise<number> {
   if (options.bug === LIST) return listBugs([...bugs.values()], terminal);
-  warnOfVersion(options.seedFrom, terminal);
+  warnIfOtherVersion(options.seedFrom, terminal);
   if (options.replay !== undefined) {
     const { replayRun } = await import("./replay_run.ts");
     return await replayRun(options.replay, command, options, terminal, load, legacyDefaults);
@@ -115,7 +115,7 @@ export async function explainOrRun<
   return await runCampaign(await load(options, null), options, terminal);
 }
 
-function listBugs(bugs: readonly Mistake[], terminal: Terminal): number {
+function listBugs(bugs: readonly BugDescription[], terminal: Terminal): number {
   for (const { name, order, caughtBy, explanation } of bugs) {
     terminal.event({ event: "bug", name, order, caughtBy, explanation });
   }

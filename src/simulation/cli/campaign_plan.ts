@@ -2,15 +2,15 @@
 
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import type { SavedTopology } from "../host/trace_file.ts";
-import type { CountsOf, FinishedRun, RunPlan } from "./finished_run.ts";
-import type { Turned } from "./knobs.ts";
+import type { FaultCountsOf, FinishedRun, RunPlan } from "./finished_run.ts";
+import type { OptionValues } from "./knobs.ts";
 import type { SimulationTally } from "./simulation_tally.ts";
 
 /** Seeds wrap around at this value, so that `--seed` accepts all of them. */
 const SEED_COUNT = 2 ** 32;
 
 /** A bug that is planted in a protocol to prove that the checkers catch it. */
-export interface Mistake {
+export interface BugDescription {
   readonly name: string;
   /** The order that the bug breaks, if the simulator has several. */
   readonly order?: string;
@@ -35,9 +35,9 @@ export interface CampaignPlan<Run extends FinishedRun> extends RunPlan<Run> {
   /** The order, if the simulator has several. */
   readonly order?: string;
   /** The simulated systems, as in "Simulating token rings". */
-  readonly worlds: string;
+  readonly subject: string;
   /** The planted bug; null for the real protocol. */
-  readonly bug: Mistake | null;
+  readonly bug: BugDescription | null;
   /** Whether each seed draws its own run. */
   readonly isSwarm: boolean;
   /** Whether this is a swarm in which no option overrides the drawn values. */
@@ -51,7 +51,7 @@ export interface CampaignPlan<Run extends FinishedRun> extends RunPlan<Run> {
   readonly costs: Readonly<Record<string, string>>;
 
   /** Converts between runs and command lines. */
-  readonly spelling: Spelling<Run>;
+  readonly commandLine: RunCommandLine<Run>;
 
   /**
    * Returns the options of the run with this seed. Knobs override the values that a swarm draws.
@@ -64,32 +64,32 @@ export interface CampaignPlan<Run extends FinishedRun> extends RunPlan<Run> {
   /** Properties that are checked and reported, but whose violation doesn't fail the run. */
   readonly notDemanded?: readonly string[];
   /** Writes the report and the logs of a run, if the user asked for them. */
-  keep(kept: KeptRun<Run>, terminal: Terminal): Promise<void>;
+  writeArtifacts(kept: KeptRun<Run>, terminal: Terminal): Promise<void>;
 
   /** The fault counts, all zero. */
-  readonly noCounts: CountsOf<Run>;
+  readonly zeroCounts: FaultCountsOf<Run>;
   /** Returns the fault counts as table rows. An indented name is a part of the row above it. */
-  rows(counts: CountsOf<Run>): [name: string, count: number][];
+  rows(counts: FaultCountsOf<Run>): [name: string, count: number][];
   /** Returns the fields that this simulator adds to the campaign's JSON event. */
   fields?(tally: SimulationTally<Run>): Readonly<Record<string, unknown>>;
   /** Returns whether no run had any fault, so that little was tested. */
-  isUneventful(counts: CountsOf<Run>): boolean;
+  hadNoFaults(counts: FaultCountsOf<Run>): boolean;
   /** The options to suggest in that case. */
-  readonly eventfulOptions: string;
+  readonly suggestedFaultOptions: string;
   /** A sentence that suggests what to do after a failed run. */
   readonly hintIfFailed?: string;
 }
 
 /** The part of `KnobSet` that this conversion needs. */
 interface Knobs<Options> {
-  read(run: Options): Turned;
-  formatTurned(options: Turned): string[];
+  read(run: Options): OptionValues;
+  toArgs(options: OptionValues): string[];
   accepts(flag: string, value: unknown): boolean;
   isCount(flag: string, value: number): boolean;
 }
 
 /** Describes how a simulator's runs map to command lines. */
-export interface Spelling<Run extends FinishedRun> {
+export interface RunCommandLine<Run extends FinishedRun> {
   readonly knobs: Knobs<Run["options"]>;
   /**
    * The knobs that determine a run's size, each with its smallest useful value. They are always
@@ -97,7 +97,7 @@ export interface Spelling<Run extends FinishedRun> {
    */
   readonly sizes: Readonly<Record<string, number>>;
   /** Returns the options of a run that aren't knobs. */
-  others?(run: Run["options"]): Turned;
+  otherOptions?(run: Run["options"]): OptionValues;
   /** Returns the links between regions, if the run has any. */
   topology?(): SavedTopology | null;
   /** The budget for shrinking, in simulated events. */
@@ -105,9 +105,9 @@ export interface Spelling<Run extends FinishedRun> {
   /** Describes the size of a run in a few words. */
   describe(run: Run["options"]): string;
   /** Throws a UsageError if knobs contradict each other. The delays are checked separately. */
-  check?(options: Turned): void;
+  check?(options: OptionValues): void;
   /** Returns the plan in which these options replace all options that describe a run. */
-  plan(options: Turned): CampaignPlan<Run>;
+  plan(options: OptionValues): CampaignPlan<Run>;
 }
 
 /** The command-line options of a campaign. */
@@ -140,7 +140,7 @@ export interface CampaignState<Run extends FinishedRun> {
   readonly tally: SimulationTally<Run>;
   readonly failed: FinishedRun | null;
   readonly last: FinishedRun | null;
-  again(run: FinishedRun, terminal: Terminal): Promise<Run>;
+  completeRun(run: FinishedRun, terminal: Terminal): Promise<Run>;
   isCaught(run: FinishedRun): boolean;
 }
 
@@ -154,6 +154,6 @@ export interface KeptRun<Run extends FinishedRun> {
 }
 
 /** Returns the seed of run `i`, counted from 0. */
-export function seedOf(first: number, i: number): number {
+export function nthSeed(first: number, i: number): number {
   return (first + i) % SEED_COUNT;
 }

@@ -36,11 +36,11 @@ export class CampaignPrinter<Run extends FinishedRun> {
     this.#terminal = terminal;
   }
 
-  begin(seed: number): void {
-    const { bug, worlds } = this.#plan;
-    const subjectText = bug === null ? worlds : `${worlds} with ${bug.name}`;
-    this.#terminal.say(`Simulating ${subjectText} from seed ${seed}`);
-    if (bug !== null) this.#terminal.say(`The bug: ${bug.explanation}.`);
+  printStart(seed: number): void {
+    const { bug, subject } = this.#plan;
+    const subjectText = bug === null ? subject : `${subject} with ${bug.name}`;
+    this.#terminal.print(`Simulating ${subjectText} from seed ${seed}`);
+    if (bug !== null) this.#terminal.print(`The bug: ${bug.explanation}.`);
   }
 
   showProgress({ runs, violations, runsPerMinute }: SimulationTally, totalRuns: number): void {
@@ -92,12 +92,16 @@ export class CampaignPrinter<Run extends FinishedRun> {
     this.#plan.explain?.(witness, terminal);
     if (promised) terminal.result(`  ${terminal.dim(replay)}`);
     if (promised && count === SHOWN_MAX) {
-      terminal.say(`More violations of ${property} are counted, but not shown.`);
+      terminal.print(`More violations of ${property} are counted, but not shown.`);
     }
   }
 
   /** Reports a violation if the campaign's costs are significantly above the baseline. */
-  printExcess(seed: number, tally: SimulationTally<Run>, compared: readonly ComparedCost[]): void {
+  printCostRegression(
+    seed: number,
+    tally: SimulationTally<Run>,
+    compared: readonly ComparedCost[],
+  ): void {
     const pValueOf = ({ change }: ComparedCost) => change?.isMore ? change.chance : 1;
     const [worst] = compared.toSorted((one, other) => pValueOf(one) - pValueOf(other));
     if (worst === undefined || !worst.change?.isMore) return;
@@ -127,8 +131,8 @@ export class CampaignPrinter<Run extends FinishedRun> {
   }
 
   /** Waits for a slow reader of the output, so that no line is dropped. */
-  async room(stop: AbortSignal): Promise<void> {
-    await this.#terminal.room(stop);
+  async waitForReader(stop: AbortSignal): Promise<void> {
+    await this.#terminal.waitForRoom(stop);
   }
 
   printTotals(seed: number, tally: SimulationTally<Run>): void {
@@ -163,7 +167,7 @@ export class CampaignPrinter<Run extends FinishedRun> {
       swarm: isSwarm,
       bug: bug?.name ?? null,
       neverHappened: this.#uncovered(tally),
-      costs: tally.costs.figures,
+      costs: tally.costs.stats,
       ...this.#plan.fields?.(tally),
     };
   }
@@ -193,7 +197,7 @@ export class CampaignPrinter<Run extends FinishedRun> {
   }
 
   /** Lists the faults and coverage points that no run reached. */
-  printUnseen(tally: SimulationTally<Run>): void {
+  printUncovered(tally: SimulationTally<Run>): void {
     const uncovered = this.#uncovered(tally) ?? [];
     if (uncovered.length === 0) return;
     const lines = [`Never happened in these ${grouped(tally.runs)} runs:`, ...uncovered];
@@ -211,25 +215,25 @@ export class CampaignPrinter<Run extends FinishedRun> {
   }
 
   printHint(tally: SimulationTally<Run>, options: CampaignOptions): void {
-    this.#terminal.say(this.#hint(tally, options));
+    this.#terminal.print(this.#hint(tally, options));
   }
 
   #hint(
     { runs, failedRuns, violations, faults }: SimulationTally<Run>,
     options: CampaignOptions,
   ): string {
-    const { bug, isSwarm, hintIfFailed, eventfulOptions } = this.#plan;
+    const { bug, isSwarm, hintIfFailed, suggestedFaultOptions } = this.#plan;
     const these = runs === 1 ? "this run" : `these ${grouped(runs)} runs`;
     if (runs === 0) return "No run was finished.";
     if (failedRuns > 0) return hintIfFailed ?? hintAfterFailure(options);
     if (violations > 0) return "To see what has changed, compare with another version: --compare.";
     if (bug !== null) return `The bug wasn't caught in ${these}.`;
-    if (!this.#plan.isUneventful(faults)) {
+    if (!this.#plan.hadNoFaults(faults)) {
       return "No run violated a property; --bug list shows planted bugs that do.";
     }
     return isSwarm
       ? `There were no faults in ${these}, so little was tested: try --runs 1000.`
-      : `There were no faults, so little was tested: try ${eventfulOptions}.`;
+      : `There were no faults, so little was tested: try ${suggestedFaultOptions}.`;
   }
 }
 

@@ -3,10 +3,10 @@
  * events and small counts.
  *
  * ```ts
- * import { chanceOfMore } from "./chance.ts";
+ * import { hypergeometricTail } from "./chance.ts";
  *
  * // Three of ten runs are slow, and all three are among the five new runs.
- * const chance = chanceOfMore({ found: 3, sample: 5, marked: 3, all: 10 });
+ * const chance = hypergeometricTail({ found: 3, sample: 5, marked: 3, all: 10 });
  * console.assert(Math.abs(chance - 1 / 12) < 1e-9);
  * ```
  */
@@ -22,7 +22,7 @@ const NEGLIGIBLE = 1e-12;
  * `marked` ones: the upper tail of the hypergeometric distribution. Returns 1 if `found` is not
  * above the mean.
  */
-export function chanceOfMore(
+export function hypergeometricTail(
   { found, sample, marked, all }: { found: number; sample: number; marked: number; all: number },
 ): number {
   if (found <= sample * marked / all) return 1;

@@ -4,8 +4,8 @@
  */
 
 import { sumBy } from "../../core/protocol/sum.ts";
-import { chanceOfMore } from "./chance.ts";
-import type { CampaignCosts, CostFigures, CostTally } from "./cost_tally.ts";
+import { hypergeometricTail } from "./chance.ts";
+import type { CampaignCosts, CostStats, CostTally } from "./cost_tally.ts";
 
 /** The probability that two campaigns of an unchanged protocol are reported as different. */
 const FALSE_ALARM_PROBABILITY = 1e-9;
@@ -13,8 +13,8 @@ const FALSE_ALARM_PROBABILITY = 1e-9;
 /** One kind of cost in two campaigns. */
 export interface ComparedCost {
   readonly kind: string;
-  readonly now: CostFigures;
-  readonly before: CostFigures;
+  readonly now: CostStats;
+  readonly before: CostStats;
   /** The most significant difference; null if there is no significant one. */
   readonly change: CostChange | null;
 }
@@ -37,11 +37,11 @@ export interface CostChange {
  * so a change shows even in a cost that few runs have.
  */
 export function compareCosts(tally: CostTally, earlier: CampaignCosts): ComparedCost[] {
-  const { figures } = tally;
-  const kinds = Object.keys(figures).filter((kind) => Object.hasOwn(earlier, kind));
+  const { stats } = tally;
+  const kinds = Object.keys(stats).filter((kind) => Object.hasOwn(earlier, kind));
   const tests = 2 * sumBy(kinds, (kind) => earlier[kind]!.above.length);
   return kinds.map((kind) => {
-    const now = figures[kind]!;
+    const now = stats[kind]!;
     const before = earlier[kind]!;
     let change: CostChange | null = null;
     let lowestPValue = FALSE_ALARM_PROBABILITY / tests;
@@ -52,7 +52,7 @@ export function compareCosts(tally: CostTally, earlier: CampaignCosts): Compared
       const expected = runsBefore / before.runs * now.runs;
       const isMore = runs > expected;
       const [found, sample] = isMore ? [runs, now.runs] : [runsBefore, before.runs];
-      const chance = chanceOfMore({ found, sample, marked, all });
+      const chance = hypergeometricTail({ found, sample, marked, all });
       if (chance >= lowestPValue) continue;
       lowestPValue = chance;
       change = { isMore, value, runs, expected, chance };

@@ -15,7 +15,7 @@ interface References {
   /** The campaign that `--compare` names. */
   readonly earlier: CampaignCosts | null;
   /** The baseline, if this is a default swarm. */
-  readonly usual: CampaignCosts | null;
+  readonly baseline: CampaignCosts | null;
 }
 
 /**
@@ -25,23 +25,23 @@ interface References {
  */
 export function printCosts(
   { costs: tally, runs }: SimulationTally,
-  { earlier, usual: baseline }: References,
+  { earlier, baseline }: References,
   { costs }: { readonly costs: Readonly<Record<string, string>> },
   terminal: Terminal,
 ): void {
-  const { figures } = tally;
+  const { stats } = tally;
   const reference = earlier ?? baseline;
   const compared = reference === null ? [] : compareCosts(tally, reference);
   if (earlier !== null) terminal.event({ event: "comparison", runs, costs: compared });
-  if (earlier === null && runs < RUNS_MIN || Object.keys(figures).length === 0) return;
+  if (earlier === null && runs < RUNS_MIN || Object.keys(stats).length === 0) return;
   const header = [
     "median",
     "p95",
     ...(reference === null ? [] : [earlier === null ? "baseline" : "before", "p95", ""]),
     "costs of a run",
   ];
-  const rows: CostRow[] = groupCosts(Object.keys(figures), costs).map((named) => {
-    const { median, p95 } = figures[named.kind]!;
+  const rows: CostRow[] = groupCosts(Object.keys(stats), costs).map((named) => {
+    const { median, p95 } = stats[named.kind]!;
     const { before, change } = compared.find(({ kind }) => kind === named.kind) ?? {};
     const beforeCells = before === undefined ? ["", ""] : [before.median, before.p95].map(String);
     const changeCell = change ? (change.isMore ? "more" : "less") : "";
@@ -54,7 +54,7 @@ export function printCosts(
     styleHeader: terminal.bold,
   }));
   if (compared.some(({ change }) => change !== null)) {
-    terminal.say('"more" and "less" are statistically significant.');
+    terminal.print('"more" and "less" are statistically significant.');
   }
 }
 
@@ -63,7 +63,7 @@ interface DescribedCost {
   readonly kind: string;
   /** The runs in which the cost is measured, if other costs share them. */
   readonly heading: string | null;
-  readonly words: string;
+  readonly description: string;
 }
 
 /** The parenthesis at the end of a cost's description. */
@@ -86,8 +86,8 @@ function groupCosts(
     const isShared = group !== null &&
       all.filter((reference) => groupOf(reference) === group).length > 1;
     return isShared
-      ? { kind, heading: group, words: description.replace(GROUP, "") }
-      : { kind, heading: null, words: description };
+      ? { kind, heading: group, description: description.replace(GROUP, "") }
+      : { kind, heading: null, description };
   });
 }
 
@@ -110,7 +110,7 @@ function layOutRows(
   );
   const start = columns.reduce((sum, column) => sum + column + 2, 0);
   const blank = columns.map(() => "");
-  return rows.flatMap(({ cells, heading, words: description }, i) => {
+  return rows.flatMap(({ cells, heading, description }, i) => {
     const indent = heading === null ? "" : "  ";
     const styled = cells.map((cell) => /^[a-z]/.test(cell) ? terminal.red(cell) : cell);
     // Continuation lines are indented by two more columns, so wrap all lines that much earlier.

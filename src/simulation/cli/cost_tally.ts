@@ -6,7 +6,7 @@
 import type { Costs } from "../simulator/costs.ts";
 
 /** The statistics of one kind of cost, as written to JSON. */
-export interface CostFigures {
+export interface CostStats {
   /** The number of runs that measured this cost. */
   readonly runs: number;
   readonly median: number;
@@ -16,7 +16,7 @@ export interface CostFigures {
 }
 
 /** The statistics of each kind of cost. */
-export type CampaignCosts = Readonly<Record<string, CostFigures>>;
+export type CampaignCosts = Readonly<Record<string, CostStats>>;
 
 /**
  * Costs are rounded to three significant digits, so that a campaign of any length fits into memory.
@@ -51,14 +51,14 @@ export class CostTally {
   }
 
   /** The statistics of each kind of cost, in order of first appearance. */
-  get figures(): CampaignCosts {
+  get stats(): CampaignCosts {
     return Object.fromEntries(
       [...this.#kinds].map(([kind, counts]) => [kind, computeStats(counts)]),
     );
   }
 }
 
-function computeStats(counts: ReadonlyMap<number, number>): CostFigures {
+function computeStats(counts: ReadonlyMap<number, number>): CostStats {
   const sorted = [...counts].sort(([one], [other]) => one - other);
   const runs = sorted.reduce((sum, [, count]) => sum + count, 0);
   const above = new Map<number, number>();

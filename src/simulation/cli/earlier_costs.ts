@@ -17,7 +17,9 @@ interface CampaignKind {
  * Returns the baseline costs of a default swarm; null if none are recorded. `deno run -A
  * scripts/usual_costs.ts` records them.
  */
-export async function usualCosts({ protocol, order }: CampaignKind): Promise<CampaignCosts | null> {
+export async function baselineCosts(
+  { protocol, order }: CampaignKind,
+): Promise<CampaignCosts | null> {
   const { default: baseline } = await import("./usual_costs.json", { with: { type: "json" } });
   const name = order === undefined ? protocol : `${protocol} ${order}`;
   return (baseline as unknown as Readonly<Record<string, CampaignCosts>>)[name] ?? null;

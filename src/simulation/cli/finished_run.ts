@@ -1,11 +1,11 @@
 /** Simulates and checks a single run. */
 
-import type { Landmark } from "../../core/protocol/landmark.ts";
+import type { CoveragePoint } from "../../core/protocol/landmark.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { Costs } from "../simulator/costs.ts";
 import type { Seeded } from "../simulator/streams.ts";
 import type { TracedSimulation } from "./run_marks.ts";
-import { runInSlices, type Turns } from "./turns.ts";
+import { runInSlices, type Yielder } from "./turns.ts";
 
 /** The verdict on a run, with at most one violation of each property. */
 export interface SimulationVerdict {
@@ -34,22 +34,22 @@ export interface FinishedRun<
   readonly result: Result;
   readonly verdict: SimulationVerdict;
   /** How often the run hit each coverage point of its plan. */
-  readonly passed: readonly number[];
+  readonly coverageHits: readonly number[];
   /** The real time that the simulation took, excluding the checkers. */
   readonly tookMs: number;
 }
 
 /** The type of a run's fault counts. */
-export type CountsOf<Run extends FinishedRun> = Run["result"]["faults"];
+export type FaultCountsOf<Run extends FinishedRun> = Run["result"]["faults"];
 
 /** The part of a campaign's plan that a single run needs. */
 export interface RunPlan<Run extends FinishedRun> {
   /** The coverage points that a campaign is expected to hit. */
-  readonly landmarks: readonly Landmark[];
+  readonly coveragePoints: readonly CoveragePoint[];
   /** Creates a simulation, which runs until `advance` returns true. */
   simulate(options: Run["options"]): TracedSimulation & { result(): Run["result"] };
   /** Checks the properties of a finished run. */
-  judge(options: Run["options"], result: Run["result"]): SimulationVerdict;
+  check(options: Run["options"], result: Run["result"]): SimulationVerdict;
 }
 
 /**
@@ -60,7 +60,7 @@ export interface RunPlan<Run extends FinishedRun> {
 export async function simulateRun<Run extends FinishedRun>(
   plan: RunPlan<Run>,
   options: Run["options"],
-  yielder: Turns,
+  yielder: Yielder,
 ): Promise<Run | null> {
   try {
     return await simulateAndCheck(plan, options, yielder);
@@ -73,23 +73,23 @@ export async function simulateRun<Run extends FinishedRun>(
 async function simulateAndCheck<Run extends FinishedRun>(
   plan: RunPlan<Run>,
   options: Run["options"],
-  yielder: Turns,
+  yielder: Yielder,
 ): Promise<Run | null> {
-  const { landmarks } = plan;
-  const before = landmarks.map(({ times }) => times);
+  const { coveragePoints } = plan;
+  const before = coveragePoints.map(({ hits }) => hits);
   const startedAt = performance.now();
   const simulation = plan.simulate(options);
   const setUpMs = performance.now() - startedAt;
   const slicesMs = await runInSlices(simulation, yielder);
   if (slicesMs === null) return null;
-  const coverageHits = landmarks.map(({ times }, i) => times - before[i]!);
+  const coverageHits = coveragePoints.map(({ hits }, i) => hits - before[i]!);
   const result = simulation.result();
-  const verdict = plan.judge(options, result);
+  const verdict = plan.check(options, result);
   return {
     options,
     result,
     verdict,
-    passed: coverageHits,
+    coverageHits,
     tookMs: setUpMs + slicesMs,
   } as unknown as Run;
 }
@@ -98,7 +98,7 @@ async function simulateAndCheck<Run extends FinishedRun>(
  * Returns the violations that the simulator detects itself, because no history shows them: a healed
  * world that didn't settle, and an internal defect.
  */
-export function hiddenViolations(
+export function simulatorViolations(
   { unsettled = null, defect = null }: { unsettled?: string | null; defect?: string | null },
 ): FoundViolation[] {
   const witness = `the run didn't finish in time after everything had healed: ${unsettled}`;

@@ -19,8 +19,8 @@ export async function keepRun<Run extends FinishedRun>(
   const writesFiles = [save, report, history].some((file) => file !== undefined);
   if (!shouldShrink && !writesFiles && !seconds) return;
   const selected = failed ?? last;
-  if (selected === null) return terminal.say("Nothing is kept: no run was finished.");
-  const run = await campaign.again(selected, terminal);
+  if (selected === null) return terminal.print("Nothing is kept: no run was finished.");
+  const run = await campaign.completeRun(selected, terminal);
   let kept: KeptRun<Run> = { run, campaign, plan, isShrunk: false };
   if (shouldShrink) {
     const { shrinkRun } = await import("./shrink_run.ts");
@@ -30,5 +30,5 @@ export async function keepRun<Run extends FinishedRun>(
     const { saveRun } = await import("./save_run.ts");
     await saveRun(save, kept, terminal);
   }
-  await kept.plan.keep(kept, terminal);
+  await kept.plan.writeArtifacts(kept, terminal);
 }

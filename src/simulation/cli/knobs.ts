@@ -11,7 +11,7 @@ import { UsageError } from "../../core/cli/exit_codes.ts";
 import { maybe, renamed } from "../../core/cli/options.ts";
 import { quote } from "../../core/cli/quote.ts";
 import { bitRate } from "../../core/cli/values/bit_rate.ts";
-import { plannedCuts, plannedMoments, plannedSpells } from "../../core/cli/values/fault_plan.ts";
+import { plannedCuts, plannedIntervals, plannedMoments } from "../../core/cli/values/fault_plan.ts";
 import { powerOfTwo, wholeNumber } from "../../core/cli/values/numbers.ts";
 import {
   byteSize,
@@ -21,7 +21,7 @@ import {
   percentage,
 } from "../../core/cli/values/quantities.ts";
 import { valueParser } from "../../core/cli/values/value_parser.ts";
-import { word, wordList } from "../../core/cli/values/words.ts";
+import { keywordList, word } from "../../core/cli/values/words.ts";
 import {
   HOUR_MS,
   type Kind,
@@ -39,7 +39,7 @@ interface AnyRun {
 }
 
 /** Parsed options. The knobs among them are keyed by flag, and are undefined unless given. */
-export type Turned = Readonly<Record<string, unknown>>;
+export type OptionValues = Readonly<Record<string, unknown>>;
 
 /** The option parsers for a table of knobs, by flag. */
 type KnobOptions<Table extends KnobTable> = {
@@ -78,7 +78,7 @@ function createUntypedParser(syntax: ValueSyntax): ValueParser<"sync", unknown> 
     case "choice":
       return word({ ...syntax, metavar: syntax.metavar as NonEmptyString });
     case "choices":
-      return wordList({ ...syntax, metavar: syntax.metavar as NonEmptyString });
+      return keywordList({ ...syntax, metavar: syntax.metavar as NonEmptyString });
     case "share":
       return percentage();
     case "switch":
@@ -90,7 +90,7 @@ function createUntypedParser(syntax: ValueSyntax): ValueParser<"sync", unknown> 
     case "planned-moments":
       return plannedMoments();
     case "planned-pauses":
-      return plannedSpells();
+      return plannedIntervals();
     case "planned-cuts":
       return plannedCuts();
   }
@@ -126,13 +126,13 @@ export class KnobSet<Run extends AnyRun> {
   }
 
   /** Returns whether the options set any knob. */
-  isAnyTurned(options: Turned): boolean {
+  isAnySet(options: OptionValues): boolean {
     return this.#entries.keys().some((flag) => options[flag] !== undefined);
   }
 
   /** Returns the run with the given knobs applied. If only one of the two delays is given, the other is
    * adjusted so that the mean is not below the minimum. */
-  turn(run: Run, options: Turned): Run {
+  apply(run: Run, options: OptionValues): Run {
     const settings: Record<string, unknown> = {};
     const faults: Record<string, unknown> = {};
     for (const [flag, { key, knob }] of this.#entries) {
@@ -148,7 +148,7 @@ export class KnobSet<Run extends AnyRun> {
   }
 
   /** Returns the values of all knobs in a run, except the optional ones that it omits. */
-  read(run: Run): Turned {
+  read(run: Run): OptionValues {
     const values: Record<string, unknown> = {};
     for (const [flag, { key, knob }] of this.#entries) {
       const value = readKnob(key, knob, run);
@@ -158,7 +158,7 @@ export class KnobSet<Run extends AnyRun> {
   }
 
   /** Returns options that unset every knob when they are spread over other options. */
-  none(): Turned {
+  unsetAll(): OptionValues {
     return Object.fromEntries(this.#entries.keys().map((flag) => [flag, undefined]));
   }
 
@@ -174,7 +174,7 @@ export class KnobSet<Run extends AnyRun> {
   }
 
   /** Returns the command-line arguments that set the given knobs. */
-  formatTurned(options: Turned): string[] {
+  toArgs(options: OptionValues): string[] {
     return [...this.#entries].flatMap(([flag, { parser }]) =>
       options[flag] === undefined ? [] : [flag, parser.format(options[flag])]
     );

@@ -55,7 +55,7 @@ export function replayCommand<Run extends FinishedRun>(
 }
 
 /** Warns if the seed comes from another version. */
-export function warnOfVersion(from: string | undefined, terminal: Terminal): void {
+export function warnIfOtherVersion(from: string | undefined, terminal: Terminal): void {
   if (from === undefined || from === SEED_VERSION) return;
   terminal.warn(
     `the seed comes from version ${from}, and may mean a different run in this one, ${SEED_VERSION}`,

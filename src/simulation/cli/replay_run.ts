@@ -13,8 +13,8 @@ import { withOverrides } from "../simulator/with_overrides.ts";
 import { type Campaign, runCampaign } from "./campaign.ts";
 import type { CampaignOptions, CampaignPlan } from "./campaign_plan.ts";
 import type { FinishedRun } from "./finished_run.ts";
-import { Turns } from "./turns.ts";
-import { sameUntil } from "./run_marks.ts";
+import { Yielder } from "./turns.ts";
+import { lastMatchingTime } from "./run_marks.ts";
 
 /** Options that don't affect the run itself. */
 const NON_RUN_OPTIONS: ReadonlySet<string> = new Set([
@@ -151,9 +151,11 @@ async function reportDivergence<Run extends FinishedRun>(
   if (last === null) return;
   const { version } = saved;
   const isSame = last.result.traceHash === saved.traceHash;
-  const sameMs = isSame
-    ? last.result.virtualMs
-    : await sameUntil(plan.simulate(plan.run(saved.seed)), saved.marks, new Turns(stop, () => {}));
+  const sameMs = isSame ? last.result.virtualMs : await lastMatchingTime(
+    plan.simulate(plan.run(saved.seed)),
+    saved.marks,
+    new Yielder(stop, () => {}),
+  );
   const sameSeconds = Math.round(sameMs) / 1000;
   const violated = saved.violations.map(({ property }) => property);
   terminal.event({ event: "replayed", same: isSame, sameSeconds, version, violated });

@@ -2,7 +2,7 @@
 
 import type { Millis } from "../../core/protocol/process.ts";
 import type { SavedRun } from "../host/trace_file.ts";
-import type { Turns } from "./turns.ts";
+import type { Yielder } from "./turns.ts";
 
 /** The largest number of checkpoints in a run. */
 const CHECKPOINTS_MAX = 128;
@@ -17,32 +17,32 @@ export interface TracedSimulation {
 }
 
 /** Returns the number of events between two checkpoints of a run with `events` events. */
-export function marksEvery(events: number): number {
+export function checkpointInterval(events: number): number {
   return Math.max(1, Math.ceil(events / CHECKPOINTS_MAX));
 }
 
 /** Runs a simulation to its end, and returns its trace hash after every `every` events. */
-export async function markRun(
+export async function recordCheckpoints(
   simulation: TracedSimulation,
   every: number,
-  yielder: Turns,
+  yielder: Yielder,
 ): Promise<string> {
   const hashes: string[] = [];
-  for (; !simulation.advance(every); await yielder.goOn()) hashes.push(simulation.traceHash);
+  for (; !simulation.advance(every); await yielder.maybeYield()) hashes.push(simulation.traceHash);
   return hashes.join(" ");
 }
 
 /** Returns the virtual time of the last checkpoint that a simulation matches. */
-export async function sameUntil(
+export async function lastMatchingTime(
   simulation: TracedSimulation,
   { every, hashes }: SavedRun["marks"],
-  yielder: Turns,
+  yielder: Yielder,
 ): Promise<Millis> {
   let sameMs = 0;
   for (const hash of hashes.split(" ")) {
     if (simulation.advance(every) || simulation.traceHash !== hash) break;
     sameMs = simulation.virtualMs;
-    await yielder.goOn();
+    await yielder.maybeYield();
   }
   return sameMs;
 }

@@ -5,18 +5,18 @@
 
 import type { CampaignPlan } from "./campaign_plan.ts";
 import { type FinishedRun, simulateRun } from "./finished_run.ts";
-import { Turns } from "./turns.ts";
+import { Yielder } from "./turns.ts";
 
 /** The name of every worker thread. */
-export const RUN_THREAD = "mpcomm runs";
+export const WORKER_NAME = "mpcomm runs";
 
-export interface WantedRuns {
+export interface RunRequest {
   /** The input from which the worker creates the plan. */
   readonly data: unknown;
   readonly seeds: readonly number[];
 }
 
-export interface ServedRuns {
+export interface RunResponse {
   readonly runs: readonly FinishedRun[];
   /** The error of the run after those in `runs`, if it threw one. */
   readonly error?: unknown;
@@ -25,8 +25,8 @@ export interface ServedRuns {
 /** The part of a worker's global scope that is used here. */
 interface WorkerScope {
   readonly name?: string;
-  onmessage: (message: MessageEvent<WantedRuns>) => void;
-  postMessage(response: ServedRuns): void;
+  onmessage: (message: MessageEvent<RunRequest>) => void;
+  postMessage(response: RunResponse): void;
 }
 
 /**
@@ -40,7 +40,7 @@ export function serveRuns<Data, Run extends FinishedRun>(
   plan: (data: Data) => CampaignPlan<Run>,
 ): void {
   const scope = globalThis as unknown as WorkerScope;
-  if (scope.name !== RUN_THREAD) return;
+  if (scope.name !== WORKER_NAME) return;
   scope.onmessage = async ({ data: { data, seeds } }) => {
     scope.postMessage(await simulateAll(plan(data as Data), seeds));
   };
@@ -51,10 +51,10 @@ export function serveRuns<Data, Run extends FinishedRun>(
 async function simulateAll<Run extends FinishedRun>(
   plan: CampaignPlan<Run>,
   seeds: readonly number[],
-): Promise<ServedRuns> {
+): Promise<RunResponse> {
   const runs: FinishedRun[] = [];
   // The main thread terminates this worker, which takes effect only when the worker yields.
-  const yielder = new Turns(new AbortController().signal, () => {});
+  const yielder = new Yielder(new AbortController().signal, () => {});
   try {
     for (const seed of seeds) {
       runs.push(summarize((await simulateRun(plan, plan.run(seed), yielder))!));
@@ -69,13 +69,13 @@ async function simulateAll<Run extends FinishedRun>(
  * Returns the part of a run that the campaign needs. Sending the whole run would take longer than
  * simulating it again.
  */
-function summarize({ options, result, verdict, passed, tookMs }: FinishedRun): FinishedRun {
+function summarize({ options, result, verdict, coverageHits, tookMs }: FinishedRun): FinishedRun {
   const { events, virtualMs, faults, traceHash, costs } = result;
   return {
     options: { seed: options.seed },
     result: { events, virtualMs, faults, traceHash, ...(costs === undefined ? {} : { costs }) },
     verdict,
-    passed,
+    coverageHits,
     tookMs,
   };
 }

@@ -3,7 +3,7 @@
  */
 
 import type { RunSource } from "./campaign_plan.ts";
-import { RUN_THREAD, type ServedRuns, type WantedRuns } from "./run_server.ts";
+import { type RunRequest, type RunResponse, WORKER_NAME } from "./run_server.ts";
 
 /** Workers take a few tenths of a second to start, so shorter campaigns don't use them. */
 const WORKER_DELAY_MS = 300;
@@ -22,13 +22,13 @@ interface Thread {
   isReady: boolean;
 }
 
-interface Batch extends PromiseWithResolvers<ServedRuns> {
+interface Batch extends PromiseWithResolvers<RunResponse> {
   readonly size: number;
   readonly startedAt: number;
 }
 
 /** The workers of one campaign. Disposing of the pool terminates them. */
-export class RunThreads implements Disposable {
+export class WorkerPool implements Disposable {
   readonly #source: RunSource;
   readonly #seedOf: (i: number) => number;
   readonly #runs: number;
@@ -70,7 +70,7 @@ export class RunThreads implements Disposable {
   }
 
   /** Returns the next batch, or undefined if no worker has been assigned one. */
-  take(): Promise<ServedRuns> | undefined {
+  take(): Promise<RunResponse> | undefined {
     const batch = this.#batches.shift();
     for (const thread of this.#threads) this.#assignBatch(thread);
     return batch?.promise;
@@ -91,10 +91,10 @@ export class RunThreads implements Disposable {
     this.#batchSize = Math.ceil(this.#next * BATCH_MS / WORKER_DELAY_MS);
     const count = Math.min(this.#jobs, this.#runs - this.#next);
     for (let i = 0; i < count; i++) {
-      const worker = new Worker(this.#source.module, { type: "module", name: RUN_THREAD });
+      const worker = new Worker(this.#source.module, { type: "module", name: WORKER_NAME });
       const thread: Thread = { worker, batch: null, isReady: false };
       this.#threads.push(thread);
-      worker.onmessage = ({ data }: MessageEvent<ServedRuns>) => this.#receive(thread, data);
+      worker.onmessage = ({ data }: MessageEvent<RunResponse>) => this.#receive(thread, data);
       worker.onerror = (event) => {
         event.preventDefault();
         this.#onWorkerError(thread, event.message);
@@ -102,7 +102,7 @@ export class RunThreads implements Disposable {
     }
   }
 
-  #receive(thread: Thread, response: ServedRuns): void {
+  #receive(thread: Thread, response: RunResponse): void {
     const { batch } = thread;
     if (batch !== null) {
       const speed = BATCH_MS / (performance.now() - batch.startedAt);
@@ -123,7 +123,7 @@ export class RunThreads implements Disposable {
     const seeds = Array.from({ length: size }, () => this.#seedOf(this.#next++));
     thread.batch = { ...Promise.withResolvers(), size, startedAt: performance.now() };
     this.#batches.push(thread.batch);
-    const request: WantedRuns = { data: this.#source.data, seeds };
+    const request: RunRequest = { data: this.#source.data, seeds };
     thread.worker.postMessage(request);
   }
 

@@ -10,8 +10,8 @@
  * too.
  */
 
-import { seedOf } from "./campaign_plan.ts";
-import type { Turned } from "./knobs.ts";
+import { nthSeed } from "./campaign_plan.ts";
+import type { OptionValues } from "./knobs.ts";
 
 /**
  * The number of seeds that each pass tries per candidate. The first pass is cheap, and usually
@@ -26,17 +26,17 @@ const DEADLINE_FLAGS: ReadonlySet<string> = new Set(["--recovery", "--liveness"]
 const SINGLE_STEP_DISTANCE = 16;
 
 /** A run as its seed and command-line options. */
-export interface StatedRun {
+export interface Candidate {
   readonly seed: number;
-  readonly turned: Turned;
+  readonly options: OptionValues;
 }
 
 /** Defines which values count as simpler. */
-export interface Simplicity {
+export interface ShrinkRules {
   /** The smallest value of each knob that is minimized. */
   readonly sizes: Readonly<Record<string, number>>;
   /** The default values of the other knobs. */
-  readonly defaults: Turned;
+  readonly defaults: OptionValues;
   readonly knobs: {
     accepts(flag: string, value: unknown): boolean;
     isCount(flag: string, value: number): boolean;
@@ -44,28 +44,28 @@ export interface Simplicity {
 }
 
 /** Returns whether a candidate fails in the same way, or null to end the search. */
-export type Fails = (candidate: StatedRun) => Promise<boolean | null>;
+export type FailureTest = (candidate: Candidate) => Promise<boolean | null>;
 
 /** Returns a smaller run that fails, or `run` itself if the search finds none. */
 export async function shrink(
-  run: StatedRun,
-  rules: Simplicity,
-  fails: Fails,
-): Promise<StatedRun> {
+  run: Candidate,
+  rules: ShrinkRules,
+  fails: FailureTest,
+): Promise<Candidate> {
   const search = new Search(run, rules, fails);
   for (const seeds of SEEDS_TRIED) while (await search.pass(seeds));
   return search.smallest;
 }
 
 class Search {
-  readonly #rules: Simplicity;
-  readonly #fails: Fails;
+  readonly #rules: ShrinkRules;
+  readonly #fails: FailureTest;
   /** Candidates that didn't fail. */
   readonly #passed = new Set<string>();
   #isOver = false;
-  smallest: StatedRun;
+  smallest: Candidate;
 
-  constructor(run: StatedRun, rules: Simplicity, fails: Fails) {
+  constructor(run: Candidate, rules: ShrinkRules, fails: FailureTest) {
     this.smallest = run;
     this.#rules = rules;
     this.#fails = fails;
@@ -75,7 +75,7 @@ class Search {
   async pass(seeds: number): Promise<boolean> {
     const before = this.smallest;
     const { sizes } = this.#rules;
-    const flags = Object.keys(before.turned).filter((flag) => !DEADLINE_FLAGS.has(flag));
+    const flags = Object.keys(before.options).filter((flag) => !DEADLINE_FLAGS.has(flag));
     const isSize = (flag: string) => flag in sizes;
     await this.#omit(flags.filter((flag) => !isSize(flag)), seeds);
     // Sizes come first, because they make all further runs shorter.
@@ -87,7 +87,7 @@ class Search {
   /** Omits as many of these options as possible. */
   async #omit(flags: readonly string[], seeds: number): Promise<void> {
     if (flags.length === 0) return;
-    const rest = Object.entries(this.smallest.turned).filter(([flag]) => !flags.includes(flag));
+    const rest = Object.entries(this.smallest.options).filter(([flag]) => !flags.includes(flag));
     if (await this.#try(Object.fromEntries(rest), seeds) || flags.length === 1) return;
     const half = flags.length >> 1;
     await this.#omit(flags.slice(0, half), seeds);
@@ -98,7 +98,7 @@ class Search {
   async #simplify(flag: string, seeds: number): Promise<void> {
     for (let isSimpler = true; isSimpler;) {
       isSimpler = false;
-      const { turned: options } = this.smallest;
+      const { options } = this.smallest;
       for (const value of this.#simplerValues(flag, options[flag])) {
         isSimpler = await this.#try({ ...options, [flag]: value }, seeds);
         if (isSimpler) break;
@@ -124,10 +124,10 @@ class Search {
     return typeof defaultValue === "number" ? countsBetween(value, defaultValue) : [];
   }
 
-  async #try(options: Turned, seeds: number): Promise<boolean> {
+  async #try(options: OptionValues, seeds: number): Promise<boolean> {
     const { seed: first } = this.smallest;
     for (let i = 0; i < seeds && !this.#isOver; i++) {
-      const candidate = { seed: seedOf(first, i), turned: options };
+      const candidate = { seed: nthSeed(first, i), options };
       const key = JSON.stringify(candidate);
       if (this.#passed.has(key)) continue;
       const failed = await this.#fails(candidate);

@@ -6,10 +6,10 @@
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { type FinishedRun, simulateRun } from "./finished_run.ts";
 import type { KeptRun } from "./campaign_plan.ts";
-import { Turns } from "./turns.ts";
+import { Yielder } from "./turns.ts";
 import { replayCommand } from "./replay_command.ts";
-import { type Fails, shrink } from "./shrink.ts";
-import { countsOf, fewestOptions, isAllowed, simplicityOf } from "./spelling.ts";
+import { type FailureTest, shrink } from "./shrink.ts";
+import { isAllowed, minimalOptions, shrinkRules, sizeCounts } from "./spelling.ts";
 
 /** The largest number of candidates to try. */
 const RUNS_MAX = 2000;
@@ -21,8 +21,8 @@ export async function shrinkRun<Run extends FinishedRun>(
   kept: KeptRun<Run>,
   terminal: Terminal,
 ): Promise<KeptRun<Run>> {
-  const { run: { options, verdict }, campaign, plan: { spelling, bug } } = kept;
-  const { shrinkingEvents = EVENTS_MAX } = spelling;
+  const { run: { options, verdict }, campaign, plan: { commandLine, bug } } = kept;
+  const { shrinkingEvents = EVENTS_MAX } = commandLine;
   const property = campaign.isCaught(kept.run) ? bug!.caughtBy : verdict.violations[0]!.property;
   const findViolation = (run: Run) =>
     run.verdict.violations.find((violation) => violation.property === property);
@@ -30,14 +30,14 @@ export async function shrinkRun<Run extends FinishedRun>(
   let smallest = kept;
   let tried = 0;
   let events = 0;
-  const yielder = new Turns(
+  const yielder = new Yielder(
     campaign.stop,
     () => terminal.progress(`Shrinking: ${tried} runs tried`),
   );
-  const fails: Fails = async ({ seed, turned }) => {
+  const fails: FailureTest = async ({ seed, options }) => {
     if (tried >= RUNS_MAX || events >= shrinkingEvents) return null;
-    if (!isAllowed(spelling, turned)) return false;
-    const plan = spelling.plan(turned);
+    if (!isAllowed(commandLine, options)) return false;
+    const plan = commandLine.plan(options);
     const run = await simulateRun(plan, plan.run(seed), yielder);
     if (run === null) return null;
     tried++;
@@ -46,19 +46,19 @@ export async function shrinkRun<Run extends FinishedRun>(
     smallest = { run, campaign, plan, isShrunk: true };
     return true;
   };
-  const initial = { seed: options.seed, turned: fewestOptions(spelling, options) };
+  const initial = { seed: options.seed, options: minimalOptions(commandLine, options) };
   // A saved run may no longer fail with the numbers that its seed draws now.
-  if (await fails(initial)) await shrink(initial, simplicityOf(spelling, initial), fails);
+  if (await fails(initial)) await shrink(initial, shrinkRules(commandLine, initial), fails);
   terminal.progress("");
 
   const { run, plan } = smallest;
   const { seed } = run.options;
   const { witness } = findViolation(run)!;
   const replay = replayCommand(plan, seed);
-  const sizes = countsOf(spelling, run.options);
+  const sizes = sizeCounts(commandLine, run.options);
   terminal.event({ event: "shrunk", seed, property, witness, replay, ...sizes, runsTried: tried });
   terminal.result(
-    `The smallest of ${tried} runs tried: ${spelling.describe(run.options)}: ${property} was ` +
+    `The smallest of ${tried} runs tried: ${commandLine.describe(run.options)}: ${property} was ` +
       `violated: ${witness}.`,
   );
   terminal.result(`  ${terminal.dim(replay)}`);

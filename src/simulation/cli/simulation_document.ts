@@ -6,17 +6,17 @@ import { BUILD } from "../../core/cli/version.ts";
 import { writeReport } from "../../report/cli/write_report.ts";
 import { REPORT_FORMAT, type ReportData } from "../../report/report_data.ts";
 import type { ShownRun } from "../../report/simulated_run.ts";
-import type { KeptRun, Mistake } from "./campaign_plan.ts";
+import type { BugDescription, KeptRun } from "./campaign_plan.ts";
 import { grouped } from "../../report/model/event_words.ts";
 import type { FinishedRun } from "./finished_run.ts";
 import { replayCommand } from "./replay_command.ts";
-import { fewestWords } from "./spelling.ts";
+import { minimalArgs } from "./spelling.ts";
 
 /** The simulator-specific part of a report. */
-export type ReportPart = Partial<Pick<ReportData, "ring" | "gossip" | "persistent" | "story">>;
+export type ReportPart = Partial<Pick<ReportData, "ring" | "gossip" | "persistent" | "summary">>;
 
 /** Converts a run to the contents of its report. */
-export interface RunDocument<Run> {
+export interface RunReporter<Run> {
   /** Returns a short description of the run. */
   title(run: Run): string;
   part(run: Run, campaign: Omit<ShownRun, "properties">): ReportPart;
@@ -29,7 +29,7 @@ export interface RunDocument<Run> {
  */
 export async function reportCampaign<Run extends FinishedRun>(
   { run, plan, campaign: { options: { report: file }, tally }, isShrunk }: KeptRun<Run>,
-  reporter: RunDocument<Run>,
+  reporter: RunReporter<Run>,
   terminal: Terminal,
 ): Promise<void> {
   if (file === undefined) return;
@@ -37,18 +37,18 @@ export async function reportCampaign<Run extends FinishedRun>(
   const { runs, failedRuns } = tally;
   const data = reportData({
     title: reporter.title(run),
-    made: {
+    provenance: {
       version: BUILD,
       command: `${replayCommand(plan, seed)} ${commandLine(["--report", file])}`,
       facts: [
         ["Seed", String(seed)],
-        ["Runs", countRuns(tally)],
-        ...mistakeFacts(plan.bug),
-        ["Options", commandLine(fewestWords(plan.spelling, run.options))],
+        ["Runs", formatRunCounts(tally)],
+        ...bugFacts(plan.bug),
+        ["Options", commandLine(minimalArgs(plan.commandLine, run.options))],
         ["Trace hash", traceHash],
       ],
     },
-    story: [describeOutcome(tally, run, isShrunk)],
+    summary: [describeOutcome(tally, run, isShrunk)],
     ...reporter.part(run, { seed, runs, failedRuns, counts: plan.rows(faults) }),
   });
   await writeReport(file, data, terminal);
@@ -56,14 +56,14 @@ export async function reportCampaign<Run extends FinishedRun>(
 
 /** Returns the data of a report that has no runs of ordered multicast. */
 export function reportData(
-  parts: Pick<ReportData, "title" | "made" | "story"> & ReportPart,
+  parts: Pick<ReportData, "title" | "provenance" | "summary"> & ReportPart,
 ): ReportData {
   const emptyParts = { ring: null, gossip: null, persistent: null };
   return { format: REPORT_FORMAT, orders: [], ...emptyParts, ...parts };
 }
 
 /** Returns the report's row about the planted bug, if there is one. */
-export function mistakeFacts(bug: Mistake | null): [name: string, value: string][] {
+export function bugFacts(bug: BugDescription | null): [name: string, value: string][] {
   return bug === null ? [] : [["Planted bug", `${bug.name}: ${bug.explanation}`]];
 }
 
@@ -98,7 +98,7 @@ export function describeOutcome(
 }
 
 /** Formats the number of runs and of failed runs. */
-export function countRuns(
+export function formatRunCounts(
   { runs, failedRuns }: Pick<ShownRun, "runs" | "failedRuns">,
 ): string {
   return `${grouped(runs)}, of which ${grouped(failedRuns)} failed`;

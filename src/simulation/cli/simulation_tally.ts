@@ -4,7 +4,7 @@ import { sum } from "../../core/protocol/sum.ts";
 import { addFaultCounts } from "../simulator/faults.ts";
 import { TraceHash } from "../simulator/trace_hash.ts";
 import { CostTally } from "./cost_tally.ts";
-import type { CountsOf, FinishedRun, RunPlan } from "./finished_run.ts";
+import type { FaultCountsOf, FinishedRun, RunPlan } from "./finished_run.ts";
 
 export class SimulationTally<Run extends FinishedRun = FinishedRun> {
   readonly #hash = new TraceHash();
@@ -17,7 +17,7 @@ export class SimulationTally<Run extends FinishedRun = FinishedRun> {
   /** The number of runs that violated a promised property. */
   failedRuns = 0;
   events = 0;
-  readonly faults: CountsOf<Run>;
+  readonly faults: FaultCountsOf<Run>;
   /**
    * For each promised property, the number of runs that violated it, in order of first appearance.
    */
@@ -26,20 +26,20 @@ export class SimulationTally<Run extends FinishedRun = FinishedRun> {
   readonly notPromised = new Map<string, number>();
   readonly costs = new CostTally();
   /** How often the runs hit each coverage point of the plan. */
-  readonly passed: number[] = [];
+  readonly coverageHits: number[] = [];
 
   /**
    * @param notPromised Properties that start with a count of zero, so that the totals show if they
    * held.
    * @param faults The fault counts, all zero.
    */
-  constructor(notPromised: readonly string[], faults: CountsOf<Run>) {
+  constructor(notPromised: readonly string[], faults: FaultCountsOf<Run>) {
     this.faults = faults;
     for (const property of notPromised) this.notPromised.set(property, 0);
   }
 
   /** Adds a run. The hash depends on the order of the runs. */
-  add({ result, verdict, passed: coverageHits, tookMs }: FinishedRun): void {
+  add({ result, verdict, coverageHits, tookMs }: FinishedRun): void {
     this.runs++;
     this.#endedAt = performance.now();
     if (verdict.violations.length > 0) this.failedRuns++;
@@ -48,7 +48,9 @@ export class SimulationTally<Run extends FinishedRun = FinishedRun> {
     this.#virtualMs += result.virtualMs;
     const counts = this.faults as Record<string, number>;
     addFaultCounts(counts, result.faults as Record<string, number>);
-    for (const [i, times] of coverageHits.entries()) this.passed[i] = (this.passed[i] ?? 0) + times;
+    for (const [i, times] of coverageHits.entries()) {
+      this.coverageHits[i] = (this.coverageHits[i] ?? 0) + times;
+    }
     this.costs.add(result.costs ?? {});
     this.#lastRunHash = result.traceHash;
     this.#hash.addHash(result.traceHash);
@@ -95,8 +97,8 @@ function increment(counts: Map<string, number>, key: string): void {
  * Returns the faults and other events that never happened, and the coverage points that no run hit.
  */
 export function neverHappened<Run extends FinishedRun>(
-  plan: RunPlan<Run> & { rows(counts: CountsOf<Run>): [name: string, count: number][] },
-  { faults, passed }: SimulationTally<Run>,
+  plan: RunPlan<Run> & { rows(counts: FaultCountsOf<Run>): [name: string, count: number][] },
+  { faults, coverageHits }: SimulationTally<Run>,
 ): string[] {
   let parent = "";
   const events = plan.rows(faults).flatMap(([name, count]) => {
@@ -104,6 +106,6 @@ export function neverHappened<Run extends FinishedRun>(
     if (!isPart) parent = name;
     return count > 0 ? [] : [isPart ? `${parent}: ${name.trim()}` : name];
   });
-  const landmarks = plan.landmarks.filter((_, i) => !passed[i]);
-  return [...events, ...landmarks.map(({ what }) => what)];
+  const coveragePoints = plan.coveragePoints.filter((_, i) => !coverageHits[i]);
+  return [...events, ...coveragePoints.map(({ what }) => what)];
 }

@@ -1,15 +1,15 @@
 /** Converts runs to explicit command lines, which need no `--swarm`. */
 
 import { UsageError } from "../../core/cli/exit_codes.ts";
-import type { Spelling } from "./campaign_plan.ts";
+import type { RunCommandLine } from "./campaign_plan.ts";
 import type { FinishedRun } from "./finished_run.ts";
-import { checkDelays, type Turned } from "./knobs.ts";
-import type { Simplicity, StatedRun } from "./shrink.ts";
+import { checkDelays, type OptionValues } from "./knobs.ts";
+import type { Candidate, ShrinkRules } from "./shrink.ts";
 
 /** Returns whether the command line accepts these options together. */
 export function isAllowed<Run extends FinishedRun>(
-  { check }: Spelling<Run>,
-  options: Turned,
+  { check }: RunCommandLine<Run>,
+  options: OptionValues,
 ): boolean {
   try {
     checkDelays(options);
@@ -22,17 +22,17 @@ export function isAllowed<Run extends FinishedRun>(
 }
 
 /** Returns the rules for shrinking a run with these options. */
-export function simplicityOf<Run extends FinishedRun>(
-  { knobs, sizes, plan }: Spelling<Run>,
-  { seed, turned: options }: StatedRun,
-): Simplicity {
+export function shrinkRules<Run extends FinishedRun>(
+  { knobs, sizes, plan }: RunCommandLine<Run>,
+  { seed, options }: Candidate,
+): ShrinkRules {
   const necessary = Object.fromEntries(Object.keys(sizes).map((flag) => [flag, options[flag]]));
   return { knobs, sizes, defaults: knobs.read(plan(necessary).run(seed)) };
 }
 
 /** Returns the sizes of a run that are counts, for JSON output. */
-export function countsOf<Run extends FinishedRun>(
-  { knobs, sizes }: Spelling<Run>,
+export function sizeCounts<Run extends FinishedRun>(
+  { knobs, sizes }: RunCommandLine<Run>,
   run: Run["options"],
 ): Readonly<Record<string, number>> {
   const values = Object.entries(knobs.read(run) as Readonly<Record<string, number>>);
@@ -42,32 +42,32 @@ export function countsOf<Run extends FinishedRun>(
 
 /** Returns all options of a run, including those that have their default. */
 export function allOptions<Run extends FinishedRun>(
-  { knobs, others }: Spelling<Run>,
+  { knobs, otherOptions }: RunCommandLine<Run>,
   run: Run["options"],
-): Turned {
-  return { ...knobs.read(run), ...others?.(run) };
+): OptionValues {
+  return { ...knobs.read(run), ...otherOptions?.(run) };
 }
 
 /** Returns the command-line arguments of each option. */
-export function optionWords<Run extends FinishedRun>(
-  { knobs }: Spelling<Run>,
-  options: Turned,
+export function optionArgs<Run extends FinishedRun>(
+  { knobs }: RunCommandLine<Run>,
+  options: OptionValues,
 ): string[][] {
   return Object.entries(options).map(([name, value]) => {
-    const args = knobs.formatTurned({ [name]: value });
+    const args = knobs.toArgs({ [name]: value });
     if (args.length > 0) return args;
     return value === true ? [`--${name}`] : [`--${name}`, String(value)];
   });
 }
 
 /** Returns a minimal set of options that produces the same run. */
-export function fewestOptions<Run extends FinishedRun>(
-  commandLine: Spelling<Run>,
+export function minimalOptions<Run extends FinishedRun>(
+  commandLine: RunCommandLine<Run>,
   run: Run["options"],
-): Turned {
+): OptionValues {
   const fingerprint = (each: Run["options"]) => {
-    const { knobs, others } = commandLine;
-    return JSON.stringify([knobs.formatTurned(knobs.read(each)), others?.(each)]);
+    const { knobs, otherOptions } = commandLine;
+    return JSON.stringify([knobs.toArgs(knobs.read(each)), otherOptions?.(each)]);
   };
   const expected = fingerprint(run);
   let options = allOptions(commandLine, run);
@@ -80,9 +80,9 @@ export function fewestOptions<Run extends FinishedRun>(
 }
 
 /** Returns the arguments of a minimal command line for a run. */
-export function fewestWords<Run extends FinishedRun>(
-  commandLine: Spelling<Run>,
+export function minimalArgs<Run extends FinishedRun>(
+  commandLine: RunCommandLine<Run>,
   run: Run["options"],
 ): string[] {
-  return optionWords(commandLine, fewestOptions(commandLine, run)).flat();
+  return optionArgs(commandLine, minimalOptions(commandLine, run)).flat();
 }

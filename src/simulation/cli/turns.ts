@@ -6,7 +6,7 @@ const SLICE_EVENTS = 5000;
 const YIELD_INTERVAL_MS = 100;
 
 /** Yields to the event loop periodically. */
-export class Turns {
+export class Yielder {
   readonly #stop: AbortSignal;
   readonly #onYield: () => void;
   #yieldedAt = performance.now();
@@ -18,7 +18,7 @@ export class Turns {
   }
 
   /** Yields if it is time to, and returns whether to continue. */
-  async goOn(): Promise<boolean> {
+  async maybeYield(): Promise<boolean> {
     if (performance.now() - this.#yieldedAt >= YIELD_INTERVAL_MS) {
       this.#onYield();
       await new Promise((resolve) => setTimeout(resolve, 0));
@@ -34,11 +34,11 @@ export class Turns {
  */
 export async function runInSlices(
   simulation: { advance(maxEvents: number): boolean },
-  yielder: Turns,
+  yielder: Yielder,
 ): Promise<number | null> {
   let tookMs = 0;
   for (let isOver = false; !isOver;) {
-    if (!await yielder.goOn()) return null;
+    if (!await yielder.maybeYield()) return null;
     const resumedAt = performance.now();
     isOver = simulation.advance(SLICE_EVENTS);
     tookMs += performance.now() - resumedAt;

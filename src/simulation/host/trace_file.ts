@@ -13,11 +13,11 @@ import {
   array,
   type Check,
   integer,
+  invalidField,
   nullable,
   number,
   record,
   text,
-  wrong,
 } from "../../core/wire/validation.ts";
 
 const FORMAT = 1;
@@ -28,7 +28,7 @@ const MAX_FILE_BYTES = 16 * 2 ** 20;
 const KIND = "simulated run";
 
 /** Every saved run starts with this text, whatever its format version. */
-export const TRACE_BEGINNING = `{\n  "mpcomm": "${KIND}",`;
+export const TRACE_PREFIX = `{\n  "mpcomm": "${KIND}",`;
 
 /** The links between the regions of a topology. */
 export interface SavedTopology {
@@ -111,7 +111,7 @@ export function parseRun(text: string): SavedRun {
   try {
     contents = JSON.parse(text);
   } catch {
-    const isOurs = text.startsWith(TRACE_BEGINNING);
+    const isOurs = text.startsWith(TRACE_PREFIX);
     throw new Error(isOurs ? "cut off or damaged" : "not a run that --save has written");
   }
   const { mpcomm, format } = (contents ?? {}) as { mpcomm?: unknown; format?: unknown };
@@ -162,7 +162,7 @@ async function replace(path: string, text: string): Promise<void> {
 
 function matching(pattern: RegExp, expected: string): Check<string> {
   return (value, field) => {
-    if (typeof value !== "string" || !pattern.test(value)) throw wrong(field, expected);
+    if (typeof value !== "string" || !pattern.test(value)) throw invalidField(field, expected);
     return value;
   };
 }
@@ -171,7 +171,9 @@ function matching(pattern: RegExp, expected: string): Check<string> {
 function nonEmptyArray<T>(check: Check<T>): Check<readonly T[]> {
   const all = array(check, 100_000);
   return (value, field) => {
-    if (Array.isArray(value) && value.length === 0) throw wrong(field, "an array that isn't empty");
+    if (Array.isArray(value) && value.length === 0) {
+      throw invalidField(field, "an array that isn't empty");
+    }
     return all(value, field);
   };
 }
@@ -179,7 +181,7 @@ function nonEmptyArray<T>(check: Check<T>): Check<readonly T[]> {
 /** Checks an object with arbitrary keys. */
 function mapOf<T>(check: Check<T>): Check<Readonly<Record<string, T>>> {
   return (value, field) => {
-    if (typeof value !== "object" || value === null) throw wrong(field, "a map");
+    if (typeof value !== "object" || value === null) throw invalidField(field, "a map");
     const entries = Object.entries(value);
     return Object.fromEntries(entries.map(([key, each]) => [key, check(each, `${field}.${key}`)]));
   };

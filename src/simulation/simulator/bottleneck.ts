@@ -30,13 +30,13 @@ export class Bottlenecks {
   }
 
   /** Returns whether a packet of this size exceeds the current MTU. */
-  swallows(bytes: number, now: Micros): boolean {
+  exceedsMtu(bytes: number, now: Micros): boolean {
     const { mtuBytes, mtuFromMs = 0 } = this.#capacity;
     return bytes > mtuBytes && now >= mtuFromMs * 1000;
   }
 
   /** Queues a packet. Returns when it leaves the queue, or null if the queue is full. */
-  pass(link: number, now: Micros, bytes: number): Micros | null {
+  enqueue(link: number, now: Micros, bytes: number): Micros | null {
     const { bytesPerSecond, queueBytes } = this.#capacity;
     const wait = Math.max(0, this.#freeAt[link]! - now);
     const queued = wait === 0 ? 0 : wait * bytesPerSecond / 1e6;

@@ -14,9 +14,9 @@ const RENO_INCREASE = 3 * (1 - DECREASE) / (1 + DECREASE);
 
 /** A congestion avoidance stage: the time between two losses, after slow start. */
 interface Epoch {
-  readonly beganAt: number;
+  readonly startedAt: number;
   /** K in the RFC: the time to regain the window before the loss, in seconds. */
-  readonly backAfter: number;
+  readonly regainAfter: number;
 }
 
 export class CubicWindow {
@@ -36,24 +36,24 @@ export class CubicWindow {
   }
 
   /** Whether the connection is in slow start. */
-  get isStarting(): boolean {
+  get isInSlowStart(): boolean {
     return this.#segments < this.#slowStartThreshold;
   }
 
   /** Leaves slow start without a loss. */
-  endStart(): void {
+  exitSlowStart(): void {
     this.#slowStartThreshold = this.#segments;
   }
 
   /** Handles an acknowledged segment. Times are in seconds. */
   acknowledged(now: number, roundTrip: number): void {
-    if (this.isStarting) {
+    if (this.isInSlowStart) {
       this.#segments++;
       return;
     }
     const epoch = this.#epoch ??= this.#startEpoch(now);
-    const curve = (at: number) => STEEPNESS * (at - epoch.backAfter) ** 3 + this.#plateau;
-    const elapsed = now - epoch.beganAt;
+    const curve = (at: number) => STEEPNESS * (at - epoch.regainAfter) ** 3 + this.#plateau;
+    const elapsed = now - epoch.startedAt;
     this.#reno += (this.#reno < this.#priorWindow ? RENO_INCREASE : 1) / this.#segments;
     if (curve(elapsed) < this.#reno) {
       this.#segments = Math.max(this.#segments, this.#reno);
@@ -84,8 +84,8 @@ export class CubicWindow {
     this.#reno = this.#segments;
     this.#plateau = Math.max(this.#plateau, this.#segments);
     return {
-      beganAt: startedAt,
-      backAfter: cubeRoot((this.#plateau - this.#segments) / STEEPNESS),
+      startedAt,
+      regainAfter: cubeRoot((this.#plateau - this.#segments) / STEEPNESS),
     };
   }
 }

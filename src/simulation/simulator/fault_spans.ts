@@ -44,7 +44,7 @@ export class FaultSpans {
   }
 
   /** Records that links are cut or clogged from now until `end`. */
-  ofLinks(kind: "cut" | "clog", links: readonly Link[], end: Millis): void {
+  addLinkFault(kind: "cut" | "clog", links: readonly Link[], end: Millis): void {
     this.#add(kind, null, links, end);
   }
 

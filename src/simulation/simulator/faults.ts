@@ -153,7 +153,7 @@ export const FAULT_PERIOD_KNOB = setting(
 const SHORTEST_FAULT_PERIOD_MS = 100;
 
 /** Returns a fault period that lasts about as long as the load. Later faults would have no effect. */
-export function faultPeriodOf(
+export function defaultFaultPeriodMs(
   { messages, intervalMinMs, intervalMaxMs }: {
     messages: number;
     intervalMinMs: Millis;

@@ -31,7 +31,7 @@ export class MachineClock {
   }
 
   /** Whether the clock is stopped, because the machine is asleep. */
-  get standsStill(): boolean {
+  get isStopped(): boolean {
     return this.#stoppedSince !== null;
   }
 
@@ -40,7 +40,7 @@ export class MachineClock {
   }
 
   /** Restarts the clock. Returns how much time it has missed. */
-  goOn(): Millis {
+  resume(): Millis {
     const missedMs = (this.#time.nowMs - (this.#stoppedSince ?? this.#time.nowMs)) * this.#rate;
     this.#offsetMs -= missedMs;
     this.#stoppedSince = null;
@@ -140,7 +140,7 @@ export class SimulatedMachine<
   resume(): void {
     if (this.#pauses === 0 || --this.#pauses > 0) return;
     this.world.spans.end("pause", this.self);
-    this.goOn();
+    this.catchUp();
   }
 
   /** Ends all pauses. */
@@ -151,7 +151,7 @@ export class SimulatedMachine<
   }
 
   /** Lets the process catch up after a pause. */
-  protected goOn(): void {
+  protected catchUp(): void {
     // Timers may fire before or after the waiting input is read.
     if (this.random.chance(0.5)) this.#tick();
     while (this.#waiting.length > 0 && !this.isPaused) this.#waiting.shift()!();
@@ -162,7 +162,7 @@ export class SimulatedMachine<
   }
 
   /** Registers a process that has just started. */
-  protected began(process: Process): void {
+  protected registerProcess(process: Process): void {
     this.process = process;
     this.#ticks = 0;
     this.world.spans.up(this.self);
@@ -170,7 +170,7 @@ export class SimulatedMachine<
   }
 
   /** Removes the process and its queued input. */
-  protected ended(why: "crash" | "leave"): void {
+  protected removeProcess(why: "crash" | "leave"): void {
     this.world.counts[why === "crash" ? "crashed" : "left"]++;
     this.world.spans.begin(why, this.self);
     this.world.spans.end("pause", this.self);
@@ -194,7 +194,7 @@ export class SimulatedMachine<
   }
 
   /** Passes an input to the process, or queues it until the pause is over. */
-  protected enter(input: (node: Node, now: Millis) => void): void {
+  protected handleInput(input: (node: Node, now: Millis) => void): void {
     const { process } = this;
     if (process === null) return;
     const runTurn = () => {

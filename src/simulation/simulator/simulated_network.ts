@@ -5,7 +5,7 @@ import type { Random } from "../../core/protocol/random.ts";
 import { Bottlenecks, type Capacity } from "./bottleneck.ts";
 import type { Fault } from "./fault_schedule.ts";
 import { type FaultCounts, type Faults, REORDER_MS } from "./faults.ts";
-import { Stranger, type StrangerOptions } from "./stranger.ts";
+import { Attacker, type AttackerOptions } from "./stranger.ts";
 import type { Micros } from "./virtual_time.ts";
 
 /** A link of a topology. The run's faults apply on top of the link's own behaviour. */
@@ -35,14 +35,14 @@ export interface SimulatedNetworkOptions {
   /** Counts faults as they occur. */
   readonly counts: FaultCounts;
   /** The options of the attacker, if the faults include one. */
-  readonly stranger?: StrangerOptions;
+  readonly attacker?: AttackerOptions;
 }
 
 /**
  * The outcome of sending a datagram: `cut` by a partition, `lost`, `passed`, or duplicated
  * (`doubled`).
  */
-export type Passage = "cut" | "lost" | "passed" | "doubled";
+export type TransmitOutcome = "cut" | "lost" | "passed" | "doubled";
 
 /** The links between all pairs of processes. */
 export class SimulatedNetwork {
@@ -58,11 +58,11 @@ export class SimulatedNetwork {
   readonly #cloggedUntil: Float64Array;
   /** Null if capacity is unlimited. */
   readonly #bottlenecks: Bottlenecks | null;
-  readonly #attacker: Stranger | null;
+  readonly #attacker: Attacker | null;
   #healed = false;
 
   constructor(options: SimulatedNetworkOptions) {
-    const { size, faults, links, capacity, random, stranger: attacker } = options;
+    const { size, faults, links, capacity, random, attacker } = options;
     this.#options = options;
     this.#size = size;
     this.#random = random;
@@ -76,12 +76,12 @@ export class SimulatedNetwork {
     this.#bottlenecks = capacity === undefined ? null : new Bottlenecks(size * size, capacity);
     this.#attacker = attacker === undefined || faults.strangerRate === 0
       ? null
-      : new Stranger(size, faults.strangerRate, attacker);
+      : new Attacker(size, faults.strangerRate, attacker);
   }
 
   /** Registers a process that has started on a machine. Must be called before the process sends. */
-  begun(process: ProcessId): void {
-    this.#attacker?.begun(process);
+  processStarted(process: ProcessId): void {
+    this.#attacker?.processStarted(process);
   }
 
   /**
@@ -98,11 +98,11 @@ export class SimulatedNetwork {
     arrive: (at: Micros, isDuplicate: boolean) => void,
     targetedLossRate = 0,
     bytes = 0,
-  ): Passage {
+  ): TransmitOutcome {
     const link = from * this.#size + to;
     const { faults, counts } = this.#options;
     const topologyLink = this.#links?.[link];
-    if (this.#attacker?.sees(from, to, now / 1000)) counts.forged++;
+    if (this.#attacker?.intercept(from, to, now / 1000)) counts.forged++;
     if (this.#cuts[link]! > 0) {
       counts.cut++;
       return "cut";
@@ -111,11 +111,13 @@ export class SimulatedNetwork {
       counts.lost++;
       return "lost";
     }
-    if (this.#bottlenecks?.swallows(bytes, now)) {
+    if (this.#bottlenecks?.exceedsMtu(bytes, now)) {
       counts.swallowed++;
       return "lost";
     }
-    const departure = this.#bottlenecks === null ? now : this.#bottlenecks.pass(link, now, bytes);
+    const departure = this.#bottlenecks === null
+      ? now
+      : this.#bottlenecks.enqueue(link, now, bytes);
     if (departure === null) {
       counts.overflowed++;
       return "lost";
@@ -232,14 +234,14 @@ export interface SentDatagram {
   readonly from: ProcessId;
   readonly to: ProcessId;
   readonly bytes: Uint8Array;
-  readonly passage: Passage;
+  readonly outcome: TransmitOutcome;
 }
 
 /**
  * The outcome of a copy that crossed the network: read by its receiver (`arrived`), dropped by a
  * full buffer (`overflowed`), or sent to a crashed process (`unheard`).
  */
-export type CopyFate = "arrived" | "overflowed" | "unheard";
+export type CopyOutcome = "arrived" | "overflowed" | "unheard";
 
 /** Observes all events as they happen. Times are virtual, in milliseconds. */
 export interface NetworkObserver {
@@ -248,10 +250,10 @@ export interface NetworkObserver {
    * Reports the outcome of a copy of datagram `number`: the original, or the network's duplicate.
    * Cut and lost datagrams have no copies, and some copies are still in flight when the run ends.
    */
-  settled(number: number, isDuplicate: boolean, fate: CopyFate, now: Millis): void;
+  settled(number: number, isDuplicate: boolean, fate: CopyOutcome, now: Millis): void;
   /** Reports that a process is slow until `end`. */
   slowed(process: ProcessId, end: Millis): void;
   /** Reports the start of a fault. */
-  struck(fault: Fault): void;
+  faultStarted(fault: Fault): void;
   healed(now: Millis): void;
 }

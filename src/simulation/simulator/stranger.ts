@@ -11,7 +11,7 @@
 
 import type { Millis } from "../../core/protocol/process.ts";
 import { Random } from "../../core/protocol/random.ts";
-import { SEALED_EXTRA_BYTES } from "../../core/wire/sealing/envelope.ts";
+import { SEALED_OVERHEAD_BYTES } from "../../core/wire/sealing/envelope.ts";
 import {
   DatagramSeal,
   type DatagramSealOptions,
@@ -53,7 +53,7 @@ export const SEAL_BUGS: readonly SealBug[] = [
     explanation:
       "datagrams of a sender that has exited are still accepted, so an attacker can replay to a " +
       "new process the datagrams that were sent to an earlier one",
-    makeSeal: (options) => new DatagramSeal(options, { ...SEAL_RULES, meetsSenders: false }),
+    makeSeal: (options) => new DatagramSeal(options, { ...SEAL_RULES, verifiesFreshness: false }),
   },
   {
     // correct: a process recognizes and rejects its own datagrams
@@ -62,7 +62,7 @@ export const SEAL_BUGS: readonly SealBug[] = [
     explanation:
       "a process accepts its own datagrams as another's, so an attacker can reflect them back to " +
       "it",
-    makeSeal: (options) => new DatagramSeal(options, { ...SEAL_RULES, knowsItself: false }),
+    makeSeal: (options) => new DatagramSeal(options, { ...SEAL_RULES, rejectsReflections: false }),
   },
 ];
 
@@ -72,7 +72,7 @@ export const SEAL_BUGS: readonly SealBug[] = [
 const STREAM = 23;
 
 /** Draws the share of datagrams that an attacker sees in a swarm run; 0 for no attacker. */
-export function drawStrangerRate(seed: number): number {
+export function drawAttackerRate(seed: number): number {
   const random = new Random([seed, STREAM]);
   return random.chance(0.2) ? (1 + random.below(100)) / 1000 : 0;
 }
@@ -94,7 +94,7 @@ const CAPTURED_MAX = 200;
 
 const ATTACKS = ["change", "cut", "repeat", "return", "redirect", "invent"] as const;
 
-export interface StrangerOptions {
+export interface AttackerOptions {
   /** A stream that only the attacker uses. */
   readonly random: Random;
   readonly makeSeal?: MakeSeal | undefined;
@@ -103,8 +103,8 @@ export interface StrangerOptions {
 }
 
 /** The attacker, and the seals of the group. */
-export class Stranger {
-  readonly #options: StrangerOptions;
+export class Attacker {
+  readonly #options: AttackerOptions;
   readonly #rate: number;
   readonly #secret: Uint8Array;
   readonly #seals: (DatagramSeal<number> | null)[];
@@ -120,7 +120,7 @@ export class Stranger {
   readonly #startedAt: number[];
 
   /** @param rate The share of datagrams that the attacker sees. Each triggers one attack. */
-  constructor(slots: number, rate: number, options: StrangerOptions) {
+  constructor(slots: number, rate: number, options: AttackerOptions) {
     this.#options = options;
     this.#rate = rate;
     this.#secret = this.#drawBytes(32);
@@ -129,7 +129,7 @@ export class Stranger {
   }
 
   /** Creates the seal of a process that has started on a machine. */
-  begun(slot: number): void {
+  processStarted(slot: number): void {
     this.#startedAt[slot] = ++this.#eventCount;
     const makeSeal = this.#options.makeSeal ?? ((options) => new DatagramSeal(options));
     this.#seals[slot] = makeSeal({
@@ -141,7 +141,7 @@ export class Stranger {
   }
 
   /** Called for each datagram that a process sends. Returns whether it triggered an attack. */
-  sees(from: number, to: number, nowMs: Millis): boolean {
+  intercept(from: number, to: number, nowMs: Millis): boolean {
     const { random } = this.#options;
     if (from === to || !random.chance(this.#rate)) return false;
     this.#nowMs = nowMs;
@@ -219,9 +219,9 @@ export class Stranger {
     }
     if (attack === "cut") return datagram.subarray(0, random.below(datagram.length));
     if (attack !== "invent") return datagram;
-    const invented = this.#drawBytes(SEALED_EXTRA_BYTES + random.below(100));
+    const invented = this.#drawBytes(SEALED_OVERHEAD_BYTES + random.below(100));
     // Copy the plaintext header, so that the forgery looks valid.
-    invented.set(datagram.subarray(0, random.below(SEALED_EXTRA_BYTES)));
+    invented.set(datagram.subarray(0, random.below(SEALED_OVERHEAD_BYTES)));
     return invented;
   }
 

@@ -18,6 +18,6 @@ export interface Seeded {
 }
 
 /** Returns the run's random stream with these labels. */
-export function streamOf({ seed, draws }: Seeded, ...labels: readonly number[]): Random {
+export function randomStream({ seed, draws }: Seeded, ...labels: readonly number[]): Random {
   return draws?.stream(labels) ?? new Random([seed, ...labels]);
 }

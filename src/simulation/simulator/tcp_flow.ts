@@ -112,7 +112,7 @@ export class TcpFlow {
     const now = this.#time.nowMs;
     const { sentAt } = this.#arrivals[count - 1]!;
     this.#sampleRtt(now - sentAt);
-    if (this.#window.isStarting) this.#checkSlowStart(sentAt);
+    if (this.#window.isInSlowStart) this.#checkSlowStart(sentAt);
     for (; this.#acknowledged < count; this.#acknowledged++) {
       this.#confirm(this.#arrivals[this.#acknowledged]!, now);
     }
@@ -165,7 +165,7 @@ export class TcpFlow {
       GROWTH_MAX_MS,
     );
     const hasGrown = this.#minRttInRoundMs > this.#minRttMs + growthMs;
-    if (++this.#samplesInRound >= RTT_SAMPLES_MIN && hasGrown) this.#window.endStart();
+    if (++this.#samplesInRound >= RTT_SAMPLES_MIN && hasGrown) this.#window.exitSlowStart();
   }
 
   #restartTimer(): void {

@@ -31,7 +31,7 @@ export class TraceDraws implements Draws {
   }
 
   /** The streams that the run has used so far. */
-  get noted(): StreamStates {
+  get recorded(): StreamStates {
     return Object.fromEntries(this.#recorded);
   }
 

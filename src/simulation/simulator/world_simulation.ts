@@ -8,7 +8,7 @@ import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import { FaultSpans } from "./fault_spans.ts";
 import { Simulation } from "./simulation.ts";
-import { streamOf } from "./streams.ts";
+import { randomStream } from "./streams.ts";
 
 /**
  * The random stream for faults. Each simulation has further streams under other numbers, so that
@@ -56,7 +56,7 @@ export class WorldSimulation<Options extends WorldOptions> extends Simulation {
   constructor(options: Options) {
     super();
     this.options = options;
-    this.random = streamOf(options, FAULT_STREAM);
+    this.random = randomStream(options, FAULT_STREAM);
   }
 
   /** Ends the run because of an error that the history doesn't show. */

@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { BreachPlace } from "../../core/history/breach_place.ts";
+import type { ViolationLocation } from "../../core/history/breach_place.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 
 /** Evidence that a property was violated. */
@@ -12,7 +12,7 @@ export interface Finding {
   /** One sentence without a full stop. */
   readonly witness: string;
   /** The node and time for the report to highlight; absent if no single event is to blame. */
-  readonly place?: BreachPlace;
+  readonly place?: ViolationLocation;
 }
 
 /** Returns a finding that points at the given event. */

@@ -4,21 +4,26 @@
 
 import { formatTime } from "../../core/history/breach_place.ts";
 import type { Millis } from "../../core/protocol/process.ts";
-import type { LastingFault, LockAsked, RingEvent, RingHistory } from "../history/ring_history.ts";
+import type {
+  LockAsked,
+  PersistentFault,
+  RingEvent,
+  RingHistory,
+} from "../history/ring_history.ts";
 import { type Finding, findingAt } from "./finding.ts";
 
 /**
  * Finds a way in which the minority disrupted the majority, or a node that misreports its quorum.
  * Returns null if the run had no persistent fault.
  */
-export function findDisruption({ events, lasting: persistentFault }: RingHistory): Finding | null {
+export function findDisruption({ events, persistentFault }: RingHistory): Finding | null {
   if (persistentFault === undefined) return null;
   return findBlocked(events, persistentFault) ?? findLostToken(events, persistentFault) ??
     findWrongQuorum(persistentFault);
 }
 
 /** Finds a request in the majority that waited too long while the lock was free. */
-function findBlocked(events: readonly RingEvent[], fault: LastingFault): Finding | null {
+function findBlocked(events: readonly RingEvent[], fault: PersistentFault): Finding | null {
   const { since, until, healthy, waitMs } = fault;
   const waiting = new Map<number, { readonly asked: LockAsked; idleMs: Millis }>();
   const uses = new Set<number>();
@@ -56,7 +61,7 @@ function findBlocked(events: readonly RingEvent[], fault: LastingFault): Finding
  */
 function findLostToken(
   events: readonly RingEvent[],
-  { since, until }: LastingFault,
+  { since, until }: PersistentFault,
 ): Finding | null {
   let epoch = 0;
   for (const event of events) {
@@ -71,7 +76,7 @@ function findLostToken(
   return null;
 }
 
-function findWrongQuorum({ until, hasQuorum, reportsQuorum }: LastingFault): Finding | null {
+function findWrongQuorum({ until, hasQuorum, reportsQuorum }: PersistentFault): Finding | null {
   const node = hasQuorum.findIndex((has, node) => has !== reportsQuorum[node]);
   if (node < 0) return null;
   const witness =

@@ -10,7 +10,7 @@ import type {
   LockGranted,
   RingEvent,
   RingHistory,
-  RingNodeKnowledge,
+  RingNodeState,
   RingProperty,
   TokenArrived,
 } from "../history/ring_history.ts";
@@ -31,7 +31,7 @@ const CHECKS = [
 ];
 
 /** Returns at most one violation per property, in the order of the properties. */
-export function judgeRing(history: RingHistory): RingViolation[] {
+export function checkRing(history: RingHistory): RingViolation[] {
   return CHECKS.flatMap((check) => check(history) ?? []);
 }
 
@@ -175,10 +175,10 @@ function findUnstableToken({ events, settledAt, quietAt }: RingHistory): Finding
     : null;
 }
 
-function findDisagreement({ nodes, knowledge, quietAt }: RingHistory): Finding | null {
+function findDisagreement({ nodes, finalStates, quietAt }: RingHistory): Finding | null {
   if (quietAt === Infinity) return null;
-  const [first] = knowledge;
-  for (const [node, state] of knowledge.entries()) {
+  const [first] = finalStates;
+  for (const [node, state] of finalStates.entries()) {
     if (state === null) return { witness: `node ${node} wasn't up at the end` };
     if (state.members.length < nodes) {
       const witness =
@@ -198,12 +198,12 @@ function findDisagreement({ nodes, knowledge, quietAt }: RingHistory): Finding |
   return null;
 }
 
-function isSame(one: RingNodeKnowledge, other: RingNodeKnowledge): boolean {
+function isSame(one: RingNodeState, other: RingNodeState): boolean {
   return one.epoch === other.epoch && one.view === other.view &&
     one.members.every((node: ProcessId, index) => node === other.members[index]);
 }
 
-function describe({ epoch, view, members }: RingNodeKnowledge): string {
+function describe({ epoch, view, members }: RingNodeState): string {
   return `epoch ${epoch} and view ${view} (${members.join(", ")})`;
 }
 
@@ -240,7 +240,7 @@ interface Waiter {
 function checkRotation(history: RingHistory): RingViolation | null {
   const rotation = new RotationChecker(history);
   for (const event of history.events) {
-    const finding = rotation.take(event);
+    const finding = rotation.check(event);
     if (finding !== null) return { property: "rotation", ...finding };
   }
   return null;
@@ -258,7 +258,7 @@ class RotationChecker {
   }
 
   /** Checks the next event. */
-  take(event: RingEvent): Finding | null {
+  check(event: RingEvent): Finding | null {
     switch (event.event) {
       case "asked":
         this.#waiters.set(event.request, { asked: event, arrivals: this.#noArrivals() });

@@ -9,7 +9,7 @@ import type { LockListener } from "../host/ring_lock.ts";
 import { printable } from "../../core/cli/quote.ts";
 import type { Signals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
-import { describeMinority } from "./tokenring_output.ts";
+import { describeNoQuorum } from "./tokenring_output.ts";
 import type { RingEntry } from "../host/ring_entry.ts";
 import { watchSigusr1 } from "../../core/host/sigusr1.ts";
 
@@ -33,7 +33,7 @@ export interface LockedRunOptions {
   readonly enter: () => Promise<RingEntry>;
 }
 
-export type LockedRunEnd =
+export type LockedRunResult =
   | { readonly type: "ended"; readonly code: number }
   /** The lock was lost while the command ran. */
   | { readonly type: "lost"; readonly reason: string }
@@ -50,18 +50,18 @@ export type LockedRunEnd =
  */
 const TRY_TIMEOUT_MS = 5000;
 
-const NO_ANSWER: LockedRunEnd = {
+const NO_ANSWER: LockedRunResult = {
   type: "failed",
   reason: "didn't get the lock within 5 s, and no holder is known",
   code: 1,
 };
 
 /** The outcome of one lock request: a final result, or a retry. */
-type AttemptResult = LockedRunEnd | { readonly type: "again" };
+type AttemptResult = LockedRunResult | { readonly type: "again" };
 
 export class LockedRun {
   readonly #options: LockedRunOptions;
-  readonly #stop = Promise.withResolvers<LockedRunEnd>();
+  readonly #stop = Promise.withResolvers<LockedRunResult>();
   /**
    * Whether the command was started. After that, only the command ends the run, unless it turns out
    * never to have run.
@@ -74,7 +74,7 @@ export class LockedRun {
     this.#options = options;
   }
 
-  async finished(): Promise<LockedRunEnd> {
+  async run(): Promise<LockedRunResult> {
     const { signals, timeoutMs, terminal, isTry } = this.#options;
     const timers = [
       new AwakeTimer(timeoutMs, () => {
@@ -98,7 +98,7 @@ export class LockedRun {
   }
 
   /** Gets access to the lock, unless the run is stopped first. */
-  async #enter(): Promise<RingEntry | LockedRunEnd> {
+  async #enter(): Promise<RingEntry | LockedRunResult> {
     const entering = this.#options.enter();
     const entry = await Promise.race([entering, this.#stop.promise]);
     if ("type" in entry) entering.then((late) => late.leave(null), () => {});
@@ -139,10 +139,10 @@ export class LockedRun {
     command: GuardedCommand,
     lossReason: () => string | null,
   ): Promise<AttemptResult> {
-    const { begun, ended } = command;
+    const { launched, ended } = command;
     try {
       const { code, wasEnded } = await ended;
-      if (!await begun) return { type: "again" };
+      if (!await launched) return { type: "again" };
       const reason = lossReason() ??
         (wasEnded === "lease" ? "its lease wasn't extended in time" : null);
       return reason === null ? { type: "ended", code } : { type: "lost", reason };
@@ -163,7 +163,7 @@ export class LockedRun {
         if (until <= now) return end({ type: "again" });
         this.#isStarted = true;
         command.start({ fence, remainingMs: until - now, countedFrom: now });
-        void command.begun.then((onLaunched) => onLaunched && this.#onLaunched(forwarding));
+        void command.launched.then((onLaunched) => onLaunched && this.#onLaunched(forwarding));
         this.#waitForCommand(command, () => lost).then(end);
       },
       extended: (until) => {
@@ -189,7 +189,7 @@ export class LockedRun {
         terminal.progress(`Waiting for the lock: ${this.#blocker}`);
       },
       quorum: (hasQuorum, reached, machines, waitsFor) => {
-        const blocker = hasQuorum ? "" : describeMinority(reached, machines, waitsFor);
+        const blocker = hasQuorum ? "" : describeNoQuorum(reached, machines, waitsFor);
         if (blocker === this.#blocker || this.#isStarted) return;
         this.#blocker = blocker;
         if (hasQuorum) return;

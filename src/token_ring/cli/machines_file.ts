@@ -8,7 +8,7 @@ import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { isIP, resolveAll } from "../../core/host/resolve.ts";
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
-import { linesOf, MAX_RING_NODES, type RingMachine } from "../host/ring_machines.ts";
+import { MAX_RING_NODES, type RingMachine, toLines } from "../host/ring_machines.ts";
 
 /**
  * Reads the file.
@@ -31,7 +31,7 @@ export async function loadMachines(path: string, warn: Warn): Promise<readonly R
  * @param option The option that gave the name.
  * @throws {UsageError} if the name is missing or isn't in the file.
  */
-export function placeOf(
+export function findNodeIndex(
   name: string | undefined,
   machines: readonly RingMachine[],
   option: "--name" | "--next",
@@ -52,12 +52,12 @@ export function placeOf(
  *
  * @throws {UsageError} if it isn't in the file, or is the node itself.
  */
-export function nextOf(
+export function resolveNext(
   { next, path, self }: { readonly next: string | undefined; path: string; self: number },
   machines: readonly RingMachine[],
 ): number | null {
   if (next === undefined) return null;
-  const index = placeOf(next, machines, "--next", path);
+  const index = findNodeIndex(next, machines, "--next", path);
   if (index === self) throw new UsageError(`--next: ${next} is the node itself`);
   return index;
 }
@@ -70,7 +70,7 @@ export function nextOf(
  *
  * @throws {UsageError} if it doesn't.
  */
-export async function listenOf(
+export async function resolveListenAddress(
   options: { readonly listen: Address | undefined; readonly advertise: Address | undefined },
   own: RingMachine,
   terminal: Pick<Terminal, "warn">,
@@ -82,7 +82,7 @@ export async function listenOf(
   if (advertise === undefined) return listen;
   const { name, address: listed } = own;
   const address = { host: advertise.host, port: advertise.port || (listen ?? listed).port };
-  const [advertised, line] = linesOf([{ name, address }]).concat(linesOf([own]));
+  const [advertised, line] = toLines([{ name, address }]).concat(toLines([own]));
   if (advertised === line) return listen;
   const mismatch =
     `--advertise: the other nodes look for ${name} at ${formatAddress(listed)}, as ` +

@@ -4,13 +4,13 @@ import { counted } from "../../report/model/formats.ts";
 import type { FoundViolation } from "../../report/simulated_run.ts";
 import type { CampaignPlan } from "../../simulation/cli/campaign_plan.ts";
 import { datagramRows } from "../../simulation/cli/campaign_printer.ts";
-import { type FinishedRun, hiddenViolations } from "../../simulation/cli/finished_run.ts";
+import { type FinishedRun, simulatorViolations } from "../../simulation/cli/finished_run.ts";
 import { serveRuns } from "../../simulation/cli/run_server.ts";
-import { reportCampaign, type RunDocument } from "../../simulation/cli/simulation_document.ts";
-import { judgeRing } from "../checkers/judge_ring.ts";
+import { reportCampaign, type RunReporter } from "../../simulation/cli/simulation_document.ts";
+import { checkRing } from "../checkers/judge_ring.ts";
 import { ringReport } from "../report/ring_report.ts";
 import { RING_BUGS } from "../simulator/ring_bugs.ts";
-import { RING_LANDMARKS } from "../protocol/landmarks.ts";
+import { RING_COVERAGE_POINTS } from "../protocol/landmarks.ts";
 import { RING_COSTS } from "../simulator/ring_costs.ts";
 import { noRingFaultCounts } from "../simulator/ring_faults.ts";
 import type { RingSimulationOptions } from "../simulator/ring_simulation_options.ts";
@@ -30,30 +30,30 @@ type RingRun = FinishedRun<RingSimulationOptions, RingSimulationResult>;
 const NON_FAULT_COUNTS: readonly string[] = ["grants", "hops", "epochs", "withdrawn"];
 
 /** Returns the plan for these command-line options. */
-export function planRings(options: SimulateTokenringOptions): CampaignPlan<RingRun> {
+export function planRingCampaign(options: SimulateTokenringOptions): CampaignPlan<RingRun> {
   const bug = RING_BUGS.get(options.bug ?? "") ?? null;
-  const isDefault = !RING_KNOBS.isAnyTurned(options);
+  const isDefault = !RING_KNOBS.isAnySet(options);
   const isSwarm = options.swarm || isDefault;
   return {
     protocol: "tokenring",
-    worlds: "token rings",
+    subject: "token rings",
     bug,
     isSwarm,
     isDefault,
-    settings: [...(isSwarm ? ["--swarm"] : []), ...RING_KNOBS.formatTurned(options)],
-    spelling: {
+    settings: [...(isSwarm ? ["--swarm"] : []), ...RING_KNOBS.toArgs(options)],
+    commandLine: {
       knobs: RING_KNOBS,
       sizes: RING_SIZES,
       describe: ({ nodes }) => counted(nodes, "node"),
       plan: (knobValues) =>
-        planRings({ ...options, swarm: false, ...RING_KNOBS.none(), ...knobValues }),
+        planRingCampaign({ ...options, swarm: false, ...RING_KNOBS.unsetAll(), ...knobValues }),
     },
-    landmarks: Object.values(RING_LANDMARKS),
+    coveragePoints: Object.values(RING_COVERAGE_POINTS),
     costs: RING_COSTS,
     source: { module: import.meta.url, data: options },
     run(seed) {
       const base = isSwarm ? drawRingRun(seed) : plainRingRun(seed);
-      const run = RING_KNOBS.turn(base, options);
+      const run = RING_KNOBS.apply(base, options);
       return {
         ...run,
         recoveryMs: options["--recovery"] ?? RECOVERY_LEASES * run.leaseMs,
@@ -61,9 +61,9 @@ export function planRings(options: SimulateTokenringOptions): CampaignPlan<RingR
       };
     },
     simulate: (run) => new RingSimulation(run),
-    judge: (_, result) => ({ violations: findRingViolations(result), notDemanded: [] }),
-    keep: (kept, terminal) => reportCampaign(kept, RING_DOCUMENT, terminal),
-    noCounts: noRingFaultCounts(),
+    check: (_, result) => ({ violations: findRingViolations(result), notDemanded: [] }),
+    writeArtifacts: (kept, terminal) => reportCampaign(kept, RING_REPORTER, terminal),
+    zeroCounts: noRingFaultCounts(),
     rows: (counts) => [
       ["grants of the lock", counts.grants],
       ["  ended by a lost lease", counts.leasesLost],
@@ -87,22 +87,22 @@ export function planRings(options: SimulateTokenringOptions): CampaignPlan<RingR
       ["nodes that left", counts.left],
       ["nodes restarted within a lease", counts.quarantined],
     ],
-    isUneventful: (counts) =>
+    hadNoFaults: (counts) =>
       Object.entries(counts).every(([kind, count]) =>
         count === 0 || NON_FAULT_COUNTS.includes(kind)
       ),
-    eventfulOptions: "--swarm or --loss 10%",
+    suggestedFaultOptions: "--swarm or --loss 10%",
   };
 }
 
-serveRuns(planRings);
+serveRuns(planRingCampaign);
 
 /** Returns the violations of a run: those in its history, and those that the simulator detected. */
 export function findRingViolations(result: RingSimulationResult): readonly FoundViolation[] {
-  return [...judgeRing(result.history), ...hiddenViolations(result)];
+  return [...checkRing(result.history), ...simulatorViolations(result)];
 }
 
-export const RING_DOCUMENT: RunDocument<RingRun> = {
+export const RING_REPORTER: RunReporter<RingRun> = {
   title: ({ options: { nodes, seed } }) =>
     `A token ring of ${counted(nodes, "node")}, seed ${seed}`,
   part: ({ options, result, verdict: { violations } }, campaign) => ({

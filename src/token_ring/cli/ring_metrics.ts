@@ -6,9 +6,9 @@
 
 import { TRAFFIC_METRICS } from "../../core/cli/common_metrics.ts";
 import { counter, gauge, type Metrics } from "../../core/host/metrics.ts";
-import type { RingFigures } from "../host/ring_node.ts";
+import type { RingStats } from "../host/ring_node.ts";
 
-export const RING_METRICS: Metrics<RingFigures> = {
+export const RING_METRICS: Metrics<RingStats> = {
   ...TRAFFIC_METRICS,
   mpcomm_ring_machines: gauge("Machines in the file", ({ machines }) => machines),
   mpcomm_ring_members: gauge("Nodes in the current view", ({ view }) => view.length),

@@ -1,22 +1,28 @@
 /** Runs `mpcomm tokenring`: an interactive node, or the `status` query to a running node. */
 
-import { openDoor } from "../../core/cli/secret_option.ts";
+import { createAuthenticator } from "../../core/cli/secret_option.ts";
 import { serve } from "../../core/cli/service.ts";
 import { Prompt } from "../../core/cli/terminal/prompt.ts";
 import { nameList } from "../../core/cli/quote.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import { RingClient } from "../host/ring_client.ts";
-import { addressOf, type RingMachine } from "../host/ring_machines.ts";
+import { localNodeAddress, type RingMachine } from "../host/ring_machines.ts";
 import type { RingEvent, RingNode } from "../host/ring_node.ts";
-import { openToStay } from "../host/ring_place.ts";
-import { asUsageError, listenOf, loadMachines, nextOf, placeOf } from "./machines_file.ts";
+import { openPermanentNode } from "../host/ring_place.ts";
+import {
+  asUsageError,
+  findNodeIndex,
+  loadMachines,
+  resolveListenAddress,
+  resolveNext,
+} from "./machines_file.ts";
 import { RING_METRICS } from "./ring_metrics.ts";
 import type { TokenringOptions } from "./tokenring_options.ts";
 import { describeStatus, TokenringOutput } from "./tokenring_output.ts";
 import { TokenringSession } from "./tokenring_session.ts";
-import { hintIfAlone, warnIfExposed, warnIfHidden } from "../../core/cli/warnings.ts";
+import { hintIfAlone, warnIfBoundToLoopback, warnIfExposed } from "../../core/cli/warnings.ts";
 
 /** The indices of a node and of its preferred successor in the file. */
 interface RingPosition {
@@ -32,15 +38,15 @@ export async function runTokenring(
   using prompt = new Prompt(terminal);
   const { signals } = prompt;
   const machines = await loadMachines(options.machines, (text) => terminal.warn(text));
-  const door = await openDoor(options, terminal);
+  const authenticator = await createAuthenticator(options, terminal);
   const position = await choosePosition(machines, options, terminal, prompt);
   if (position === null) return signals.exitCode(0);
   const { name } = machines[position.self]!;
   using output = new TokenringOutput(terminal, name);
-  const listen = await listenOf(options, machines[position.self]!, terminal);
+  const listen = await resolveListenAddress(options, machines[position.self]!, terminal);
   const opened = await openNode(
     { ...options, listen },
-    door,
+    authenticator,
     machines,
     position,
     output,
@@ -55,16 +61,16 @@ export async function runTokenring(
   };
   using _hint = hintIfAlone(machines, isAlone, terminal);
   try {
-    warnIfExposed(node.address.host, door, terminal);
+    warnIfExposed(node.address.host, authenticator, terminal);
     // With --listen, a proxy may forward traffic to a loopback address.
     if (listen === undefined) {
-      warnIfHidden(node.address.host, machines[position.self]!, machines, terminal);
+      warnIfBoundToLoopback(node.address.host, machines[position.self]!, machines, terminal);
     }
     output.listening(node.address, machines.length, node.isStarted);
-    serve(terminal, door, RING_METRICS, () => node.figures);
-    subscribe((event) => session.follow(event));
+    serve(terminal, authenticator, RING_METRICS, () => node.stats);
+    subscribe((event) => session.handleEvent(event));
     node.user = session;
-    if (options.start && !node.isStarted) session.do("start");
+    if (options.start && !node.isStarted) session.runCommand("start");
     await prompt.open({ output, feed: (line) => session.feed(line) });
     await Promise.race([signals.untilStopped(), session.quit, node.failed]);
   } finally {
@@ -73,7 +79,7 @@ export async function runTokenring(
     session.end();
     await node.leave();
   }
-  return signals.exitCode(node.isEndUnsaved ? 1 : 0);
+  return signals.exitCode(node.isExitUnsaved ? 1 : 0);
 }
 
 /**
@@ -82,7 +88,7 @@ export async function runTokenring(
  */
 async function openNode(
   { lease, pace, state, listen, dead }: TokenringOptions,
-  door: Door,
+  authenticator: Authenticator,
   machines: readonly RingMachine[],
   position: RingPosition,
   output: TokenringOutput,
@@ -101,10 +107,10 @@ async function openNode(
     stateFile: state,
     listen,
     dead,
-    door,
+    authenticator,
     onEvent: (event: RingEvent) => onEvent(event),
   };
-  const node = await openToStay(options, stop).catch((error) => {
+  const node = await openPermanentNode(options, stop).catch((error) => {
     throw asUsageError(error);
   });
   if (node === null) return null;
@@ -125,8 +131,8 @@ async function choosePosition(
   prompt: Prompt,
 ): Promise<RingPosition | null> {
   if (name !== undefined || !terminal.interactive) {
-    const self = placeOf(name, machines, "--name", path);
-    return { self, next: nextOf({ next, path, self }, machines) };
+    const self = findNodeIndex(name, machines, "--name", path);
+    return { self, next: resolveNext({ next, path, self }, machines) };
   }
   const names = machines.map((machine) => machine.name);
   const accept = (answer: string, choice: readonly string[]) => {
@@ -136,7 +142,7 @@ async function choosePosition(
   const self = await prompt.ask("Your name?", (answer) => accept(answer, names));
   if (self === null) return null;
   if (next !== undefined || machines.length === 1) {
-    return { self, next: nextOf({ next, path, self }, machines) };
+    return { self, next: resolveNext({ next, path, self }, machines) };
   }
   const following = (self + 1) % machines.length;
   const others = names.toSpliced(self, 1);
@@ -153,12 +159,12 @@ export async function runTokenringStatus(
   terminal: Terminal,
 ): Promise<number> {
   const { machines: path, name, lease } = options;
-  const door = await openDoor(options, terminal);
+  const authenticator = await createAuthenticator(options, terminal);
   const machines = await loadMachines(path, (text) => terminal.warn(text));
-  const self = placeOf(name, machines, "--name", path);
-  const listen = await listenOf(options, machines[self]!, terminal);
+  const self = findNodeIndex(name, machines, "--name", path);
+  const listen = await resolveListenAddress(options, machines[self]!, terminal);
   const client = await RingClient.connect(
-    await addressOf({ machines, self, leaseMs: lease, door, listen }),
+    await localNodeAddress({ machines, self, leaseMs: lease, authenticator, listen }),
   );
   try {
     const status = await client.status();

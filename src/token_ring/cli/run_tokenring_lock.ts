@@ -1,17 +1,23 @@
 /** Runs `mpcomm tokenring ... lock -- COMMAND`. */
 
-import { openDoor } from "../../core/cli/secret_option.ts";
+import { createAuthenticator } from "../../core/cli/secret_option.ts";
 import { CommandError } from "../../core/host/find_command.ts";
 import { GuardedCommand } from "../host/guard/guarded_command.ts";
-import { LockedRun, type LockedRunEnd } from "./locked_run.ts";
-import { asUsageError, listenOf, loadMachines, nextOf, placeOf } from "./machines_file.ts";
+import { LockedRun, type LockedRunResult } from "./locked_run.ts";
+import {
+  asUsageError,
+  findNodeIndex,
+  loadMachines,
+  resolveListenAddress,
+  resolveNext,
+} from "./machines_file.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import type { TokenringOptions } from "./tokenring_options.ts";
 import { printable } from "../../core/cli/quote.ts";
 import { enterRing } from "../host/ring_entry.ts";
 import type { TokenRingHostOptions } from "../host/ring_node.ts";
-import { refuseLostVariables } from "../../core/cli/user_command.ts";
+import { checkEnvironmentIsInheritable } from "../../core/cli/user_command.ts";
 
 /** Exit code: the lock is taken, and `--try` doesn't wait (EX_TEMPFAIL of sysexits.h). */
 export const EXIT_BUSY = 75;
@@ -25,7 +31,7 @@ export async function runTokenringLock(
   options: TokenringOptions,
   terminal: Terminal,
 ): Promise<number> {
-  refuseLostVariables();
+  checkEnvironmentIsInheritable();
   const node = await loadNodeOptions(options, terminal);
   const command = await prepare(options, terminal);
   if (typeof command === "number") return command;
@@ -39,7 +45,7 @@ export async function runTokenringLock(
       timeoutMs: options.timeout ?? Infinity,
       enter: () => enterRing(node),
     });
-    const end = await run.finished();
+    const end = await run.run();
     return end.type === "stopped" ? signals.exitCode(1) : report(end, terminal);
   } catch (error) {
     return reportFailure(error, terminal);
@@ -54,17 +60,17 @@ async function loadNodeOptions(
 ): Promise<TokenRingHostOptions> {
   const { machines: path, name, next, lease, pace, state } = options;
   const machines = await loadMachines(path, (text) => terminal.warn(text));
-  const self = placeOf(name, machines, "--name", path);
+  const self = findNodeIndex(name, machines, "--name", path);
   return {
     machines,
     self,
-    next: nextOf({ next, path, self }, machines),
+    next: resolveNext({ next, path, self }, machines),
     leaseMs: lease,
     paceMs: pace,
     stateFile: state,
-    listen: await listenOf(options, machines[self]!, terminal),
+    listen: await resolveListenAddress(options, machines[self]!, terminal),
     dead: options.dead,
-    door: await openDoor(options, terminal),
+    authenticator: await createAuthenticator(options, terminal),
     onEvent: (event) => {
       if (event.type === "warning") terminal.warn(event.reason);
     },
@@ -88,7 +94,7 @@ function reportFailure(error: unknown, terminal: Terminal): number {
   return error.exitCode;
 }
 
-function report(end: Exclude<LockedRunEnd, { type: "stopped" }>, terminal: Terminal): number {
+function report(end: Exclude<LockedRunResult, { type: "stopped" }>, terminal: Terminal): number {
   switch (end.type) {
     case "ended":
       return end.code;

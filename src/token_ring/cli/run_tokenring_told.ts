@@ -2,35 +2,35 @@
  * Runs `mpcomm tokenring ... start`, `lock` and `unlock`, which send a command to the running node.
  */
 
-import { openDoor } from "../../core/cli/secret_option.ts";
+import { createAuthenticator } from "../../core/cli/secret_option.ts";
 import { printable } from "../../core/cli/quote.ts";
 import { catchSignals } from "../../core/cli/signals.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { AwakeTimer } from "../host/awake_timer.ts";
-import { NotLetIn } from "../../core/host/door.ts";
+import { RejectedError } from "../../core/host/door.ts";
 import { RingClient } from "../host/ring_client.ts";
-import { addressOf, type RingNodeAddress } from "../host/ring_machines.ts";
+import { localNodeAddress, type RingNodeAddress } from "../host/ring_machines.ts";
 import type { RingCommand } from "../host/ring_lock.ts";
-import { listenOf, loadMachines, placeOf } from "./machines_file.ts";
+import { findNodeIndex, loadMachines, resolveListenAddress } from "./machines_file.ts";
 import { EXIT_BUSY, EXIT_TIMEOUT } from "./run_tokenring_lock.ts";
 import type { TokenringOptions } from "./tokenring_options.ts";
-import { describeMinority, TokenringOutput } from "./tokenring_output.ts";
+import { describeNoQuorum, TokenringOutput } from "./tokenring_output.ts";
 
 /** Sends the command, waits until it has completed, and returns the exit code. */
-export async function runTokenringTold(
+export async function runTokenringAction(
   options: TokenringOptions,
   command: RingCommand,
   terminal: Terminal,
 ): Promise<number> {
   const { machines: path, name, lease, timeout } = options;
   const machines = await loadMachines(path, (text) => terminal.warn(text));
-  const self = placeOf(name, machines, "--name", path);
-  const node = await addressOf({
+  const self = findNodeIndex(name, machines, "--name", path);
+  const node = await localNodeAddress({
     machines,
     self,
     leaseMs: lease,
-    listen: await listenOf(options, machines[self]!, terminal),
-    door: await openDoor(options, terminal),
+    listen: await resolveListenAddress(options, machines[self]!, terminal),
+    authenticator: await createAuthenticator(options, terminal),
   });
   using output = new TokenringOutput(terminal, node.node);
   await assertAcceptsCommands(node, command);
@@ -53,11 +53,11 @@ export async function runTokenringTold(
       stopped.resolve(EXIT_BUSY);
     },
     quorum(hasQuorum, reached, machines, waitsFor) {
-      const noQuorum = describeMinority(reached, machines, waitsFor);
+      const noQuorum = describeNoQuorum(reached, machines, waitsFor);
       blocker = hasQuorum ? "" : `: ${noQuorum}`;
       if (!hasQuorum) terminal.warn(noQuorum);
     },
-  }).then(({ isDone, story: summary, fence }) => {
+  }).then(({ isDone, summary, fence }) => {
     terminal.progress("");
     if (!isDone) output.refuse(command, summary);
     else if (fence === null) output.ok(command, summary);
@@ -77,7 +77,7 @@ export async function runTokenringTold(
 /** @throws {Error} if no running node accepts the command. */
 async function assertAcceptsCommands(node: RingNodeAddress, command: RingCommand): Promise<void> {
   const client = await RingClient.connect(node).catch((error) => {
-    if (error.cause instanceof NotLetIn) throw error;
+    if (error.cause instanceof RejectedError) throw error;
     const hint = command === "lock" ? ", or use lock -- COMMAND" : "";
     throw new Error(`${(error as Error).message}: run ${node.node} first${hint}`, { cause: error });
   });

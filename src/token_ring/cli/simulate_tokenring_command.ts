@@ -1,7 +1,7 @@
 /** `mpcomm simulate tokenring`: simulates the token ring and its lock. */
 
 import type { Command } from "../../core/cli/command.ts";
-import { campaignNotes, explainOrRun } from "../../simulation/cli/campaign_options.ts";
+import { campaignNotes, runSimulateCommand } from "../../simulation/cli/campaign_options.ts";
 import { checkDelays } from "../../simulation/cli/knobs.ts";
 import { RING_BUGS } from "../simulator/ring_bugs.ts";
 import { parser, type SimulateTokenringOptions } from "./ring_knobs.ts";
@@ -26,9 +26,9 @@ export const command: Command<SimulateTokenringOptions> = {
   },
   check: checkDelays,
   async run(options, terminal) {
-    return await explainOrRun(command, RING_BUGS, options, terminal, async (options) => {
-      const { planRings } = await import("./ring_campaign.ts");
-      return planRings(options);
+    return await runSimulateCommand(command, RING_BUGS, options, terminal, async (options) => {
+      const { planRingCampaign } = await import("./ring_campaign.ts");
+      return planRingCampaign(options);
     });
   },
 };

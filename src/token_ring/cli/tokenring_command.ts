@@ -7,7 +7,7 @@
 import type { Command } from "../../core/cli/command.ts";
 import { UsageError } from "../../core/cli/exit_codes.ts";
 import { quote } from "../../core/cli/quote.ts";
-import { wordBeforeSeparator } from "../../core/cli/user_command.ts";
+import { findStrayArgument } from "../../core/cli/user_command.ts";
 import { refuseOnWindows } from "../../core/cli/windows.ts";
 import { parser, type TokenringOptions } from "./tokenring_options.ts";
 
@@ -60,7 +60,7 @@ export const command: Command<TokenringOptions> = {
     if (action === "lock" && isMissing) {
       throw new UsageError("COMMAND is missing: lock -- COMMAND");
     }
-    const stray = action === "lock" ? wordBeforeSeparator(command, args) : undefined;
+    const stray = action === "lock" ? findStrayArgument(command, args) : undefined;
     if (stray !== undefined) {
       throw new UsageError(
         `unexpected ${quote(stray)} before --: a ring has one lock, which has no name. For ` +
@@ -97,7 +97,7 @@ export const command: Command<TokenringOptions> = {
       return await (await import("./run_tokenring_lock.ts")).runTokenringLock(options, terminal);
     }
     if (action === "start" || action === "lock" || action === "unlock") {
-      return await (await import("./run_tokenring_told.ts")).runTokenringTold(
+      return await (await import("./run_tokenring_told.ts")).runTokenringAction(
         options,
         action,
         terminal,

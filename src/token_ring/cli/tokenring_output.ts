@@ -112,7 +112,7 @@ export class TokenringOutput extends SessionOutput implements Disposable {
     this.event({ event: "quorum", quorum: hasQuorum, reached, needed, machines });
     if (hasQuorum) this.notice(`A majority answers: ${reached} of ${machines} machines`);
     // A wait for a list change has a separate warning.
-    else if (waitsFor === undefined) this.terminal.warn(describeMinority(reached, machines));
+    else if (waitsFor === undefined) this.terminal.warn(describeNoQuorum(reached, machines));
   }
 
   protected override flush(): void {
@@ -124,7 +124,7 @@ export class TokenringOutput extends SessionOutput implements Disposable {
 }
 
 /** Describes why this node can't get the lock. */
-export function describeMinority(reached: number, machines: number, waitsFor?: string): string {
+export function describeNoQuorum(reached: number, machines: number, waitsFor?: string): string {
   if (waitsFor !== undefined) return `no quorum: ${waitsFor}`;
   const answer = reached === 1 ? "answers" : "answer";
   return `no quorum: only ${reached} of ${machines} machines ${answer}; ${
@@ -149,7 +149,7 @@ export function describeStatus(status: RingNodeStatus, state: string | null): st
   ];
   if (holder !== null) parts.push(`${holder} has the lock (fence ${fence})`);
   else if (epoch > 0) parts.push("the lock is free");
-  if (hasQuorum === false) parts.push(describeMinority(reached, machines));
+  if (hasQuorum === false) parts.push(describeNoQuorum(reached, machines));
   if (status.waiting > 0) parts.push(`waiting here: ${status.waiting}`);
   if (status.malformed > 0) parts.push(`malformed datagrams: ${status.malformed}`);
   if (refused !== null) parts.push(refused);

@@ -3,7 +3,12 @@
  * answers each once.
  */
 
-import type { LockHandle, LockListener, RingAsker, RingUser } from "../host/ring_lock.ts";
+import type {
+  CommandHandler,
+  CommandListener,
+  LockHandle,
+  LockListener,
+} from "../host/ring_lock.ts";
 import type { RingEvent, RingNode } from "../host/ring_node.ts";
 import { SessionCommands } from "../../core/cli/terminal/session_commands.ts";
 import type { TokenringOutput } from "./tokenring_output.ts";
@@ -21,12 +26,12 @@ export type RingPort = Pick<RingNode, "isStarted" | "expectsStart" | "start" | "
 export const TOKENRING_COMMANDS: SessionCommands<TokenringSession> = new SessionCommands({
   start: {
     does: "create the token if it doesn't exist yet",
-    run: (session) => session.do("start"),
+    run: (session) => session.runCommand("start"),
   },
-  lock: { does: "keep the token when it arrives", run: (session) => session.do("lock") },
+  lock: { does: "keep the token when it arrives", run: (session) => session.runCommand("lock") },
   unlock: {
     does: "release the token, or stop waiting for it",
-    run: (session) => session.do("unlock"),
+    run: (session) => session.runCommand("unlock"),
   },
   status: { does: "show this node's status", run: (session) => session.status() },
   help: { does: "show the commands", run: ({ output }) => output.help(TOKENRING_COMMANDS) },
@@ -40,7 +45,7 @@ const SUMMARIES: Readonly<Record<RingCommand, string>> = {
   unlock: "the lock is released",
 };
 
-export class TokenringSession implements LockListener, RingUser {
+export class TokenringSession implements LockListener, CommandHandler {
   readonly output: TokenringOutput;
   readonly #node: RingPort;
   readonly #quit = Promise.withResolvers<void>();
@@ -49,7 +54,7 @@ export class TokenringSession implements LockListener, RingUser {
   /**
    * The process that requested the lock, until it is released; null if the request was typed here.
    */
-  #requester: RingAsker | null = null;
+  #requester: CommandListener | null = null;
 
   constructor(node: RingPort, output: TokenringOutput) {
     this.#node = node;
@@ -67,17 +72,17 @@ export class TokenringSession implements LockListener, RingUser {
   }
 
   /** Prints an event of the node. */
-  follow(event: RingEvent): void {
+  handleEvent(event: RingEvent): void {
     this.output.report(event, this.#state === "waiting");
   }
 
   /** Runs a line of input. */
   feed(line: string): Promise<void> {
-    return TOKENRING_COMMANDS.obey(line, this);
+    return TOKENRING_COMMANDS.execute(line, this);
   }
 
   /** Runs a command according to the state table. */
-  do(command: RingCommand): void {
+  runCommand(command: RingCommand): void {
     const before = this.state;
     const outcome = this.#transition(command, before);
     if ("refused" in outcome) {
@@ -93,7 +98,7 @@ export class TokenringSession implements LockListener, RingUser {
   }
 
   /** Runs a command from another terminal. It is also shown here, unless it is refused. */
-  obey(command: RingCommand, requester: RingAsker): () => void {
+  execute(command: RingCommand, requester: CommandListener): () => void {
     const before = this.state;
     const outcome = this.#transition(command, before);
     if ("refused" in outcome) {
@@ -102,10 +107,10 @@ export class TokenringSession implements LockListener, RingUser {
     }
     this.output.relayed(command);
     if (command === "lock") this.#requester = requester;
-    this.do(command);
+    this.runCommand(command);
     if (command !== "lock") requester.done(summarize(command, before), null);
     return () => {
-      if (this.#requester === requester) this.do("unlock");
+      if (this.#requester === requester) this.runCommand("unlock");
     };
   }
 

@@ -46,7 +46,7 @@ export type RingEvent =
   | TokenArrived;
 
 /** A node's state at the end of the run. */
-export interface RingNodeKnowledge {
+export interface RingNodeState {
   readonly epoch: number;
   /** The view's number, and the nodes in it. */
   readonly view: number;
@@ -86,7 +86,7 @@ export interface Period {
 }
 
 /** A period in which the same links of a minority were cut, with no other faults. */
-export interface LastingFault extends Period {
+export interface PersistentFault extends Period {
   /** A fully connected majority. */
   readonly healthy: readonly ProcessId[];
   /** How long a request in the majority may wait while the lock is free. */
@@ -122,13 +122,13 @@ export interface RingHistory {
   /** The periods without recent faults. */
   readonly calm: readonly Period[];
   /** Undefined if the run had no persistent fault that can be checked. */
-  readonly lasting?: LastingFault;
+  readonly persistentFault?: PersistentFault;
   /** Each node's final state; null for a node that was down. */
-  readonly knowledge: readonly (RingNodeKnowledge | null)[];
+  readonly finalStates: readonly (RingNodeState | null)[];
 }
 
 /** Descriptions of a token ring's properties, in the order in which they are checked. */
-export const RING_MEANINGS = {
+export const RING_PROPERTY_DESCRIPTIONS = {
   exclusion: "At most one node uses the lock at a time",
   fencing: "Each grant has a higher fencing number than all earlier ones",
   "one-token": "There is only one token in each epoch",
@@ -142,4 +142,4 @@ export const RING_MEANINGS = {
   liveness: "After the faults end, the run finishes in time",
 } as const;
 
-export type RingProperty = keyof typeof RING_MEANINGS;
+export type RingProperty = keyof typeof RING_PROPERTY_DESCRIPTIONS;

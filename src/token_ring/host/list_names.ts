@@ -6,7 +6,13 @@
 import type { ListWait, StoppedMachine } from "../protocol/list_change.ts";
 import type { MachineId, MachineList } from "../protocol/messages.ts";
 import type { ListHistory } from "../protocol/ring_options.ts";
-import { addressIn, linesOf, machineIdOf, nameIn, type RingMachine } from "./ring_machines.ts";
+import {
+  computeMachineId,
+  lineAddress,
+  lineName,
+  type RingMachine,
+  toLines,
+} from "./ring_machines.ts";
 import type { SwitchedFile } from "./ring_vote_file.ts";
 import type { StoredLists } from "./vote_file_format.ts";
 
@@ -35,25 +41,27 @@ export class ListNames {
    */
   history(dead: readonly string[]): ListHistory {
     const { current, previous, floor, isUsed, own } = this.#lists;
-    const deadLines = this.#removed.filter((line) => dead.includes(nameIn(line)));
+    const deadLines = this.#removed.filter((line) => dead.includes(lineName(line)));
     const successors = new Map<MachineId, MachineId>();
     for (const line of this.#removed) {
-      const successor = current.find((other) => addressIn(other) === addressIn(line));
-      if (successor !== undefined) successors.set(machineIdOf(line), machineIdOf(successor));
+      const successor = current.find((other) => lineAddress(other) === lineAddress(line));
+      if (successor !== undefined) {
+        successors.set(computeMachineId(line), computeMachineId(successor));
+      }
     }
     return {
-      previous: previous.map((list) => list.map(machineIdOf)),
+      previous: previous.map((list) => list.map(computeMachineId)),
       floor,
       isUsed,
-      ids: own.map(machineIdOf),
-      dead: deadLines.map(machineIdOf),
+      ids: own.map(computeMachineId),
+      dead: deadLines.map(computeMachineId),
       successors,
     };
   }
 
   /** Returns a warning about names in `--dead` that have no effect, or null. */
-  ignoredDead(dead: readonly string[]): string | null {
-    const removed = this.#removed.map(nameIn);
+  warnIgnoredDead(dead: readonly string[]): string | null {
+    const removed = this.#removed.map(lineName);
     const ignored = dead.filter((name) => !removed.includes(name));
     if (ignored.length === 0) return null;
     return `--dead has no effect for ${formatNames(ignored)}: ` +
@@ -63,9 +71,9 @@ export class ListNames {
   }
 
   /** Converts a stopped machine's file for the protocol. */
-  stopped({ own, previous, floor, quarantineMs }: SwitchedFile): StoppedMachine {
-    const lists = previous.map((list) => list.map(machineIdOf));
-    return { ids: own.map(machineIdOf), previous: lists, floor, quarantineMs };
+  toStoppedMachine({ own, previous, floor, quarantineMs }: SwitchedFile): StoppedMachine {
+    const lists = previous.map((list) => list.map(computeMachineId));
+    return { ids: own.map(computeMachineId), previous: lists, floor, quarantineMs };
   }
 
   /** The lines of previous lists that are missing from the current one. */
@@ -83,11 +91,11 @@ export class ListNames {
     machines: readonly RingMachine[],
   ): { readonly sender: MachineId; readonly list: MachineList } | null {
     const { current } = this.#lists;
-    const lines = linesOf(machines);
+    const lines = toLines(machines);
     const shared = lines.filter((line) => current.includes(line)).length;
     const isSame = shared === current.length && shared === lines.length;
     if (shared === 0 || isSame || this.#lines.size > MAX_KNOWN) return null;
-    return { sender: machineIdOf(linesOf([sender])[0]!), list: this.#register(lines) };
+    return { sender: computeMachineId(toLines([sender])[0]!), list: this.#register(lines) };
   }
 
   /** Returns one or two sentences without a final full stop. */
@@ -122,12 +130,12 @@ export class ListNames {
   }
 
   #register(lines: readonly string[]): MachineList {
-    for (const line of lines) this.#lines.set(machineIdOf(line), line);
-    return lines.map(machineIdOf);
+    for (const line of lines) this.#lines.set(computeMachineId(line), line);
+    return lines.map(computeMachineId);
   }
 
   #formatIds(ids: readonly MachineId[]): string {
-    return formatNames(ids.map((id) => nameIn(this.#lines.get(id)!)));
+    return formatNames(ids.map((id) => lineName(this.#lines.get(id)!)));
   }
 }
 

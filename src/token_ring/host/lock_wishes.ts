@@ -1,6 +1,6 @@
 /** The lock requests at one node, and the notification of their listeners. */
 
-import type { NewsQueue } from "../../core/host/news_queue.ts";
+import type { CallbackQueue } from "../../core/host/news_queue.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { LockRequest } from "../protocol/outbox.ts";
 import type { LockListener } from "./ring_lock.ts";
@@ -13,8 +13,8 @@ interface Entry {
 }
 
 /** All requests that are waiting for the lock or holding it. */
-export class LockWishes {
-  readonly #events: NewsQueue;
+export class LockRequests {
+  readonly #events: CallbackQueue;
   readonly #entries = new Map<LockRequest, Entry>();
   #lastRequest: LockRequest = 0;
 
@@ -22,7 +22,7 @@ export class LockWishes {
   readonly counts = { grants: 0, waitedMs: 0 };
 
   /** @param events Defers the calls to listeners. */
-  constructor(events: NewsQueue) {
+  constructor(events: CallbackQueue) {
     this.#events = events;
   }
 
@@ -50,14 +50,14 @@ export class LockWishes {
   }
 
   /** Removes a request. Returns whether it held the lock, or null if it was already removed. */
-  end(request: LockRequest): boolean | null {
+  remove(request: LockRequest): boolean | null {
     const entry = this.#entries.get(request);
     this.#entries.delete(request);
     return entry === undefined ? null : entry.fence !== null;
   }
 
   /** Cancels all requests, because the node is stopping. */
-  endAll(): void {
+  cancelAll(): void {
     for (const request of this.#entries.keys()) this.lost(request, "the node is stopping");
   }
 

@@ -19,10 +19,10 @@ type Send = (to: ProcessId, ack: TokenAck) => void;
 interface PendingAck {
   ack: TokenAck;
   /** When the node's last token arrived. */
-  cameAt: Millis;
+  receivedAt: Millis;
 }
 
-export class RingAcks {
+export class DelayedAcks {
   readonly #send: Send;
   readonly #pending = new Map<ProcessId, PendingAck>();
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -34,10 +34,10 @@ export class RingAcks {
   /** Schedules the ack for a token received from `to`. */
   add(to: ProcessId, ack: TokenAck, now: Millis): void {
     const pending = this.#pending.get(to);
-    if (pending === undefined) this.#pending.set(to, { ack, cameAt: now });
+    if (pending === undefined) this.#pending.set(to, { ack, receivedAt: now });
     else {
       pending.ack = ack;
-      pending.cameAt = now;
+      pending.receivedAt = now;
     }
     this.#timer ??= setTimeout(this.#onTimer, ACK_DELAY_MS);
   }
@@ -60,7 +60,7 @@ export class RingAcks {
   readonly #onTimer = (): void => {
     const now = performance.now();
     let next = Infinity;
-    for (const [to, { ack, cameAt: receivedAt }] of this.#pending) {
+    for (const [to, { ack, receivedAt }] of this.#pending) {
       const dueAt = receivedAt + ACK_DELAY_MS;
       if (dueAt > now) next = Math.min(next, dueAt);
       else {

@@ -3,8 +3,8 @@
 import type { Millis } from "../../core/protocol/process.ts";
 import { formatAddress } from "../../core/protocol/address.ts";
 import {
-  type Addressed,
   decodeRingReply,
+  type RequestTarget,
   type RingCommand,
   type RingNodeStatus,
   type RingReply,
@@ -16,7 +16,7 @@ import type { RingNodeAddress } from "./ring_machines.ts";
 import type { Lockable, LockHandle, LockListener } from "./ring_lock.ts";
 import { connectTcp } from "../../core/host/tcp_client.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
-import { foundInstead } from "../../core/host/who_listens.ts";
+import { explainWrongServer } from "../../core/host/who_listens.ts";
 
 /** The kind of server, for error messages. */
 const SERVER_KIND = "node of a token ring";
@@ -37,7 +37,7 @@ export class RingClient implements Lockable {
     const connection = await connectTcp(SERVER_KIND, node.address, {
       maxFrameBytes: MAX_CONTROL_FRAME_BYTES,
       timeoutMs: REPLY_TIMEOUT_MS,
-      door: node.door,
+      authenticator: node.authenticator,
     });
     return new RingClient(connection, node);
   }
@@ -58,7 +58,12 @@ export class RingClient implements Lockable {
       if (status !== null) return status;
       throw noAnswer(this.#connection, this.#node);
     } catch (error) {
-      throw await foundInstead(SERVER_KIND, this.#node.address, error as Error, this.#node.door);
+      throw await explainWrongServer(
+        SERVER_KIND,
+        this.#node.address,
+        error as Error,
+        this.#node.authenticator,
+      );
     }
   }
 
@@ -90,7 +95,9 @@ export class RingClient implements Lockable {
   async command(
     command: RingCommand,
     listener: Pick<LockListener, "busy" | "quorum">,
-  ): Promise<{ readonly isDone: boolean; readonly story: string; readonly fence: number | null }> {
+  ): Promise<
+    { readonly isDone: boolean; readonly summary: string; readonly fence: number | null }
+  > {
     void this.#connection.send({ type: "command", ...requestTarget(this.#node), command });
     for (;;) {
       const reply = await nextReply(this.#connection, this.#node);
@@ -103,15 +110,15 @@ export class RingClient implements Lockable {
         void this.#connection.send({ type: "alive", sentAt: performance.now() });
         const isRepeated = await this.#connection.receive() !== undefined;
         if (reply.willRepeat && !isRepeated) throw noAnswer(this.#connection, this.#node);
-        return { isDone: true, story: reply.story, fence: reply.fence };
+        return { isDone: true, summary: reply.story, fence: reply.fence };
       } else if (reply.type === "error" || reply.type === "lost") {
-        return { isDone: false, story: reply.reason, fence: null };
+        return { isDone: false, summary: reply.reason, fence: null };
       } else throw unexpected(this.#node, reply);
     }
   }
 
   /** Asks a temporary node to exit, and waits until it has. */
-  async takePlace(): Promise<void> {
+  async takeOver(): Promise<void> {
     void this.#connection.send({ type: "place", ...requestTarget(this.#node) });
     const reply = await nextReply(this.#connection, this.#node);
     if (reply !== null) throw unexpected(this.#node, reply);
@@ -123,7 +130,7 @@ export class RingClient implements Lockable {
 }
 
 /** Returns the fields that identify the expected node and ring. */
-function requestTarget({ group, node, machines, leaseMs }: RingNodeAddress): Addressed {
+function requestTarget({ group, node, machines, leaseMs }: RingNodeAddress): RequestTarget {
   return { group, node, ...(machines && { terms: { machines, leaseMs } }) };
 }
 
@@ -146,9 +153,9 @@ async function nextReply(
 }
 
 function noAnswer(
-  { ending }: TcpConnection,
+  { closeReason }: TcpConnection,
   { address }: RingNodeAddress,
-  reason = ending ?? "it is stopping",
+  reason = closeReason ?? "it is stopping",
 ): Error {
   return new Error(`No answer from the node at ${formatAddress(address)} (${reason})`);
 }
@@ -242,7 +249,8 @@ class RemoteLock implements LockHandle {
   async #explain(error: Error): Promise<string> {
     return this.#hasReplied
       ? error.message
-      : (await foundInstead(SERVER_KIND, this.#node.address, error, this.#node.door)).message;
+      : (await explainWrongServer(SERVER_KIND, this.#node.address, error, this.#node.authenticator))
+        .message;
   }
 
   #dispatch(reply: Exclude<RingReply, { type: "error" }>): void {

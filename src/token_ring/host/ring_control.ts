@@ -8,23 +8,23 @@
  * been killed, and its command may run until then.
  */
 
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import { isIP } from "../../core/host/resolve.ts";
 import type { TcpConnection } from "../../core/host/tcp_connection.ts";
 import { TcpServer } from "../../core/host/tcp_server.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import {
-  type Addressed,
   decodeRingRequest,
+  type RequestTarget,
   type RingCommandRequest,
   type RingLockRequest,
-  type RingLockWord,
-  type RingPlaceRequest,
+  type RingLockUpdate,
   type RingReply,
   type RingRequest,
+  type RingTakeoverRequest,
   type RingTokensRequest,
 } from "../wire/ring_control_messages.ts";
-import type { Lockable, LockHandle, LockListener, RingUser } from "./ring_lock.ts";
+import type { CommandHandler, Lockable, LockHandle, LockListener } from "./ring_lock.ts";
 import type { TokenRingHost } from "./token_ring_host.ts";
 
 export const MAX_CONTROL_FRAME_BYTES = 64 * 1024;
@@ -40,8 +40,8 @@ const TOKEN_IDLE_MS: Millis = 10_000;
 
 /** The node that the control port serves. */
 export interface ControlledNode extends TokenRingHost {
-  readonly user: RingUser | null;
-  giveWay(isWanted: () => boolean): Promise<void>;
+  readonly user: CommandHandler | null;
+  handOver(isWanted: () => boolean): Promise<void>;
 }
 
 export class RingControl {
@@ -59,12 +59,16 @@ export class RingControl {
    * @param leaseMs The lease of a client that is silent for longer isn't extended.
    * @throws {Error} with one line that names the address, if it can't be bound.
    */
-  static async listen(host: ControlledNode, leaseMs: Millis, door?: Door): Promise<RingControl> {
+  static async listen(
+    host: ControlledNode,
+    leaseMs: Millis,
+    authenticator?: Authenticator,
+  ): Promise<RingControl> {
     let control: RingControl | null = null;
     const server = await TcpServer.listen(
       host.address,
       async (connection) => await control?.serve(connection),
-      { maxFrameBytes: MAX_CONTROL_FRAME_BYTES, door },
+      { maxFrameBytes: MAX_CONTROL_FRAME_BYTES, authenticator },
     );
     return control = new RingControl(host, leaseMs, server);
   }
@@ -111,11 +115,11 @@ export class RingControl {
   }
 
   /** Hands the node's address over to another process. */
-  async #serveTakeover(connection: TcpConnection, request: RingPlaceRequest): Promise<void> {
+  async #serveTakeover(connection: TcpConnection, request: RingTakeoverRequest): Promise<void> {
     const reason = this.#checkTarget(request) ??
       (this.#host.status.isTemporary ? null : `${this.#host.name} runs already`);
     if (reason !== null) return void await connection.send({ type: "error", reason });
-    void this.#host.giveWay(() => connection.ending === null);
+    void this.#host.handOver(() => connection.closeReason === null);
     await nextRequest(connection); // The client sends nothing more, and waits for the connection to close.
   }
 
@@ -123,14 +127,14 @@ export class RingControl {
     const session = new RingControlSession(connection, this.#leaseMs, request.sentAt);
     this.#sessions.add(session);
     this.#host.start(); // A client has no prompt at which to type `start`.
-    session.begin(this.#host);
+    session.start(this.#host);
     for (;;) {
       const update = await nextRequest(connection);
       if (update === null) break;
-      if (update.type === "alive" || update.type === "unlock") await session.heard(update);
+      if (update.type === "alive" || update.type === "unlock") await session.handle(update);
       else await connection.reject(`${update.type} is only allowed as the first message`);
     }
-    await session.gone();
+    await session.disconnected();
     this.#sessions.delete(session);
   }
 
@@ -138,7 +142,7 @@ export class RingControl {
   async #serveCommand(connection: TcpConnection, { command }: RingCommandRequest): Promise<void> {
     const end = Promise.withResolvers<RingReply>();
     const repeat = command === "lock" && { willRepeat: true };
-    const cancel = this.#host.user?.obey(command, {
+    const cancel = this.#host.user?.execute(command, {
       done: (story, fence) => end.resolve({ type: "done", story, fence, ...repeat }),
       refused: (reason) => end.resolve({ type: "error", reason }),
       busy: (holder, fence) => void connection.send({ type: "busy", holder, fence }),
@@ -185,9 +189,9 @@ export class RingControl {
     return this.#checkTarget(request);
   }
 
-  #checkTarget({ node, group, terms }: Addressed): string | null {
+  #checkTarget({ node, group, terms }: RequestTarget): string | null {
     if (node !== this.#host.name) return `This is ${this.#host.name}, not ${node}`;
-    const differences = this.#host.differsFrom(group, terms);
+    const differences = this.#host.describeMismatch(group, terms);
     return differences === null ? null : `${node} is in another ring: ${differences}`;
   }
 }
@@ -246,11 +250,11 @@ export class RingControlSession implements LockListener {
   }
 
   /** Requests the lock. */
-  begin(node: Lockable): void {
+  start(node: Lockable): void {
     this.#handle = node.lock(this);
   }
 
-  async heard(update: RingLockWord): Promise<void> {
+  async handle(update: RingLockUpdate): Promise<void> {
     this.#heardAt = performance.now();
     if (update.type === "alive") {
       this.#aheadMs = Math.max(this.#aheadMs, update.sentAt - this.#heardAt);
@@ -264,7 +268,7 @@ export class RingControlSession implements LockListener {
    * Handles the end of the connection. The client may have been killed, and its command may run
    * until the last expiry, so the lock is kept until then.
    */
-  async gone(): Promise<void> {
+  async disconnected(): Promise<void> {
     this.#releaseAtExpiry();
     await this.#finished.promise;
   }

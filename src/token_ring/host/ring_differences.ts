@@ -2,8 +2,8 @@
 
 import { formatAddress } from "../../core/protocol/address.ts";
 import { formatDuration } from "../../core/host/parse_quantity.ts";
-import type { RingTerms } from "../wire/ring_lists.ts";
-import { inCommonForm } from "./ring_machines.ts";
+import type { RingConfig } from "../wire/ring_lists.ts";
+import { canonicalize } from "./ring_machines.ts";
 
 /** The maximum number of differences listed. */
 const MAX_NAMED = 3;
@@ -12,7 +12,7 @@ const MAX_NAMED = 3;
  * Describes how a ring differs from ours, as in "its machines file also lists dan at
  * 10.0.0.4:6001". Returns null if they are the same.
  */
-export function differencesOf(theirs: RingTerms, ours: RingTerms): string | null {
+export function describeDifferences(theirs: RingConfig, ours: RingConfig): string | null {
   const its = addressesByName(theirs);
   const own = addressesByName(ours);
   const differences: string[] = [];
@@ -40,6 +40,6 @@ export function differencesOf(theirs: RingTerms, ours: RingTerms): string | null
   return differences.slice(0, MAX_NAMED).join("; ") + (more > 0 ? `; and ${more} more` : "");
 }
 
-function addressesByName({ machines }: RingTerms): Map<string, string> {
-  return new Map(inCommonForm(machines).map(({ name, address }) => [name, formatAddress(address)]));
+function addressesByName({ machines }: RingConfig): Map<string, string> {
+  return new Map(canonicalize(machines).map(({ name, address }) => [name, formatAddress(address)]));
 }

@@ -4,13 +4,13 @@
  */
 
 import type { Millis } from "../../core/protocol/process.ts";
-import { NotLetIn } from "../../core/host/door.ts";
+import { RejectedError } from "../../core/host/door.ts";
 import { pause } from "../../core/host/pause.ts";
-import { whoListens } from "../../core/host/who_listens.ts";
+import { identifyServer } from "../../core/host/who_listens.ts";
 import { RingClient } from "./ring_client.ts";
 import type { Lockable, LockHandle } from "./ring_lock.ts";
-import { addressOf, type RingNodeAddress } from "./ring_machines.ts";
-import { isTaken, RingNode } from "./ring_node.ts";
+import { localNodeAddress, type RingNodeAddress } from "./ring_machines.ts";
+import { isAddressInUse, RingNode } from "./ring_node.ts";
 import type { TokenRingHostOptions } from "./token_ring_host.ts";
 
 /**
@@ -35,16 +35,16 @@ export interface RingEntry extends Lockable {
  * @throws {Error} if neither is possible.
  */
 export async function enterRing(options: TokenRingHostOptions): Promise<RingEntry> {
-  const address = await addressOf(options);
+  const address = await localNodeAddress(options);
   for (let tries = 1;; tries++) {
     try {
       return await startTemporaryNode(options);
     } catch (error) {
-      if (!isTaken(error)) throw error;
+      if (!isAddressInUse(error)) throw error;
       const client = await connectToNode(address).catch(nullUnlessRejected);
       if (client !== null) return client;
       if (tries >= MAX_TRIES) {
-        const found = await whoListens(address.address, options.door) ??
+        const found = await identifyServer(address.address, options.authenticator) ??
           "something other than a node of this ring";
         throw new Error(`${(error as Error).message} by ${found}`, { cause: error });
       }
@@ -55,7 +55,7 @@ export async function enterRing(options: TokenRingHostOptions): Promise<RingEntr
 
 /** Rethrows an authentication failure, which a retry can't fix. */
 function nullUnlessRejected(error: Error): null {
-  if (error.cause instanceof NotLetIn) throw error;
+  if (error.cause instanceof RejectedError) throw error;
   return null;
 }
 

@@ -3,15 +3,15 @@
  * lists, into its initial state.
  */
 
-import { voteWithOtherNumbers } from "../protocol/acceptor.ts";
+import { renumberedVote } from "../protocol/acceptor.ts";
 import { afterListChange } from "../protocol/list_change.ts";
 import { type ListState, MAX_EPOCH, MAX_PREVIOUS, type Vote } from "../protocol/messages.ts";
 import type { RingMachine } from "../wire/ring_lists.ts";
-import { addressIn, linesOf, nameIn, ringOf } from "./ring_machines.ts";
+import { computeRingId, lineAddress, lineName, toLines } from "./ring_machines.ts";
 import {
-  type Contents,
   MAX_EARLIER,
   type StoredLists,
+  type VoteFileContents,
   type VoteFileOwner,
 } from "./vote_file_format.ts";
 
@@ -31,7 +31,7 @@ export interface Inheritance {
    */
   readonly otherFloor: number;
   /** The files whose processes may have promised support that this process must honor. */
-  readonly promised: readonly Contents[];
+  readonly promised: readonly VoteFileContents[];
   readonly warning: string | null;
 }
 
@@ -39,32 +39,35 @@ export interface Inheritance {
  * Returns whether a file of a node with the same name is from the same ring, perhaps with another
  * list. Separate rings never share an address.
  */
-export function isSameRing({ machines, lists }: Contents, owner: VoteFileOwner): boolean {
+export function isSameRing({ machines, lists }: VoteFileContents, owner: VoteFileOwner): boolean {
   if (machines === owner.ring) return true;
   if (lists === undefined) return false;
-  const addresses = new Set(linesOf(owner.machines).map(addressIn));
+  const addresses = new Set(toLines(owner.machines).map(lineAddress));
   return lists.earlier.includes(owner.ring) || lists.bound === owner.bound ||
-    lists.current.some((line) => addresses.has(addressIn(line)));
+    lists.current.some((line) => addresses.has(lineAddress(line)));
 }
 
 /** Returns whether the file is from a node, of any name, that had the owner's address. */
-export function isSameAddress({ lists }: Contents, owner: VoteFileOwner): boolean {
-  const address = addressIn(linesOf([owner.machines[owner.self]!])[0]!);
+export function isSameAddress({ lists }: VoteFileContents, owner: VoteFileOwner): boolean {
+  const address = lineAddress(toLines([owner.machines[owner.self]!])[0]!);
   return lists?.bound === owner.bound ||
-    (lists?.own.some((line) => addressIn(line) === address) ?? false);
+    (lists?.own.some((line) => lineAddress(line) === address) ?? false);
 }
 
 /**
  * Recovers the list of a file from an older release, which only stored its hash. This succeeds if
  * the owner's list is the same or has only gained machines.
  */
-export async function withList(contents: Contents, owner: VoteFileOwner): Promise<Contents> {
+export async function recoverList(
+  contents: VoteFileContents,
+  owner: VoteFileOwner,
+): Promise<VoteFileContents> {
   if (contents.lists !== undefined) return contents;
   const ring = contents.ring === owner.list ? owner.ring : contents.machines;
   if (ring === undefined) return contents;
   for (const machines of sublists(owner.machines, owner.node).take(MAX_GUESSES)) {
-    if (await ringOf(machines) !== ring) continue;
-    const lists = { ...initialLists(owner), current: linesOf(machines), isUsed: true };
+    if (await computeRingId(machines) !== ring) continue;
+    const lists = { ...initialLists(owner), current: toLines(machines), isUsed: true };
     return { ...contents, machines: ring, lists };
   }
   return contents;
@@ -80,9 +83,9 @@ export async function withList(contents: Contents, owner: VoteFileOwner): Promis
  */
 export function inherit(
   owner: VoteFileOwner,
-  own: readonly Contents[],
-  unrelated: readonly Contents[],
-  predecessors: readonly Contents[] = [],
+  own: readonly VoteFileContents[],
+  unrelated: readonly VoteFileContents[],
+  predecessors: readonly VoteFileContents[] = [],
 ): Inheritance {
   // The first release's files don't name their ring. A vote that is too high is safe for any ring.
   const highest = Math.max(-1, ...own.map(({ epoch }) => epoch));
@@ -103,9 +106,7 @@ export function inherit(
   }
   const last = votes.toSorted((one, other) => other.epoch - one.epoch)[0] ??
     { ring: owner.list, epoch: 0, candidate: 0 };
-  const { epoch, candidate } = last.ring === owner.list
-    ? last
-    : voteWithOtherNumbers(last, owner.self);
+  const { epoch, candidate } = last.ring === owner.list ? last : renumberedVote(last, owner.self);
   const unknown = [...own, ...others].filter((file) => hasUnknownList(file, owner));
   return {
     vote: { epoch, candidate },
@@ -121,7 +122,7 @@ export function inherit(
  * own list again.
  */
 export function listsAfterSwitch(
-  file: Contents & { readonly lists: StoredLists },
+  file: VoteFileContents & { readonly lists: StoredLists },
   list: readonly string[],
 ): { readonly reported: ListState<readonly string[]>; readonly stored: StoredLists } {
   const { lists } = file;
@@ -137,22 +138,22 @@ function unknownListWarning(node: string): string {
     "that ring. If this ring replaces that one, make sure that none of its nodes is still running";
 }
 
-function hasUnknownList({ lists, machines }: Contents, { ring }: VoteFileOwner): boolean {
+function hasUnknownList({ lists, machines }: VoteFileContents, { ring }: VoteFileOwner): boolean {
   return lists === undefined && machines !== undefined && machines !== ring;
 }
 
-function floorAfter({ epoch, lists }: Contents): number {
+function floorAfter({ epoch, lists }: VoteFileContents): number {
   return Math.min(MAX_EPOCH, Math.max(lists?.floor ?? 0, epoch === 0 ? 0 : epoch + 1));
 }
 
 function initialLists({ machines, node, bound }: VoteFileOwner): StoredLists {
-  const current = linesOf(machines);
-  const own = current.filter((line) => nameIn(line) === node);
+  const current = toLines(machines);
+  const own = current.filter((line) => lineName(line) === node);
   return { current, previous: [], floor: 0, isUsed: false, own, earlier: [], bound };
 }
 
 /** Returns a file's lists after a change to the owner's list. */
-function listsAfter(file: Contents, owner: VoteFileOwner): StoredLists {
+function listsAfter(file: VoteFileContents, owner: VoteFileOwner): StoredLists {
   const first = initialLists(owner);
   const { lists, machines } = file;
   if (lists === undefined) {

@@ -8,17 +8,17 @@
 
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import { groupOf, type RingDatagrams } from "../wire/ring_datagrams.ts";
-import { RingLanguages } from "../wire/ring_languages.ts";
+import { readGroup, type RingDatagrams } from "../wire/ring_datagrams.ts";
+import { RingCodecs } from "../wire/ring_languages.ts";
 import {
   decodeListPart,
   encodeListPart,
-  partsOf,
   type RingListPart,
   type RingMachine,
+  splitList,
 } from "../wire/ring_lists.ts";
 import type { RingDatagram } from "../wire/ring_templates.ts";
-import { differencesOf } from "./ring_differences.ts";
+import { describeDifferences } from "./ring_differences.ts";
 import { identifyRing, type RingDestinations } from "./ring_machines.ts";
 
 /** The minimum interval between requests for the same list. */
@@ -47,17 +47,17 @@ interface ForeignList {
   /** The machines received so far, by number. */
   readonly machines: RingMachine[];
   askedAt: Millis;
-  questions: number;
+  requests: number;
   /** Datagrams to decode once the list is known. */
-  kept: Uint8Array[];
+  buffered: Uint8Array[];
   /** The senders that have used it, by address, and when each was last sent our list. */
-  readonly senders: Map<string, { readonly address: Address; toldAt: Millis }>;
+  readonly senders: Map<string, { readonly address: Address; sentAt: Millis }>;
   /** Whether the list is complete and belongs to another ring. */
-  isOther: boolean;
+  isOtherRing: boolean;
 }
 
 /** The node's configuration and callbacks. */
-export interface RingListsPort {
+export interface ListExchangeHost {
   readonly self: ProcessId;
   readonly machines: readonly RingMachine[];
   readonly leaseMs: Millis;
@@ -84,16 +84,16 @@ export interface RingListsPort {
 }
 
 /** Encodes and decodes a node's datagrams, in all the lists that it knows. */
-export class RingLists {
-  readonly #port: RingListsPort;
-  readonly #codecs: RingLanguages;
+export class ListExchange {
+  readonly #port: ListExchangeHost;
+  readonly #codecs: RingCodecs;
   readonly #foreignLists = new Map<number, ForeignList>();
   readonly #warnings = new Set<string>();
 
-  constructor(port: RingListsPort) {
+  constructor(port: ListExchangeHost) {
     const { self, machines, group, isSealed } = port;
     this.#port = port;
-    this.#codecs = new RingLanguages({ group, self, size: machines.length, isSealed });
+    this.#codecs = new RingCodecs({ group, self, size: machines.length, isSealed });
   }
 
   /** Returns whether this is a known list of this ring. */
@@ -102,8 +102,8 @@ export class RingLists {
   }
 
   /** Returns the codec for sending to a node. */
-  of(node: ProcessId): RingDatagrams {
-    return this.#codecs.of(node);
+  codecFor(node: ProcessId): RingDatagrams {
+    return this.#codecs.codecFor(node);
   }
 
   /** Decodes a datagram. Returns null if it isn't for the protocol. */
@@ -119,38 +119,38 @@ export class RingLists {
 
   /** Handles a datagram that uses an unknown list. */
   #receiveUnknown(bytes: Uint8Array, from: Address): void {
-    const foreign = this.#foreignList(groupOf(bytes));
+    const foreign = this.#foreignList(readGroup(bytes));
     const now = performance.now();
     const { senders } = foreign;
     const key = formatAddress(from);
     if (!senders.has(key)) {
       if (senders.size >= MAX_SENDERS) senders.delete(senders.keys().next().value!);
-      senders.set(key, { address: from, toldAt: -Infinity });
+      senders.set(key, { address: from, sentAt: -Infinity });
     }
-    if (foreign.isOther) return this.#announceToOtherRing(senders.get(key)!);
-    if (foreign.kept.push(bytes.slice()) > MAX_BUFFERED) foreign.kept.shift();
+    if (foreign.isOtherRing) return this.#announceToOtherRing(senders.get(key)!);
+    if (foreign.buffered.push(bytes.slice()) > MAX_BUFFERED) foreign.buffered.shift();
     if (now < foreign.askedAt + REQUEST_INTERVAL_MS) return;
     foreign.askedAt = now;
-    if (++foreign.questions === MAX_REQUESTS && this.#port.destinations.isMachine(from)) {
+    if (++foreign.requests === MAX_REQUESTS && this.#port.destinations.isMachine(from)) {
       this.#warn(
         `${formatAddress(from)} runs an earlier version of mpcomm, and has another --lease or ` +
           "another machines file: for that version, the order of the machines must be the same too",
       );
     }
     // A node that doesn't have our address in its file only answers requests that include a list.
-    const parts = partsOf(this.#port.machines);
-    this.#sendParts(foreign.questions === 1 ? [{ first: 0, machines: [] }] : parts, true, from);
+    const parts = splitList(this.#port.machines);
+    this.#sendParts(foreign.requests === 1 ? [{ first: 0, machines: [] }] : parts, true, from);
   }
 
   /**
    * Each process of another ring must learn of this one, or new machines could create a second
    * token.
    */
-  #announceToOtherRing(sender: { readonly address: Address; toldAt: Millis }): void {
+  #announceToOtherRing(sender: { readonly address: Address; sentAt: Millis }): void {
     const now = performance.now();
-    if (now < sender.toldAt + ANNOUNCE_INTERVAL_MS) return;
-    sender.toldAt = now;
-    this.#sendParts(partsOf(this.#port.machines), false, sender.address);
+    if (now < sender.sentAt + ANNOUNCE_INTERVAL_MS) return;
+    sender.sentAt = now;
+    this.#sendParts(splitList(this.#port.machines), false, sender.address);
     const ageMs = this.#port.ageMs();
     if (ageMs !== null) this.#sendParts([{ first: 0, machines: [], ageMs }], false, sender.address);
   }
@@ -163,10 +163,10 @@ export class RingLists {
     const foreign: ForeignList = {
       machines: [],
       askedAt: -Infinity,
-      questions: 0,
-      kept: [],
+      requests: 0,
+      buffered: [],
       senders: new Map(),
-      isOther: false,
+      isOtherRing: false,
     };
     this.#foreignLists.set(group, foreign);
     return foreign;
@@ -181,7 +181,7 @@ export class RingLists {
     // Prevent amplification: an unknown host must send a list to get one.
     const isEntitled = part.machines.length > 0 || this.#port.destinations.isHost(from.host);
     if (part.isQuestion && isEntitled) {
-      this.#sendParts(partsOf(this.#port.machines), isIncomplete, from);
+      this.#sendParts(splitList(this.#port.machines), isIncomplete, from);
     }
     return true;
   }
@@ -193,12 +193,12 @@ export class RingLists {
   ): boolean {
     const foreign = this.#foreignList(group);
     // A list that has been verified against its ID is never changed.
-    if (!foreign.isOther) {
+    if (!foreign.isOtherRing) {
       for (const [i, machine] of machines.entries()) foreign.machines[first + i] = machine;
     }
     const list = Array.from({ length: size }, (_, i) => foreign.machines[i]);
     if (!list.every((machine) => machine !== undefined)) return true;
-    if (foreign.isOther) this.#port.sawOtherList(list[number]!, list, ageMs);
+    if (foreign.isOtherRing) this.#port.sawOtherList(list[number]!, list, ageMs);
     else void this.#verifyList(group, list, leaseMs, list[number]!, from);
     return false;
   }
@@ -219,12 +219,12 @@ export class RingLists {
     if ((await identifyRing(list, leaseMs)).group !== group) {
       return void this.#foreignLists.delete(group);
     }
-    const differences = differencesOf({ machines: list, leaseMs }, this.#port);
+    const differences = describeDifferences({ machines: list, leaseMs }, this.#port);
     if (differences !== null) {
       const foreign = this.#foreignList(group);
-      if (foreign.isOther) return this.#port.sawOtherList(sender, list);
-      foreign.isOther = true;
-      foreign.kept = [];
+      if (foreign.isOtherRing) return this.#port.sawOtherList(sender, list);
+      foreign.isOtherRing = true;
+      foreign.buffered = [];
       for (const each of foreign.senders.values()) this.#announceToOtherRing(each);
       this.#port.sawOtherList(sender, list);
       return this.#warn(`${name} (${formatAddress(from)}) is in another ring: ${differences}`);
@@ -232,7 +232,7 @@ export class RingLists {
     if (this.knows(group)) return;
     const numbers = machines.map(({ name }) => list.findIndex((machine) => machine.name === name));
     this.#codecs.learn(group, numbers, machines.findIndex((machine) => machine.name === name));
-    const buffered = this.#foreignLists.get(group)?.kept ?? [];
+    const buffered = this.#foreignLists.get(group)?.buffered ?? [];
     this.#foreignLists.delete(group);
     for (const bytes of buffered) this.#port.receive(bytes, from);
   }

@@ -33,7 +33,7 @@ export interface LockListener {
 }
 
 /** Receives the events of a command from another process. */
-export interface RingAsker extends Pick<LockListener, "busy" | "quorum"> {
+export interface CommandListener extends Pick<LockListener, "busy" | "quorum"> {
   /** The command has completed; `fence` is set if a lock was granted. This is the last event. */
   done(summary: string, fence: number | null): void;
   /** The command was refused or cancelled. This is the last event. */
@@ -41,9 +41,9 @@ export interface RingAsker extends Pick<LockListener, "busy" | "quorum"> {
 }
 
 /** Runs commands from other processes. */
-export interface RingUser {
+export interface CommandHandler {
   /** Runs a command. Returns a function that cancels a `lock`, whether or not it was granted. */
-  obey(command: RingCommand, listener: RingAsker): () => void;
+  execute(command: RingCommand, listener: CommandListener): () => void;
 }
 
 /** A lock request, granted or not. */

@@ -13,7 +13,7 @@ import {
   unmapHost,
 } from "../../core/protocol/address.ts";
 import type { DatagramSocket } from "../../core/host/datagram_socket.ts";
-import type { Door } from "../../core/host/door.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import { AddressBook } from "../../core/host/address_book.ts";
 import { isIP } from "../../core/host/resolve.ts";
 import type { RingMachine } from "../wire/ring_lists.ts";
@@ -47,31 +47,31 @@ export async function identifyRing(
   const list = await hashMachines(machines);
   const group = await hash(`${list.toHex()} ${leaseMs}`);
   const number = new DataView(group.buffer).getBigUint64(0) >> 11n; // 53 bits
-  return { ring: await ringOf(machines), list: formatId(list), group: Number(number) };
+  return { ring: await computeRingId(machines), list: formatId(list), group: Number(number) };
 }
 
 /** Returns the `ring` of a {@linkcode RingIdentity}. */
-export async function ringOf(machines: readonly RingMachine[]): Promise<string> {
-  return formatId(await hashMachines(inCommonForm(machines)));
+export async function computeRingId(machines: readonly RingMachine[]): Promise<string> {
+  return formatId(await hashMachines(canonicalize(machines)));
 }
 
 /** Returns the machines as canonical `NAME HOST:PORT` lines, sorted by name. */
-export function linesOf(machines: readonly RingMachine[]): string[] {
-  return inCommonForm(machines).map(({ name, address }) => `${name} ${formatAddress(address)}`);
+export function toLines(machines: readonly RingMachine[]): string[] {
+  return canonicalize(machines).map(({ name, address }) => `${name} ${formatAddress(address)}`);
 }
 
 /** Returns the name in a `NAME HOST:PORT` line. */
-export function nameIn(line: string): string {
+export function lineName(line: string): string {
   return line.slice(0, line.lastIndexOf(" "));
 }
 
 /** Returns the address in a `NAME HOST:PORT` line. */
-export function addressIn(line: string): string {
+export function lineAddress(line: string): string {
   return line.slice(line.lastIndexOf(" ") + 1);
 }
 
 /** Returns the ID of the machine in a line: the line's 32-bit FNV-1a hash. */
-export function machineIdOf(line: string): MachineId {
+export function computeMachineId(line: string): MachineId {
   return fnv1a(new TextEncoder().encode(line));
 }
 
@@ -93,7 +93,7 @@ function formatId(hash: Uint8Array<ArrayBuffer>): string {
  * needn't resolve to the same IP address on every machine at all times, so the two count as
  * different.
  */
-export function inCommonForm(machines: readonly RingMachine[]): RingMachine[] {
+export function canonicalize(machines: readonly RingMachine[]): RingMachine[] {
   return machines
     .map(({ name, address: { host, port } }) => ({
       name,
@@ -120,23 +120,23 @@ export interface RingNodeAddress {
   readonly machines?: readonly RingMachine[];
   readonly leaseMs: Millis;
   /** Encrypts the connection if the ring is closed. */
-  readonly door?: Door | undefined;
+  readonly authenticator?: Authenticator | undefined;
 }
 
 /** Returns how local clients reach node `self`. */
-export async function addressOf(
-  { machines, self, leaseMs, door, listen }: {
+export async function localNodeAddress(
+  { machines, self, leaseMs, authenticator, listen }: {
     readonly machines: readonly RingMachine[];
     readonly self: ProcessId;
     readonly leaseMs: Millis;
-    readonly door?: Door | undefined;
+    readonly authenticator?: Authenticator | undefined;
     readonly listen?: Address | undefined;
   },
 ): Promise<RingNodeAddress> {
   const { name: node, address: listed } = machines[self]!;
   const address = listen === undefined ? listed : toLocalAddress(listen);
   const { group } = await identifyRing(machines, leaseMs);
-  return { node, address, group, machines, leaseMs, door };
+  return { node, address, group, machines, leaseMs, authenticator };
 }
 
 /** Returns the address at which local processes reach a socket bound to this address. */
@@ -149,7 +149,7 @@ export function newIncarnation(): number {
   return crypto.getRandomValues(new Uint32Array(1))[0]! || 1;
 }
 
-export function namesOf(
+export function nodeNames(
   machines: readonly RingMachine[],
   nodes: Iterable<ProcessId>,
 ): string[] {
@@ -179,7 +179,7 @@ export class RingDestinations {
   }
 
   /** Returns a node's addresses; empty while its host name is being resolved. */
-  of(node: ProcessId): readonly Deno.NetAddr[] {
+  resolve(node: ProcessId): readonly Deno.NetAddr[] {
     return this.#cached[node] ?? this.#book.find(this.#machines[node]!.address).addresses;
   }
 
@@ -196,6 +196,6 @@ export class RingDestinations {
   }
 
   #isAt(node: ProcessId, host: string): boolean {
-    return this.of(node).some(({ hostname }) => hostname === host);
+    return this.resolve(node).some(({ hostname }) => hostname === host);
   }
 }

@@ -2,15 +2,15 @@
 
 import type { Millis } from "../../core/protocol/process.ts";
 import { pause } from "../../core/host/pause.ts";
-import { whoListens } from "../../core/host/who_listens.ts";
+import { identifyServer } from "../../core/host/who_listens.ts";
 import type { RingNodeStatus } from "../wire/ring_control_messages.ts";
 import { RingControl } from "./ring_control.ts";
-import type { RingUser } from "./ring_lock.ts";
+import type { CommandHandler } from "./ring_lock.ts";
 import { TokenRingHost, type TokenRingHostOptions } from "./token_ring_host.ts";
 
 export { VoteFileError } from "./ring_vote_file.ts";
 export type { RingNodeStatus };
-export type { RingEvent, RingFigures, TokenRingHostOptions } from "./token_ring_host.ts";
+export type { RingEvent, RingStats, TokenRingHostOptions } from "./token_ring_host.ts";
 
 /** How often to check whether the node can hand over its address. */
 const POLL_MS: Millis = 100;
@@ -24,7 +24,7 @@ export class RingNode extends TokenRingHost {
   #timer: ReturnType<typeof setTimeout> | undefined;
   #leaving: Promise<void> | null = null;
   /** Runs the commands of other processes; null if the node doesn't accept commands. */
-  user: RingUser | null = null;
+  user: CommandHandler | null = null;
 
   /**
    * Binds the node's address and starts the node. If the TCP port is unavailable, the node warns,
@@ -70,17 +70,17 @@ export class RingNode extends TokenRingHost {
    *
    * @param isWanted Returns whether the other process is still waiting.
    */
-  async giveWay(isWanted: () => boolean): Promise<void> {
+  async handOver(isWanted: () => boolean): Promise<void> {
     while (this.isHolding && isWanted()) await pause(POLL_MS);
     if (isWanted()) await this.leave();
   }
 
   async #openControl(options: TokenRingHostOptions, isFirst: boolean): Promise<void> {
     try {
-      this.#control = await RingControl.listen(this, options.leaseMs, options.door);
+      this.#control = await RingControl.listen(this, options.leaseMs, options.authenticator);
     } catch (error) {
       if (isFirst) {
-        const found = await whoListens(this.address, options.door);
+        const found = await identifyServer(this.address, options.authenticator);
         const owner = found === null ? "" : `, by ${found}`;
         const reason =
           `${(error as Error).message} (TCP${owner}): other processes can't connect to this node ` +
@@ -96,6 +96,6 @@ export class RingNode extends TokenRingHost {
 }
 
 /** Returns whether opening failed because another process has the node's address. */
-export function isTaken(error: unknown): boolean {
+export function isAddressInUse(error: unknown): boolean {
   return error instanceof Error && error.cause instanceof Deno.errors.AddrInUse;
 }

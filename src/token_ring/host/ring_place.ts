@@ -4,11 +4,11 @@
  */
 
 import { pause } from "../../core/host/pause.ts";
-import { whoListens } from "../../core/host/who_listens.ts";
+import { identifyServer } from "../../core/host/who_listens.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { RingClient } from "./ring_client.ts";
-import { addressOf, type RingNodeAddress } from "./ring_machines.ts";
-import { isTaken, RingNode } from "./ring_node.ts";
+import { localNodeAddress, type RingNodeAddress } from "./ring_machines.ts";
+import { isAddressInUse, RingNode } from "./ring_node.ts";
 import type { TokenRingHostOptions } from "./token_ring_host.ts";
 
 /** How long to wait before warning the user. */
@@ -28,11 +28,11 @@ const MAX_TRIES = 100;
  * @throws {Error} as {@linkcode RingNode.open}, and if the node is already running or another
  * program has its port.
  */
-export async function openToStay(
+export async function openPermanentNode(
   options: TokenRingHostOptions,
   stop: AbortSignal,
 ): Promise<RingNode | null> {
-  const address = await addressOf(options);
+  const address = await localNodeAddress(options);
   const reason =
     "another process on this machine, such as a lock -- COMMAND, is using the address of " +
     `${address.node}: this node takes part as soon as it is free`;
@@ -42,7 +42,7 @@ export async function openToStay(
       try {
         return await RingNode.open(options);
       } catch (error) {
-        if (!isTaken(error)) throw error;
+        if (!isAddressInUse(error)) throw error;
         const owner = await probeOwner(address);
         if (owner === "permanent") throw await withOwner(error as Error, address);
         if (owner === "nobody" && ++tries >= MAX_TRIES) throw error;
@@ -87,8 +87,11 @@ async function probeOwner(
 }
 
 /** Adds the program that has the address to the error, if it can be identified. */
-async function withOwner(error: Error, { address, door }: RingNodeAddress): Promise<Error> {
-  const found = await whoListens(address, door);
+async function withOwner(
+  error: Error,
+  { address, authenticator }: RingNodeAddress,
+): Promise<Error> {
+  const found = await identifyServer(address, authenticator);
   return found === null ? error : new Error(`${error.message} by ${found}`, { cause: error.cause });
 }
 
@@ -98,7 +101,7 @@ async function takeOver(address: RingNodeAddress, stop: AbortSignal): Promise<vo
   if (client === null) return;
   const close = () => client.close();
   stop.addEventListener("abort", close);
-  await client.takePlace();
+  await client.takeOver();
   stop.removeEventListener("abort", close);
   client.close();
 }

@@ -15,8 +15,8 @@ import { HEADER_BYTES, writeFrameLength } from "../../core/wire/framing.ts";
 import { encodeValue } from "../../core/wire/msgpack.ts";
 import type { RingTokensRequest } from "../wire/ring_control_messages.ts";
 import { MAX_TOKEN_BYTES, type RingDatagrams } from "../wire/ring_datagrams.ts";
-import type { RingLanguages } from "../wire/ring_languages.ts";
-import type { Door } from "../../core/host/door.ts";
+import type { RingCodecs } from "../wire/ring_languages.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import { openTcp } from "../../core/host/tcp_client.ts";
 import type { ByteStream } from "../../core/host/tcp_connection.ts";
 import type { RingMachine } from "./ring_machines.ts";
@@ -27,8 +27,8 @@ const RECONNECT_MS: Millis = 1000;
 export class RingTokenLink {
   readonly #name: string;
   readonly #machines: readonly RingMachine[];
-  readonly #codecs: Pick<RingLanguages, "of">;
-  readonly #door: Door | undefined;
+  readonly #codecs: Pick<RingCodecs, "codecFor">;
+  readonly #authenticator: Authenticator | undefined;
   /** The current successor. */
   #to: ProcessId | null = null;
   #connection: TokenConnection | null = null;
@@ -44,10 +44,10 @@ export class RingTokenLink {
   constructor(
     name: string,
     machines: readonly RingMachine[],
-    codecs: Pick<RingLanguages, "of">,
-    door?: Door,
+    codecs: Pick<RingCodecs, "codecFor">,
+    authenticator?: Authenticator,
   ) {
-    this.#door = door;
+    this.#authenticator = authenticator;
     this.#name = name;
     this.#machines = machines;
     this.#codecs = codecs;
@@ -62,7 +62,7 @@ export class RingTokenLink {
     this.#sequence = sequence;
     if (isRetransmission) this.#drop(); // A retransmission: the connection may be broken.
     else if (this.#connection === null) this.#open(to);
-    return this.#connection?.send(message, this.#codecs.of(to)) ?? false;
+    return this.#connection?.send(message, this.#codecs.codecFor(to)) ?? false;
   }
 
   close(): void {
@@ -79,9 +79,9 @@ export class RingTokenLink {
   #open(to: ProcessId): void {
     if (performance.now() < this.#notBefore) return;
     const { name: node, address } = this.#machines[to]!;
-    const { group } = this.#codecs.of(to);
+    const { group } = this.#codecs.codecFor(to);
     const request = { type: "tokens", group, node, from: this.#name } as const;
-    const connection = new TokenConnection(address, request, this.#door, () => {
+    const connection = new TokenConnection(address, request, this.#authenticator, () => {
       if (connection === this.#connection) this.#drop();
     });
     this.#connection = connection;
@@ -114,11 +114,11 @@ class TokenConnection {
   constructor(
     address: Address,
     request: RingTokensRequest,
-    door: Door | undefined,
+    authenticator: Authenticator | undefined,
     onEnd: () => void,
   ) {
     this.#onEnd = onEnd;
-    void this.#run(address, request, door);
+    void this.#run(address, request, authenticator);
   }
 
   /** Returns whether the token was written. */
@@ -137,11 +137,11 @@ class TokenConnection {
   async #run(
     address: Address,
     request: RingTokensRequest,
-    door: Door | undefined,
+    authenticator: Authenticator | undefined,
   ): Promise<void> {
     const { signal } = this.#abort;
     try {
-      const connection = await openTcp("node", address, { signal, door });
+      const connection = await openTcp("node", address, { signal, authenticator });
       if (signal.aborted) return connection.close();
       this.#connection = connection;
       connection.setNoDelay(true);

@@ -9,12 +9,12 @@
 import { basename, dirname, join } from "node:path";
 import type { Millis } from "../../core/protocol/process.ts";
 import { MAX_PREVIOUS, type Vote } from "../protocol/messages.ts";
-import { nameIn } from "./ring_machines.ts";
+import { lineName } from "./ring_machines.ts";
 import {
   CONTENTS,
-  type Contents,
   FORMAT,
   type StoredLists,
+  type VoteFileContents,
   type VoteFileOwner,
 } from "./vote_file_format.ts";
 import { VoteFileLock } from "./vote_file_lock.ts";
@@ -24,7 +24,7 @@ import {
   isSameAddress,
   isSameRing,
   listsAfterSwitch,
-  withList,
+  recoverList,
 } from "./ring_lineage.ts";
 import { replaceDurably } from "../../core/host/durable_file.ts";
 import { fileReason, readBoundedFile } from "../../core/host/files.ts";
@@ -51,7 +51,7 @@ export class RingVoteFile {
   readonly #lock: VoteFileLock | undefined;
   readonly #uptime: typeof Deno.osUptime;
   readonly #switched = new Map<string, SwitchedFile>();
-  #contents: Contents & { readonly lists: StoredLists };
+  #contents: VoteFileContents & { readonly lists: StoredLists };
 
   /** How long the node must not vote, because an earlier process may have promised support. */
   readonly quarantineMs: Millis;
@@ -75,7 +75,7 @@ export class RingVoteFile {
     uptime = Deno.osUptime,
   ): Promise<RingVoteFile> {
     const before = await readOwn(path, owner);
-    const own = before === null ? [] : [await withList(before, owner)];
+    const own = before === null ? [] : [await recoverList(before, owner)];
     return new RingVoteFile(path, owner, inherit(owner, own, []), uptime);
   }
 
@@ -86,12 +86,12 @@ export class RingVoteFile {
    * @throws {VoteFileError} as {@linkcode open}.
    * @throws {Error} if the node is still running with the other file.
    */
-  static async openUsual(owner: VoteFileOwner, path: string): Promise<RingVoteFile> {
+  static async openDefault(owner: VoteFileOwner, path: string): Promise<RingVoteFile> {
     const before = await readOwn(path, owner);
     const isFirst = before === null;
-    const own = isFirst ? [] : [await withList(before, owner)];
-    const unrelated: Contents[] = [];
-    const predecessors: Contents[] = [];
+    const own = isFirst ? [] : [await recoverList(before, owner)];
+    const unrelated: VoteFileContents[] = [];
+    const predecessors: VoteFileContents[] = [];
     const replaced: string[] = [];
     using locks = new DisposableStack();
     for (const [otherPath, found] of await readSiblingFiles(path)) {
@@ -102,7 +102,7 @@ export class RingVoteFile {
       // Older releases leave one file per list. The newest file shows which list the node last had.
       const isNewer = isFirst ||
         (found.lists === undefined && modifiedAt(otherPath) > modifiedAt(path));
-      const other = isNewer ? await withList(found, owner) : found;
+      const other = isNewer ? await recoverList(found, owner) : found;
       if (isSameRing(other, owner)) {
         locks.use(new VoteFileLock(otherPath, owner.node));
         own.push(other);
@@ -167,7 +167,7 @@ export class RingVoteFile {
    * Waits until the rest of an earlier process's promise is no longer than this node's lease; the
    * protocol waits out that part itself. Calls `warn` first if it has to wait.
    */
-  async untilWithinLease(warn: (reason: string) => void): Promise<void> {
+  async waitForLongerLease(warn: (reason: string) => void): Promise<void> {
     const excessMs = this.quarantineMs - this.#contents.leaseMs;
     if (excessMs <= 0) return;
     warn(
@@ -186,17 +186,19 @@ export class RingVoteFile {
    */
   async switchStopped(): Promise<SwitchedFile[]> {
     const { lists: { current, previous }, leaseMs } = this.#contents;
-    const listed = current.map(nameIn);
+    const listed = current.map(lineName);
     const lines = [...previous, ...this.#switched.values().flatMap((file) => file.previous)].flat();
     // Older releases don't take the lock, so it proves nothing about them. Their files have no
     // lists.
-    const isRemoved = (file: Contents | null): file is Contents & { readonly lists: StoredLists } =>
+    const isRemoved = (
+      file: VoteFileContents | null,
+    ): file is VoteFileContents & { readonly lists: StoredLists } =>
       file?.lists !== undefined && !listed.includes(file.node) &&
       file.lists.own.some((line) => lines.includes(line));
     const found: SwitchedFile[] = [];
     for (const [path, unlocked] of await readSiblingFiles(this.path)) {
       if (this.#switched.has(path) || !isRemoved(unlocked)) continue;
-      using lock = VoteFileLock.ifFree(path);
+      using lock = VoteFileLock.tryAcquire(path);
       if (lock === null) continue;
       const file = await read(path);
       if (!isRemoved(file)) continue;
@@ -239,7 +241,7 @@ export class RingVoteFile {
    *
    * @throws {VoteFileError} if the file can't be written.
    */
-  end(supportMs: Millis): void {
+  recordExit(supportMs: Millis): void {
     // The uptime has whole seconds, and may be about to tick.
     const supportsUntilSeconds = supportMs > 0
       ? this.#uptime() + 1 + Math.ceil(supportMs / 1000)
@@ -253,7 +255,7 @@ export class RingVoteFile {
   }
 }
 
-function write(path: string, contents: Contents, lock: VoteFileLock | undefined): void {
+function write(path: string, contents: VoteFileContents, lock: VoteFileLock | undefined): void {
   try {
     replaceDurably(path, `${JSON.stringify(contents, null, 2)}\n`, {
       isOnlyWriter: true,
@@ -269,7 +271,7 @@ function write(path: string, contents: Contents, lock: VoteFileLock | undefined)
  *
  * @throws {VoteFileError} if the environment names no home or state folder.
  */
-export function usualVotePath(list: string, node: string): string {
+export function requireDefaultVotePath(list: string, node: string): string {
   const path = defaultVotePath(list, node);
   if (path !== null) return path;
   throw new VoteFileError("HOME isn't set, so there is no folder for the node's last vote");
@@ -323,12 +325,16 @@ function fileOwner(path: string): number | null {
  * The uptime is reset by a reboot. If it exceeds the stored value, the support has expired either
  * way: after a reboot, the machine has been up for longer than any support lasts.
  */
-function remainingQuarantineMs(before: Contents, leaseMs: Millis, uptimeSeconds: number): Millis {
+function remainingQuarantineMs(
+  before: VoteFileContents,
+  leaseMs: Millis,
+  uptimeSeconds: number,
+): Millis {
   const until = before.supportsUntilSeconds;
   return until !== null && uptimeSeconds >= until ? 0 : Math.max(before.leaseMs, leaseMs);
 }
 
-async function read(path: string): Promise<Contents | null> {
+async function read(path: string): Promise<VoteFileContents | null> {
   let bytes: Uint8Array | null;
   try {
     bytes = await readBoundedFile(path, MAX_FILE_BYTES);
@@ -348,13 +354,13 @@ async function read(path: string): Promise<Contents | null> {
 }
 
 /** @throws {SyntaxError | TypeError} if the bytes aren't a valid state file. */
-export function parseVoteFile(bytes: Uint8Array): Contents {
+export function parseVoteFile(bytes: Uint8Array): VoteFileContents {
   const json = new TextDecoder("utf-8", { fatal: true }).decode(bytes);
   return CONTENTS(JSON.parse(json), "contents");
 }
 
 /** Reads a file that must belong to this node. */
-async function readOwn(path: string, { node }: VoteFileOwner): Promise<Contents | null> {
+async function readOwn(path: string, { node }: VoteFileOwner): Promise<VoteFileContents | null> {
   const contents = await read(path);
   if (contents === null || contents.node === node) return contents;
   throw new VoteFileError(`${path}: it belongs to node ${contents.node}`);
@@ -370,9 +376,9 @@ function modifiedAt(path: string): number {
 }
 
 /** Returns the paths and contents of the other state files in the same folder. */
-async function readSiblingFiles(path: string): Promise<[string, Contents][]> {
+async function readSiblingFiles(path: string): Promise<[string, VoteFileContents][]> {
   const folder = dirname(path);
-  const found: [string, Contents][] = [];
+  const found: [string, VoteFileContents][] = [];
   try {
     for (const { name } of Deno.readDirSync(folder)) {
       if (name.startsWith(".") || !name.endsWith(".json") || name === basename(path)) continue;

@@ -3,9 +3,9 @@
  * the other nodes do, and a lease may have expired meanwhile.
  *
  * ```ts
- * import { SleepWatch } from "./sleep_watch.ts";
+ * import { SleepDetector } from "./sleep_watch.ts";
  *
- * const detector = new SleepWatch();
+ * const detector = new SleepDetector();
  * console.assert(detector.sleptMs() === 0);
  * ```
  */
@@ -25,11 +25,11 @@ export interface SleepClocks {
   readonly wall: Pick<WallClock, "now" | "aheadMs">;
   /** Seconds since boot, including sleep. */
   readonly uptime: () => number;
-  readonly steady: () => Millis;
+  readonly monotonic: () => Millis;
 }
 
 /** Compares the machine's clocks on each call, which takes less than a microsecond. */
-export class SleepWatch {
+export class SleepDetector {
   readonly #clocks: SleepClocks;
   #aheadMs: Millis = 0;
   /** How far the uptime is ahead of `performance.now()`. */
@@ -39,7 +39,7 @@ export class SleepWatch {
     this.#clocks = {
       wall: clocks.wall ?? new WallClock(),
       uptime: clocks.uptime ?? Deno.osUptime,
-      steady: clocks.steady ?? (() => performance.now()),
+      monotonic: clocks.monotonic ?? (() => performance.now()),
     };
     this.#uptimeAheadMs = this.#compareUptime();
   }
@@ -58,6 +58,6 @@ export class SleepWatch {
   }
 
   #compareUptime(): Millis {
-    return 1000 * this.#clocks.uptime() - this.#clocks.steady();
+    return 1000 * this.#clocks.uptime() - this.#clocks.monotonic();
   }
 }

@@ -6,27 +6,27 @@ import type { RingMessage, RingView, Token, Vote } from "../protocol/messages.ts
 import type { LockRequest, TokenRingOutbox } from "../protocol/outbox.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
 import type { RingNodeStatus } from "../wire/ring_control_messages.ts";
-import type { RingTerms } from "../wire/ring_lists.ts";
+import type { RingConfig } from "../wire/ring_lists.ts";
 import type { RingDatagram } from "../wire/ring_templates.ts";
 import { type Address, formatAddress } from "../../core/protocol/address.ts";
 import { type DatagramCounts, DatagramSocket } from "../../core/host/datagram_socket.ts";
-import { NewsQueue } from "../../core/host/news_queue.ts";
-import { LockWishes } from "./lock_wishes.ts";
-import { RingAcks } from "./ring_acks.ts";
-import type { Door } from "../../core/host/door.ts";
+import { CallbackQueue } from "../../core/host/news_queue.ts";
+import { LockRequests } from "./lock_wishes.ts";
+import { DelayedAcks } from "./ring_acks.ts";
+import type { Authenticator } from "../../core/host/door.ts";
 import type { Lockable, LockHandle, LockListener } from "./ring_lock.ts";
-import { differencesOf } from "./ring_differences.ts";
+import { describeDifferences } from "./ring_differences.ts";
 import { ListNames } from "./list_names.ts";
-import { RingLists } from "./ring_lists.ts";
+import { ListExchange } from "./ring_lists.ts";
 import { RingTokenLink } from "./ring_token_link.ts";
-import { SleepWatch } from "./sleep_watch.ts";
-import { RingVoteFile, usualVotePath } from "./ring_vote_file.ts";
+import { SleepDetector } from "./sleep_watch.ts";
+import { requireDefaultVotePath, RingVoteFile } from "./ring_vote_file.ts";
 import { VoteFileLock } from "./vote_file_lock.ts";
 import { WakeUpTimer } from "../../core/host/wake_up_timer.ts";
 import {
   identifyRing,
-  namesOf,
   newIncarnation,
+  nodeNames,
   RingDestinations,
   type RingMachine,
 } from "./ring_machines.ts";
@@ -53,7 +53,7 @@ export interface TokenRingHostOptions {
   /** Whether this node makes way for a permanent one. */
   readonly isTemporary?: boolean;
   /** Authenticates peers; by default all are admitted. */
-  readonly door?: Door | undefined;
+  readonly authenticator?: Authenticator | undefined;
   /** Called for each event, after the node has handled it. */
   readonly onEvent: (event: RingEvent) => void;
 }
@@ -77,7 +77,7 @@ export type RingEvent =
   | { readonly type: "warning"; readonly reason: string };
 
 /** A node's status and counters. */
-export interface RingFigures extends RingNodeStatus, DatagramCounts {
+export interface RingStats extends RingNodeStatus, DatagramCounts {
   /** How many local requests were granted, and their total waiting time. */
   readonly grants: number;
   readonly waitedMs: Millis;
@@ -104,14 +104,14 @@ const SAME_AGE_MS: Millis = 250;
 export class TokenRingHost implements TokenRingOutbox, Lockable {
   readonly #options: TokenRingHostOptions;
   readonly #socket: DatagramSocket;
-  readonly #lists: RingLists;
+  readonly #lists: ListExchange;
   readonly #destinations: RingDestinations;
   readonly #tokenLink: RingTokenLink;
   readonly #voteFile: RingVoteFile;
   readonly #fileLock: DisposableStack;
   readonly #names: ListNames;
   /** The current wait for a list change, and whether the user has been warned of it. */
-  #wait: { readonly text: string; readonly since: Millis; isTold: boolean } | null = null;
+  #wait: { readonly text: string; readonly since: Millis; isReported: boolean } | null = null;
   /** When to look for stopped machines next; Infinity during a search. */
   #switchAt: Millis = 0;
   /** When the node first had a quorum. */
@@ -121,14 +121,14 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   readonly #ring: TokenRing;
   readonly #left = Promise.withResolvers<void>();
   readonly #failed = Promise.withResolvers<never>();
-  readonly #events = new NewsQueue();
-  readonly #requests = new LockWishes(this.#events);
-  readonly #acks = new RingAcks((to, ack) => this.#transmit(to, ack));
+  readonly #events = new CallbackQueue();
+  readonly #requests = new LockRequests(this.#events);
+  readonly #acks = new DelayedAcks((to, ack) => this.#transmit(to, ack));
   #holder: { readonly node: ProcessId; readonly fence: number } | null = null;
   #reached = 1;
   /** When the last message arrived. */
   #receivedAt: Millis = -Infinity;
-  readonly #sleep = new SleepWatch();
+  readonly #sleep = new SleepDetector();
   #sleepCheckAt: Millis = -Infinity;
   readonly #timer = new WakeUpTimer(() => this.endTurn());
   #isClosed = false;
@@ -152,21 +152,21 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
       receive: (bytes, from) => host?.receive(bytes, from),
       endTurn: () => host?.endTurn(),
       needsTurn: () => host?.needsTurn() ?? false,
-    }, options.door);
+    }, options.authenticator);
     const fileLock = new DisposableStack();
     try {
       const bound = formatAddress(socket.address);
-      const path = stateFile ?? usualVotePath(list, name);
+      const path = stateFile ?? requireDefaultVotePath(list, name);
       const lock = fileLock.use(new VoteFileLock(path, name));
       const owner = { list, ring, machines, bound, node: name, self, leaseMs, lock };
       const voteFile = stateFile === undefined
-        ? await RingVoteFile.openUsual(owner, path)
+        ? await RingVoteFile.openDefault(owner, path)
         : await RingVoteFile.open(path, owner);
       const warn = (reason: string) => options.onEvent({ type: "warning", reason });
       if (voteFile.warning !== null) warn(voteFile.warning);
-      await voteFile.untilWithinLease(warn);
+      await voteFile.waitForLongerLease(warn);
       host = new this(options, group, socket, voteFile, fileLock);
-      const ignored = host.#names.ignoredDead(options.dead ?? []);
+      const ignored = host.#names.warnIgnoredDead(options.dead ?? []);
       if (ignored !== null) warn(ignored);
       socket.scheduleTurn();
       return host;
@@ -194,12 +194,12 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     this.#names = new ListNames(machines, voteFile.lists);
     this.#isNewList = !voteFile.lists.isUsed || voteFile.lists.previous.length > 0;
     this.#destinations = new RingDestinations(machines, socket);
-    this.#lists = new RingLists({
+    this.#lists = new ListExchange({
       self,
       machines,
       leaseMs,
       group,
-      isSealed: (options.door?.seal ?? null) !== null,
+      isSealed: (options.authenticator?.seal ?? null) !== null,
       destinations: this.#destinations,
       send: (bytes, { host: hostname, port }) => {
         if (!this.#isClosed) socket.send(bytes, { transport: "udp", hostname, port });
@@ -222,7 +222,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
         });
       },
     });
-    this.#tokenLink = new RingTokenLink(this.name, machines, this.#lists, options.door);
+    this.#tokenLink = new RingTokenLink(this.name, machines, this.#lists, options.authenticator);
     this.#failed.promise.catch(() => {}); // Callers that await `failed` still get the error.
     this.#ring = new TokenRing(
       {
@@ -266,11 +266,11 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
    * Describes how this node's configuration differs from a client's, which is given by its list ID
    * and optionally in full. Returns null if they match.
    */
-  differsFrom(group: number, theirs?: RingTerms): string | null {
+  describeMismatch(group: number, theirs?: RingConfig): string | null {
     if (this.#lists.knows(group)) return null;
     return theirs === undefined
       ? "it has another machines file, or another --lease"
-      : differencesOf(this.#options, theirs);
+      : describeDifferences(this.#options, theirs);
   }
 
   /** Whether a local client holds the lock. */
@@ -314,11 +314,11 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
       malformed: this.malformed,
       isTemporary: this.#options.isTemporary ?? false,
       ...(waitsFor && { waitsFor }),
-      refused: this.#options.door?.refused,
+      refused: this.#options.authenticator?.refused,
     };
   }
 
-  get figures(): RingFigures {
+  get stats(): RingStats {
     return { ...this.status, ...this.counts, ...this.#requests.counts };
   }
 
@@ -341,7 +341,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
    */
   async leave(): Promise<void> {
     if (!this.#isClosed) {
-      this.#requests.endAll();
+      this.#requests.cancelAll();
       this.#feed(() => this.#ring.leave(this.#now()));
       await Promise.race([this.#left.promise, this.failed.catch(() => {})]);
       this.#recordExit();
@@ -353,7 +353,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
    * Whether the state file couldn't be written on leaving, so that the next start has to wait for
    * one lease.
    */
-  get isEndUnsaved(): boolean {
+  get isExitUnsaved(): boolean {
     return this.#isExitUnsaved;
   }
 
@@ -399,7 +399,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     const now = this.#now();
     if (this.#ring.deadline <= now) {
       this.#ring.tick(now);
-      this.#events.tellAll();
+      this.#events.runAll();
     }
     this.#reportWait(now);
     if (now >= this.#switchAt && this.#shouldSwitchStopped) void this.#switchStopped();
@@ -427,7 +427,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     this.#emitLater({ type: "token", value: sequence, epoch });
   }
 
-  viewed(view: RingView): void {
+  viewChanged(view: RingView): void {
     this.#emitLater({ type: "view", number: view.number, members: this.#memberNames(view) });
   }
 
@@ -477,7 +477,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   }
 
   #unlock(request: LockRequest): void {
-    const wasHolder = this.#requests.end(request);
+    const wasHolder = this.#requests.remove(request);
     if (wasHolder === null) return;
     if (wasHolder) this.#setHolder(null);
     this.#feed(() => this.#ring.unlock(request, this.#now()));
@@ -530,7 +530,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     this.#switchAt = Infinity;
     try {
       for (const file of await this.#voteFile.switchStopped()) {
-        this.#feed(() => this.#ring.switched(this.#names.stopped(file), this.#now()));
+        this.#feed(() => this.#ring.switched(this.#names.toStoppedMachine(file), this.#now()));
       }
       this.#switchAt = performance.now() + SWITCH_RETRY_MS;
     } catch (error) {
@@ -543,11 +543,11 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   #reportWait(now: Millis): void {
     const text = this.#waitsFor;
     if (text !== this.#wait?.text) {
-      this.#wait = text === undefined ? null : { text, since: now, isTold: false };
+      this.#wait = text === undefined ? null : { text, since: now, isReported: false };
     }
     const wait = this.#wait;
-    if (wait === null || wait.isTold || now < wait.since + WAIT_WARNING_MS) return;
-    wait.isTold = true;
+    if (wait === null || wait.isReported || now < wait.since + WAIT_WARNING_MS) return;
+    wait.isReported = true;
     this.#emit({ type: "warning", reason: wait.text });
   }
 
@@ -557,7 +557,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   #feed(input: () => void): void {
     if (this.#isClosed) return;
     input();
-    this.#events.tellAll();
+    this.#events.runAll();
     this.#socket.scheduleTurn();
   }
 
@@ -596,13 +596,13 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     this.#receivedAt = now;
     this.#ring.receive(from, message, now);
     if (message.type === "renew") this.#refreshHolder();
-    this.#events.tellAll();
+    this.#events.runAll();
   }
 
   #transmit(to: ProcessId, message: RingMessage): void {
     if (message.type === "token" && this.#tokenLink.send(to, message)) return;
-    for (const destination of this.#destinations.of(to)) {
-      this.#socket.send(this.#lists.of(to).encode(message), destination);
+    for (const destination of this.#destinations.resolve(to)) {
+      this.#socket.send(this.#lists.codecFor(to).encode(message), destination);
     }
   }
 
@@ -622,7 +622,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
     this.#acks.flush();
     const { supportsUntil } = this.#ring.status;
     try {
-      this.#voteFile.end(supportsUntil - performance.now());
+      this.#voteFile.recordExit(supportsUntil - performance.now());
     } catch (error) {
       this.#isExitUnsaved = true;
       this.#emit({ type: "warning", reason: (error as Error).message });
@@ -630,7 +630,7 @@ export class TokenRingHost implements TokenRingOutbox, Lockable {
   }
 
   #memberNames({ members }: RingView): string[] {
-    return namesOf(this.#options.machines, members.map(({ node }) => node));
+    return nodeNames(this.#options.machines, members.map(({ node }) => node));
   }
 
   #nodeName(node: ProcessId): string {

@@ -45,7 +45,7 @@ export interface VoteFileOwner {
   readonly leaseMs: Millis;
 }
 
-export interface Contents {
+export interface VoteFileContents {
   readonly format: typeof FORMAT;
   /** Identifies the list whose node numbers the file uses. */
   readonly ring: string;
@@ -83,7 +83,7 @@ export const MAX_LEASE_MS: Millis = 600_000;
 
 const LINE = text(1, 512);
 
-export const CONTENTS: Check<Contents> = record<Contents>({
+export const CONTENTS: Check<VoteFileContents> = record<VoteFileContents>({
   format: oneOf([FORMAT]),
   ring: text(1, 64),
   machines: optional(text(1, 64)),

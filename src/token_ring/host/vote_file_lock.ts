@@ -27,7 +27,7 @@ export class VoteFileLock implements Disposable {
    * Locks an existing file. Returns null unless the kernel confirms that no other process holds the
    * lock.
    */
-  static ifFree(path: string): VoteFileLock | null {
+  static tryAcquire(path: string): VoteFileLock | null {
     try {
       const lock = new VoteFileLock(path, "");
       return lock.#file === null ? null : lock;

@@ -19,13 +19,13 @@ import { RING_RULES, type RingRules } from "./ring_options.ts";
  * node never requests votes in an epoch that it has voted in, so its own number matches no
  * candidate.
  */
-export function voteWithOtherNumbers({ epoch }: Vote, self: ProcessId): Vote {
+export function renumberedVote({ epoch }: Vote, self: ProcessId): Vote {
   return { epoch, candidate: self };
 }
 
 export class Acceptor {
   readonly #leaseMs: Millis;
-  readonly #rules: Pick<RingRules, "isDead">;
+  readonly #rules: Pick<RingRules, "isSuperseded">;
   /** Never decreases, even across restarts. */
   #vote: Vote;
   /** The highest epoch voted in or seen. Never below `#vote.epoch`. */
@@ -43,7 +43,7 @@ export class Acceptor {
     vote: Vote,
     isQuarantined: boolean,
     now: Millis,
-    rules: Pick<RingRules, "isDead"> = RING_RULES,
+    rules: Pick<RingRules, "isSuperseded"> = RING_RULES,
   ) {
     this.#leaseMs = leaseMs;
     this.#rules = rules;
@@ -66,21 +66,21 @@ export class Acceptor {
     return Math.max(this.#othersUntil, this.#ownUntil);
   }
 
-  isDead(epoch: number): boolean {
-    return this.#rules.isDead(epoch, this.#highest);
+  isSuperseded(epoch: number): boolean {
+    return this.#rules.isSuperseded(epoch, this.#highest);
   }
 
   /**
    * Records that a token of this epoch exists, or that all lower epochs belong to earlier machine
    * lists.
    */
-  heard(epoch: number): void {
+  observeEpoch(epoch: number): void {
     this.#highest = Math.max(this.#highest, epoch);
   }
 
   /** Supports this epoch's token for one lease. The epoch must be the highest seen. */
   support(epoch: number, isOwn: boolean, now: Millis): void {
-    this.heard(epoch);
+    this.observeEpoch(epoch);
     if (isOwn) this.#ownUntil = now + this.#leaseMs;
     else this.#othersUntil = Math.max(this.#othersUntil, now + this.#leaseMs);
   }

@@ -22,7 +22,7 @@ export class Announcements {
 
   constructor(times: RingTimes, now: Millis) {
     this.#times = times;
-    this.#wantBackoff = new Backoff(times.wantFirstMs, times.wantLastMs);
+    this.#wantBackoff = new Backoff(times.wantFirstMs, times.wantMaxMs);
     this.helloAt = now;
   }
 
@@ -39,7 +39,7 @@ export class Announcements {
 
   /** The token was passed on. If other nodes are waiting for it, it will return soon. */
   passed(areOthersWaiting: boolean, isWaiting: boolean, now: Millis): void {
-    if (areOthersWaiting) this.#tokenExpectedUntil = now + this.#times.flightMs;
+    if (areOthersWaiting) this.#tokenExpectedUntil = now + this.#times.rotationMs;
     if (isWaiting) this.wantAt = now + this.#wantBackoff.delayMs;
   }
 
@@ -48,11 +48,11 @@ export class Announcements {
     this.wantAt = -Infinity;
   }
 
-  saidWant(now: Millis): void {
+  sentWant(now: Millis): void {
     this.wantAt = now + this.#wantBackoff.next();
   }
 
-  saidHello(isStarting: boolean, now: Millis): void {
+  sentHello(isStarting: boolean, now: Millis): void {
     this.helloAt = now + (isStarting ? this.#times.firstHelloMs : this.#times.helloMs);
   }
 }

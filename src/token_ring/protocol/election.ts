@@ -11,14 +11,14 @@
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import type { Acceptor } from "./acceptor.ts";
-import { RING_LANDMARKS } from "./landmarks.ts";
+import { RING_COVERAGE_POINTS } from "./landmarks.ts";
 import {
   MAX_EPOCH,
   PRE_VOTE_EPOCH,
-  type Promised,
+  type PromiseMessage,
   type Refuse,
   type RingMember,
-  type TokenAge,
+  type TokenVersion,
   type Vote,
 } from "./messages.ts";
 import type { RingTimes } from "./ring_options.ts";
@@ -55,7 +55,7 @@ export class Campaign {
   sequence: number;
   viewNumber: number;
 
-  constructor(epoch: number, last: TokenAge, viewNumber: number, now: Millis) {
+  constructor(epoch: number, last: TokenVersion, viewNumber: number, now: Millis) {
     this.epoch = epoch;
     this.askAt = now;
     this.highest = epoch - 1;
@@ -74,7 +74,7 @@ export class Campaign {
 
   voted(
     node: ProcessId,
-    { incarnation, next, last, viewNumber }: Omit<Promised, "type" | "epoch">,
+    { incarnation, next, last, viewNumber }: Omit<PromiseMessage, "type" | "epoch">,
   ): void {
     this.#votes.set(node, { node, incarnation, next });
     this.sequence = Math.max(this.sequence, last.sequence);
@@ -153,7 +153,7 @@ export class Election {
    */
   preVoteWaitMs(isBetterInformed: boolean, now: Millis): Millis {
     const freshUntil = isBetterInformed ? -Infinity : this.#tokenSeenAt + this.#times.freshMs;
-    if (freshUntil > now) RING_LANDMARKS.preVoteRefused.pass();
+    if (freshUntil > now) RING_COVERAGE_POINTS.preVoteRefused.hit();
     return Math.max(0, freshUntil - now, this.#acceptor.supportsUntil - now);
   }
 
@@ -172,7 +172,7 @@ export class Election {
     const { highest: promised, supportsUntil } = this.#acceptor;
     const freshMs = this.#timerResetAt + this.#times.freshMs - now;
     if (isOutdated && freshMs > 0 && epoch > promised) {
-      RING_LANDMARKS.outdatedRefused.pass();
+      RING_COVERAGE_POINTS.outdatedRefused.hit();
       return { promised, waitMs: freshMs };
     }
     // This node has requested votes for the same epoch, so it keeps its own vote.
@@ -180,7 +180,7 @@ export class Election {
       return { promised: epoch, waitMs: 0 };
     }
     if (this.#acceptor.mayVote(epoch, candidate, now)) return null;
-    if (supportsUntil > now) RING_LANDMARKS.supporterRefused.pass();
+    if (supportsUntil > now) RING_COVERAGE_POINTS.supporterRefused.hit();
     return { promised, waitMs: Math.max(0, supportsUntil - now) };
   }
 
@@ -197,7 +197,7 @@ export class Election {
   }
 
   /** Resets the election timer, because the token or its owner was seen. */
-  sign(now: Millis): void {
+  resetTimer(now: Millis): void {
     this.#timerResetAt = now;
     this.#tokenSeenAt = now;
     this.#campaign = null;
@@ -225,7 +225,7 @@ export class Election {
   }
 
   /** Handles a vote for this node. */
-  promised(from: ProcessId, message: Promised, now: Millis): void {
+  promised(from: ProcessId, message: PromiseMessage, now: Millis): void {
     const { epoch } = message;
     if (epoch === this.#campaign?.epoch) this.#campaign.voted(from, message);
     // An older release that is still in this epoch treats a pre-vote as a proposal.
@@ -242,14 +242,14 @@ export class Election {
   }
 
   /** Takes the next step if it is due. Returns the request to broadcast, if any. */
-  advance(last: TokenAge, viewNumber: number, now: Millis): Proposal | null {
+  advance(last: TokenVersion, viewNumber: number, now: Millis): Proposal | null {
     const hasPreVotes = this.#preVote !== null &&
       this.#preVote.granted.size + 1 >= this.#votesNeeded;
     if (!hasPreVotes && now < this.deadline) return null;
     this.#isTimeoutShortened = true;
     let campaign = this.#campaign;
     if (campaign === null || this.#isOutdated(campaign)) {
-      if (campaign !== null) RING_LANDMARKS.overtaken.pass();
+      if (campaign !== null) RING_COVERAGE_POINTS.overtaken.hit();
       this.#epochFloor = Math.max(
         this.#epochFloor,
         this.#acceptor.highest,
@@ -340,6 +340,6 @@ export class Election {
   }
 
   #randomTimeoutMs(): Millis {
-    return this.#random.between(1, 1.25) * this.#times.lossMs;
+    return this.#random.between(1, 1.25) * this.#times.electionTimeoutMs;
   }
 }

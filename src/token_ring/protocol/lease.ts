@@ -7,8 +7,8 @@
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import { RING_LANDMARKS } from "./landmarks.ts";
-import { heldMs, majorityOf } from "./ring_options.ts";
+import { RING_COVERAGE_POINTS } from "./landmarks.ts";
+import { majorityOf, safeLeaseMs } from "./ring_options.ts";
 
 /** The lease on at most one epoch's token. */
 export class Lease {
@@ -22,7 +22,7 @@ export class Lease {
   #notBefore: Millis = -Infinity;
 
   constructor(leaseMs: Millis, nodes: number) {
-    this.#spanMs = heldMs(leaseMs);
+    this.#spanMs = safeLeaseMs(leaseMs);
     this.#majority = majorityOf(nodes);
     this.#supportedAt = new Float64Array(nodes).fill(-Infinity);
   }
@@ -56,7 +56,7 @@ export class Lease {
       this.#until = -Infinity;
     }
     if (sentAt < this.#notBefore) {
-      RING_LANDMARKS.answerFromBeforeSleep.pass();
+      RING_COVERAGE_POINTS.answerFromBeforeSleep.hit();
       return false;
     }
     if (sentAt <= this.#supportedAt[node]!) return false;

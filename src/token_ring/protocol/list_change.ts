@@ -17,7 +17,7 @@
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import { RING_LANDMARKS } from "./landmarks.ts";
+import { RING_COVERAGE_POINTS } from "./landmarks.ts";
 import {
   type ListQuery,
   type ListReport,
@@ -155,14 +155,14 @@ export class ListChange {
     if (this.#isEstablished) return;
     this.#isEstablished = true;
     this.#wait = null;
-    this.use();
+    this.markUsed();
   }
 
   /**
    * Durably marks the list as used, because other nodes are about to depend on this node's actions
    * under it.
    */
-  use(): void {
+  markUsed(): void {
     if (this.#state.isUsed) return;
     this.#state = { ...this.#state, isUsed: true };
     this.#outbox.storeList(this.#state.floor, false);
@@ -196,7 +196,7 @@ export class ListChange {
   queried(from: ProcessId, { incarnation: to, isChanging }: ListQuery, now: Millis): void {
     if (isChanging && !this.#isEstablished) this.#changing.add(from);
     if (now >= this.#reportsFrom) {
-      if (isChanging) this.use();
+      if (isChanging) this.markUsed();
       const { previous, floor } = this.#state;
       const { ids } = this.#history;
       const isEstablished = this.#isEstablished;
@@ -263,7 +263,7 @@ export class ListChange {
   #decideChange(now: Millis): void {
     // The ring already runs with this list, so the change was completed without this node.
     if (this.#establishedCount() >= majorityOf(this.#options.size)) {
-      RING_LANDMARKS.changeJoined.pass();
+      RING_COVERAGE_POINTS.changeJoined.hit();
       return this.#complete(0);
     }
     const own = this.#history.ids;
@@ -305,7 +305,7 @@ export class ListChange {
   }
 
   #complete(skippedEpochs: number): void {
-    RING_LANDMARKS.changeCompleted.pass();
+    RING_COVERAGE_POINTS.changeCompleted.hit();
     const floors = this.#allReports.map(({ floor }) => floor);
     const floor = Math.min(MAX_EPOCH, Math.max(this.#state.floor, ...floors) + skippedEpochs);
     this.#hasCompleted = this.#isYielding || this.#state.previous.length > 0;

@@ -7,9 +7,9 @@
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import { RING_LANDMARKS } from "./landmarks.ts";
+import { RING_COVERAGE_POINTS } from "./landmarks.ts";
 import { Lease } from "./lease.ts";
-import { fenceOf, type Token } from "./messages.ts";
+import { fencingNumber, type Token } from "./messages.ts";
 import type { LockRequest, TokenRingOutbox } from "./outbox.ts";
 import type { TokenRingOptions } from "./ring_options.ts";
 
@@ -44,12 +44,12 @@ export class LockQueue {
     if (index < 0) return;
     this.#waiting.splice(index, 1);
     if (index >= this.#dueCount) return;
-    RING_LANDMARKS.withdrawnInTurn.pass();
+    RING_COVERAGE_POINTS.withdrawnInTurn.hit();
     this.#dueCount--;
   }
 
   /** Schedules all waiting requests for this visit of the token. */
-  serveAll(): void {
+  scheduleAll(): void {
     this.#dueCount = this.#waiting.length;
   }
 
@@ -146,7 +146,7 @@ export class LockGrants {
     const { epoch } = token;
     const granted = { ...token, grants: token.grants + 1 };
     const request = this.queue.take();
-    const fence = fenceOf(granted);
+    const fence = fencingNumber(granted);
     this.#grant = { request, epoch, fence };
     this.#outbox.granted(request, fence, this.#lease.until(epoch));
     return granted;
@@ -173,7 +173,7 @@ export class LockGrants {
   /** Revokes the current grant if its lease has expired. */
   expire(now: Millis): void {
     if (this.#grant === null || now < this.deadline) return;
-    RING_LANDMARKS.leaseOver.pass();
+    RING_COVERAGE_POINTS.leaseOver.hit();
     const { request } = this.#grant;
     this.#grant = null;
     this.#outbox.lost(request);

@@ -4,23 +4,23 @@
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import { RING_LANDMARKS } from "./landmarks.ts";
+import { RING_COVERAGE_POINTS } from "./landmarks.ts";
 import type { RingMember, RingView, Token } from "./messages.ts";
 import type { TokenRingOutbox } from "./outbox.ts";
 import type { Reachability } from "./reachability.ts";
 import type { RingTimes, TokenRingOptions } from "./ring_options.ts";
-import { includes, inRingOrder, NO_VIEW, successor, withFirst } from "./ring_view.ts";
+import { includes, inRingOrder, NO_VIEW, successor, withSuccessor } from "./ring_view.ts";
 
 interface Machine {
   /** 0 until the first message from the machine. */
   incarnation: number;
   next: ProcessId | null;
   /** Whether it was unreachable at its last turn, and was moved back in the view. */
-  wasPassedOver: boolean;
+  wasSkipped: boolean;
   /** Whether it has asked to join. */
-  isNew: boolean;
+  isJoining: boolean;
   /** The incarnation that has left, or 0. */
-  gone: number;
+  leftIncarnation: number;
   /** When its last `want` expires. */
   waitsUntil: Millis;
 }
@@ -62,9 +62,9 @@ export class Membership {
     this.#machines = Array.from({ length: options.size }, () => ({
       incarnation: 0,
       next: null,
-      wasPassedOver: false,
-      isNew: false,
-      gone: 0,
+      wasSkipped: false,
+      isJoining: false,
+      leftIncarnation: 0,
       waitsUntil: -Infinity,
     }));
   }
@@ -72,11 +72,11 @@ export class Membership {
   // --- messages from other machines
 
   /** Records a machine's incarnation and preferred successor. */
-  met(node: ProcessId, incarnation: number, next: ProcessId | null): void {
+  updateMachine(node: ProcessId, incarnation: number, next: ProcessId | null): void {
     const machine = this.#machines[node]!;
     machine.next = next;
     if (machine.incarnation === incarnation) return;
-    if (machine.incarnation !== 0) RING_LANDMARKS.replaced.pass();
+    if (machine.incarnation !== 0) RING_COVERAGE_POINTS.replaced.hit();
     this.#reachability.reset(node);
     machine.incarnation = incarnation;
     machine.waitsUntil = -Infinity;
@@ -86,33 +86,33 @@ export class Membership {
   /** Records that a machine has answered this node. */
   answered(node: ProcessId): void {
     const machine = this.#machines[node]!;
-    machine.wasPassedOver = false;
-    if (machine.isNew) this.#isChanged = true;
+    machine.wasSkipped = false;
+    if (machine.isJoining) this.#isChanged = true;
   }
 
   /** Records a request to join. */
-  greeted(node: ProcessId): void {
-    this.#machines[node]!.isNew = true;
+  joinRequested(node: ProcessId): void {
+    this.#machines[node]!.isJoining = true;
     this.#isChanged = true;
   }
 
   /** Records that this incarnation is leaving. */
   left(node: ProcessId, incarnation: number): void {
     const machine = this.#machines[node]!;
-    machine.gone = incarnation;
+    machine.leftIncarnation = incarnation;
     this.#isChanged = true;
     if (machine.incarnation === incarnation) machine.waitsUntil = -Infinity;
   }
 
   /** Records that a node is waiting for the token. */
   wants(node: ProcessId, now: Millis): void {
-    this.#machines[node]!.waitsUntil = now + this.#times.waitingMs;
+    this.#machines[node]!.waitsUntil = now + this.#times.wantExpiryMs;
   }
 
   // --- waiting nodes
 
   /** Returns whether any member is waiting for the token. */
-  someWait(now: Millis): boolean {
+  hasWaiters(now: Millis): boolean {
     const { members } = this.#view;
     for (let i = 0; i < members.length; i++) {
       if (this.#machines[members[i]!.node]!.waitsUntil > now) return true;
@@ -164,10 +164,10 @@ export class Membership {
     for (const { node, incarnation, next } of view.members) {
       const machine = this.#machines[node]!;
       // A process that has sent `hello` since may be newer than the one in the view.
-      if (node !== this.#self && !machine.isNew) this.met(node, incarnation, next);
-      if (machine.incarnation === incarnation) machine.isNew = false;
+      if (node !== this.#self && !machine.isJoining) this.updateMachine(node, incarnation, next);
+      if (machine.incarnation === incarnation) machine.isJoining = false;
     }
-    this.#outbox.viewed(view);
+    this.#outbox.viewChanged(view);
     return true;
   }
 
@@ -216,14 +216,14 @@ export class Membership {
     let member = successor(view, this.#self)!;
     for (; member.node !== to.node; member = successor(view, member.node)!) {
       const machine = this.#machines[member.node]!;
-      machine.wasPassedOver = !machine.wasPassedOver && machine.waitsUntil > now;
-      if (machine.wasPassedOver) RING_LANDMARKS.deafPassedOver.pass();
+      machine.wasSkipped = !machine.wasSkipped && machine.waitsUntil > now;
+      if (machine.wasSkipped) RING_COVERAGE_POINTS.unreachableSkipped.hit();
       else removed.add(member.node);
     }
-    if (removed.size > 0) RING_LANDMARKS.unreachableRemoved.pass();
+    if (removed.size > 0) RING_COVERAGE_POINTS.unreachableRemoved.hit();
     const members = view.members.filter(({ node }) => !removed.has(node));
     const rest = { number: view.number, members };
-    return withFirst(rest, this.#self, ({ node }) => node === to.node)!;
+    return withSuccessor(rest, this.#self, ({ node }) => node === to.node)!;
   }
 
   /** Returns the next view for the token held here; the same view if nothing has changed. */
@@ -241,7 +241,7 @@ export class Membership {
   #hasDeparted({ node, incarnation }: RingMember): boolean {
     const machine = this.#machines[node]!;
     const hasRestarted = machine.incarnation !== 0 && machine.incarnation !== incarnation;
-    return machine.gone === incarnation || hasRestarted;
+    return machine.leftIncarnation === incarnation || hasRestarted;
   }
 
   /**
@@ -251,10 +251,10 @@ export class Membership {
   #joiners(since: Millis): RingMember[] {
     const members: RingMember[] = [];
     for (
-      const [node, { incarnation, next, isNew, gone: leftIncarnation }] of this.#machines.entries()
+      const [node, { incarnation, next, isJoining, leftIncarnation }] of this.#machines.entries()
     ) {
       if (
-        isNew && this.#reachability.answeredAt(node) >= since && incarnation !== leftIncarnation
+        isJoining && this.#reachability.answeredAt(node) >= since && incarnation !== leftIncarnation
       ) {
         members.push({ node, incarnation, next });
       }

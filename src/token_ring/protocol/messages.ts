@@ -80,7 +80,7 @@ export interface TokenMessage {
 }
 
 /** Acknowledges a token, or a duplicate of it. */
-export interface TokenAck extends TokenAge {
+export interface TokenAck extends TokenVersion {
   readonly type: "ack";
 }
 
@@ -135,17 +135,17 @@ export interface Propose {
   readonly epoch: number;
   readonly incarnation: number;
   /** The latest version of the token that the candidate has seen. */
-  readonly last: TokenAge;
+  readonly last: TokenVersion;
 }
 
 /** A token's logical time. */
-export interface TokenAge {
+export interface TokenVersion {
   readonly epoch: number;
   readonly sequence: number;
 }
 
 /** Grants a vote. The sender no longer supports any lower epoch. */
-export interface Promised {
+export interface PromiseMessage {
   readonly type: "promise";
   /**
    * The candidate that gets the vote. Only sent in closed rings, where an attacker on the network
@@ -156,7 +156,7 @@ export interface Promised {
   readonly incarnation: number;
   readonly next: ProcessId | null;
   /** The latest token version and view number that the voter has seen. */
-  readonly last: TokenAge;
+  readonly last: TokenVersion;
   readonly viewNumber: number;
 }
 
@@ -205,7 +205,7 @@ export type RingMessage =
   | Renew
   | Support
   | Propose
-  | Promised
+  | PromiseMessage
   | Refuse
   | ListQuery
   | ListReport;
@@ -218,7 +218,7 @@ export const PRE_VOTE_EPOCH = 1;
  * proposal for an epoch that has already ended, so every version answers with `refuse`; a `waitMs`
  * of 0 means yes. It also serves as a probe.
  */
-export function preVote(incarnation: number, last: TokenAge): Propose {
+export function preVote(incarnation: number, last: TokenVersion): Propose {
   const known = last.epoch >= PRE_VOTE_EPOCH ? last : { epoch: PRE_VOTE_EPOCH, sequence: 0 };
   return { type: "propose", epoch: PRE_VOTE_EPOCH, incarnation, last: known };
 }
@@ -232,6 +232,6 @@ export function isPreVote({ epoch, last }: Propose): boolean {
 }
 
 /** Returns the fencing number, which increases with every grant and is never reset. */
-export function fenceOf({ epoch, grants }: Pick<Token, "epoch" | "grants">): number {
+export function fencingNumber({ epoch, grants }: Pick<Token, "epoch" | "grants">): number {
   return epoch * GRANTS_PER_EPOCH + grants;
 }

@@ -24,7 +24,7 @@ export interface TokenRingOutbox {
   /** The token has arrived. */
   arrived(token: Token): void;
   /** The view has changed. */
-  viewed(view: RingView): void;
+  viewChanged(view: RingView): void;
   /** Reports whether a majority of the machines answers this node. `reached` includes this node. */
   quorum(hasQuorum: boolean, reached: number): void;
   /**

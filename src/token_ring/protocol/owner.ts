@@ -9,7 +9,7 @@
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { Acceptor } from "./acceptor.ts";
-import { RING_LANDMARKS } from "./landmarks.ts";
+import { RING_COVERAGE_POINTS } from "./landmarks.ts";
 import type { LockGrants } from "./lock_grants.ts";
 import type { Membership, NextHop } from "./membership.ts";
 import { GRANTS_PER_EPOCH, type Renew, type Support, type Token } from "./messages.ts";
@@ -23,7 +23,7 @@ import { Handover, type TokenLocation } from "./token_location.ts";
  * Schedules the owner's heartbeats and lease requests. Without heartbeats the other nodes elect a
  * new owner; without a lease the lock can't be granted.
  */
-export class OwnerSigns {
+export class HeartbeatSchedule {
   readonly #times: RingTimes;
   #at: Millis = Infinity;
   #leaseAskedAt: Millis = -Infinity;
@@ -43,13 +43,13 @@ export class OwnerSigns {
    * Schedules the first heartbeat after the token arrives. The ring's heartbeat rate stays the same
    * however fast the token circulates.
    */
-  came(now: Millis): void {
+  tokenArrived(now: Millis): void {
     const dueAt = Math.max(now, this.#lastHeartbeatAt + this.#times.renewMs);
-    this.#at = Math.min(now + this.#times.firstSignMs, dueAt);
+    this.#at = Math.min(now + this.#times.firstHeartbeatMs, dueAt);
   }
 
   /** Makes a heartbeat due immediately, to announce a change. */
-  hasten(now: Millis): void {
+  sendNow(now: Millis): void {
     this.#at = now;
   }
 
@@ -58,26 +58,26 @@ export class OwnerSigns {
    * lease.
    */
   leaseNeeded(leftMs: Millis, now: Millis): void {
-    const { leaseLowMs, renewMs, askAgainMs } = this.#times;
-    const intervalMs = leftMs > leaseLowMs ? renewMs : askAgainMs;
+    const { leaseLowMs, renewMs, leaseRetryMs } = this.#times;
+    const intervalMs = leftMs > leaseLowMs ? renewMs : leaseRetryMs;
     this.#at = Math.min(this.#at, Math.max(now, this.#leaseAskedAt + intervalMs));
   }
 
   /** Records a heartbeat sent by this node. */
-  given(isLease: boolean, now: Millis): void {
+  sent(isLease: boolean, now: Millis): void {
     this.#at = now + this.#times.renewMs;
     this.#lastHeartbeatAt = now;
     if (isLease) this.#leaseAskedAt = now;
   }
 
   /** Records a heartbeat from another node. */
-  heard(now: Millis): void {
+  received(now: Millis): void {
     this.#lastHeartbeatAt = now;
   }
 }
 
 /** The components that the owner shares with the rest of the node. */
-export interface OwnerParts {
+export interface OwnerComponents {
   readonly times: RingTimes;
   readonly rules: RingRules;
   readonly acceptor: Acceptor;
@@ -101,14 +101,14 @@ export class Owner {
   readonly #quorum: Quorum;
   readonly #rules: RingRules;
   readonly #reachability: Reachability;
-  readonly #probe: OwnerParts["probe"];
+  readonly #probe: OwnerComponents["probe"];
   /** When to retry passing the token, after no reachable member was found. */
   #stalledUntil: Millis = -Infinity;
-  readonly signs: OwnerSigns;
+  readonly heartbeats: HeartbeatSchedule;
   /** When the token moves on even if no other node wants it. */
-  restUntil: Millis = Infinity;
+  holdUntil: Millis = Infinity;
 
-  constructor(options: TokenRingOptions, outbox: TokenRingOutbox, parts: OwnerParts) {
+  constructor(options: TokenRingOptions, outbox: TokenRingOutbox, parts: OwnerComponents) {
     this.#options = options;
     this.#outbox = outbox;
     this.#times = parts.times;
@@ -120,15 +120,15 @@ export class Owner {
     this.#reachability = parts.reachability;
     this.#quorum = parts.quorum;
     this.#probe = parts.probe;
-    this.signs = new OwnerSigns(parts.times);
+    this.heartbeats = new HeartbeatSchedule(parts.times);
   }
 
   /** When `use` must be called next, if the token is here. */
   get deadline(): Millis {
     if (this.isSteppingDown) return this.#stalledUntil;
     // The token stays while it is needed here.
-    const passAt = this.#stalledUntil > -Infinity ? this.#stalledUntil : this.restUntil;
-    return Math.min(this.#grants.isNeeded ? Infinity : passAt, this.signs.at);
+    const passAt = this.#stalledUntil > -Infinity ? this.#stalledUntil : this.holdUntil;
+    return Math.min(this.#grants.isNeeded ? Infinity : passAt, this.heartbeats.at);
   }
 
   /**
@@ -141,16 +141,16 @@ export class Owner {
 
   /** Takes ownership of a token that was received or created here. */
   take(token: Token, now: Millis): void {
-    this.#acceptor.heard(token.epoch);
-    this.#location.came(token);
+    this.#acceptor.observeEpoch(token.epoch);
+    this.#location.arrived(token);
     this.#stalledUntil = -Infinity;
-    this.restUntil = now + this.#options.paceMs;
-    this.signs.came(now);
+    this.holdUntil = now + this.#options.paceMs;
+    this.heartbeats.tokenArrived(now);
     this.#membership.adopt(token.view, token.epoch);
     for (const node of token.waiting) {
       if (node !== this.#options.self) this.#membership.wants(node, now);
     }
-    this.#grants.queue.serveAll();
+    this.#grants.queue.scheduleAll();
     this.#outbox.arrived(token);
   }
 
@@ -163,16 +163,16 @@ export class Owner {
     this.#stalledUntil = -Infinity;
     this.#reviseView(isLeaving, now);
     if (this.isSteppingDown) return this.#stepDown(isLeaving, now);
-    if (!grants.isNeeded && !this.#membership.someWait(now)) grants.queue.serveAll();
+    if (!grants.isNeeded && !this.#membership.hasWaiters(now)) grants.queue.scheduleAll();
     if (grants.isDue && !this.#grant(now)) return null;
     const { isNeeded } = grants;
-    if (!isNeeded && (isLeaving || this.#membership.someWait(now) || now >= this.restUntil)) {
-      if (!isLeaving && now >= this.signs.at) this.#sendHeartbeat(false, now);
+    if (!isNeeded && (isLeaving || this.#membership.hasWaiters(now) || now >= this.holdUntil)) {
+      if (!isLeaving && now >= this.heartbeats.at) this.#sendHeartbeat(false, now);
       const hop = this.#route(isLeaving, now);
       if (hop !== null || !isLeaving) return hop;
     }
     if (isNeeded) this.#needLease(now);
-    if (now >= this.signs.at) this.#sendHeartbeat(isNeeded, now);
+    if (now >= this.heartbeats.at) this.#sendHeartbeat(isNeeded, now);
     // A node that is a majority by itself has its lease already.
     if (grants.isDue) this.#grant(now);
     return null;
@@ -196,11 +196,11 @@ export class Owner {
    * Retransmits a token in transit when that is due. Returns true if the handover has timed out, in
    * which case the token may be lost.
    */
-  pursue(handover: Handover, now: Millis): boolean {
-    if (now >= handover.endsAt) {
-      RING_LANDMARKS.tokenUnanswered.pass();
+  retransmit(handover: Handover, now: Millis): boolean {
+    if (now >= handover.timeoutAt) {
+      RING_COVERAGE_POINTS.tokenUnanswered.hit();
       this.#location.release();
-      this.#reachability.missed(handover.to.node);
+      this.#reachability.markUnreachable(handover.to.node);
       return true;
     }
     if (handover.isDue(now)) this.#send(handover);
@@ -254,7 +254,7 @@ export class Owner {
       this.#stalledUntil = Infinity;
       return null;
     }
-    RING_LANDMARKS.steppedDown.pass();
+    RING_COVERAGE_POINTS.steppedDown.hit();
     return hop;
   }
 
@@ -263,7 +263,7 @@ export class Owner {
     const token = this.#token;
     const view = this.#membership.revise(token, isLeaving, now);
     if (view === token.view) return;
-    this.signs.hasten(now);
+    this.heartbeats.sendNow(now);
     this.#location.changed({ ...token, view });
   }
 
@@ -273,8 +273,8 @@ export class Owner {
     if (!this.#grants.mayGrant(token, now)) return true;
     const { grantsPerEpoch = GRANTS_PER_EPOCH } = this.#options;
     if (token.grants >= grantsPerEpoch - 1) {
-      RING_LANDMARKS.epochUsedUp.pass();
-      this.#location.doom(token.epoch);
+      RING_COVERAGE_POINTS.epochUsedUp.hit();
+      this.#location.retire(token.epoch);
       return false;
     }
     this.#location.changed(this.#grants.grant(token));
@@ -282,17 +282,17 @@ export class Owner {
   }
 
   #needLease(now: Millis): void {
-    this.signs.leaseNeeded(this.#grants.leaseLeftMs(this.#token.epoch, now), now);
+    this.heartbeats.leaseNeeded(this.#grants.leaseLeftMs(this.#token.epoch, now), now);
   }
 
   /** Broadcasts a heartbeat, with a lease request if `isLease`. */
   #sendHeartbeat(isLease: boolean, now: Millis): void {
     const { epoch } = this.#token;
     this.#quorum.askedAll(now);
-    this.signs.given(isLease, now);
+    this.heartbeats.sent(isLease, now);
     broadcast(this.#renewal(isLease, now), this.#options, this.#outbox);
     // A superseded token may only be used until its current lease expires.
-    if (!isLease || this.#acceptor.isDead(epoch)) return;
+    if (!isLease || this.#acceptor.isSuperseded(epoch)) return;
     this.#acceptor.support(epoch, true, now);
     this.#grants.supported(epoch, this.#options.self, now);
     this.#needLease(now);

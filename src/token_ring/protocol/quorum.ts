@@ -9,7 +9,7 @@
  */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import { RING_LANDMARKS } from "./landmarks.ts";
+import { RING_COVERAGE_POINTS } from "./landmarks.ts";
 import type { TokenRingOutbox } from "./outbox.ts";
 import type { Reachability } from "./reachability.ts";
 import { majorityOf, type RingTimes, type TokenRingOptions } from "./ring_options.ts";
@@ -72,7 +72,7 @@ export class Quorum {
   }
 
   /** Starts the periodic checks once the ring has been started. Later calls do nothing. */
-  begin(now: Millis): void {
+  start(now: Millis): void {
     if (this.#deadline === Infinity) this.#deadline = now;
   }
 
@@ -111,7 +111,7 @@ export class Quorum {
 
   #set(isReached: boolean, now: Millis): void {
     if (isReached === this.#isReached) return;
-    if (!isReached) RING_LANDMARKS.majorityLost.pass();
+    if (!isReached) RING_COVERAGE_POINTS.majorityLost.hit();
     this.#isReached = isReached;
     const since = isReached ? now - this.#times.quorumMs : this.#since ?? now;
     this.#outbox.quorum(isReached, 1 + this.#reachability.answeredSince(since));

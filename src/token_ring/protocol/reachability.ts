@@ -54,7 +54,7 @@ export class Reachability {
   }
 
   /** Marks a machine that didn't acknowledge the token as unreachable. */
-  missed(node: ProcessId): void {
+  markUnreachable(node: ProcessId): void {
     this.#contacts[node]!.unanswered = UNREACHABLE_REQUESTS;
   }
 

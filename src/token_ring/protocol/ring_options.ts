@@ -86,7 +86,7 @@ export const MAX_DRIFT = 0.2;
  * Returns the part of a lease that its holder can rely on under maximum clock drift. The holder
  * applies the whole margin, so the supporting nodes don't need one.
  */
-export function heldMs(leaseMs: Millis): Millis {
+export function safeLeaseMs(leaseMs: Millis): Millis {
   return leaseMs * (1 - MAX_DRIFT);
 }
 
@@ -104,15 +104,15 @@ export function ringTimes(leaseMs: Millis) {
      * Below this remaining lease, the holder of the lock requests an extension every
      * `leaseRetryMs`.
      */
-    leaseLowMs: heldMs(leaseMs) / 2,
+    leaseLowMs: safeLeaseMs(leaseMs) / 2,
     /** The owner's heartbeat interval. Three heartbeats fit into a lease, so two may be lost. */
-    renewMs: heldMs(leaseMs) / 3,
+    renewMs: safeLeaseMs(leaseMs) / 3,
     /** The delay of the first heartbeat after the token arrives. */
-    firstSignMs: leaseMs / 6,
+    firstHeartbeatMs: leaseMs / 6,
     /** The retry interval for a lease that is needed now. */
-    askAgainMs: leaseMs / 15,
+    leaseRetryMs: leaseMs / 15,
     /** The election timeout: a node campaigns after this long without a heartbeat or token. */
-    lossMs: leaseMs * 0.8,
+    electionTimeoutMs: leaseMs * 0.8,
     /** For this long after a heartbeat, a node refuses candidates with an older token version. */
     freshMs: leaseMs * 0.4,
     /** The next member must acknowledge the token within this time. */
@@ -133,16 +133,16 @@ export function ringTimes(leaseMs: Millis) {
     firstStartMs: 80,
     /** Retransmission intervals for `want` and `hello`. */
     wantFirstMs: 50,
-    wantLastMs: 400,
+    wantMaxMs: 400,
     helloMs: 500,
     /** The interval for `hello` during `silentStartMs`. */
     firstHelloMs: 100,
     /**
      * A wanted token circles the ring within this time, unless the lock is held or latency is high.
      */
-    flightMs: 10,
+    rotationMs: 10,
     /** A `want` expires unless it is repeated within this time. */
-    waitingMs: 600,
+    wantExpiryMs: 600,
   };
 }
 
@@ -154,7 +154,7 @@ export interface RingRules {
    * Returns whether `epoch` is superseded for a node whose highest seen or voted epoch is
    * `highest`.
    */
-  isDead(epoch: number, highest: number): boolean;
+  isSuperseded(epoch: number, highest: number): boolean;
   /**
    * What to do if the next member doesn't acknowledge the token: elect a new owner, or send the
    * token to the following member.
@@ -177,7 +177,7 @@ export function majorityOf(nodes: number): number {
 /** The correct rules. */
 export const RING_RULES: RingRules = {
   votesNeeded: majorityOf,
-  isDead: (epoch, highest) => epoch < highest,
+  isSuperseded: (epoch, highest) => epoch < highest,
   afterSilence: "campaign",
   hasPreVote: true,
   hasCheckQuorum: true,

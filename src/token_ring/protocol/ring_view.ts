@@ -34,7 +34,7 @@ export function successor(
  * Reorders a view so that the first member that satisfies `isEligible` directly follows `node`,
  * ahead of the skipped members. Returns null if no member is eligible.
  */
-export function withFirst(
+export function withSuccessor(
   { number, members }: RingView,
   node: ProcessId,
   isEligible: (member: RingMember) => boolean,

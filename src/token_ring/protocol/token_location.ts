@@ -1,7 +1,7 @@
 /** Tracks where the token is: here, in transit to the next member, or elsewhere. */
 
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
-import type { RingMember, Token, TokenAge } from "./messages.ts";
+import type { RingMember, Token, TokenVersion } from "./messages.ts";
 
 const RESEND_FIRST_MS: Millis = 20;
 const RESEND_MAX_MS: Millis = 200;
@@ -14,20 +14,20 @@ export class Handover {
   readonly token: Token;
   readonly to: RingMember;
   /** When the handover times out. */
-  readonly endsAt: Millis;
+  readonly timeoutAt: Millis;
   #resendAt: Millis;
   #backoffMs = RESEND_FIRST_MS;
 
   constructor(token: Token, to: RingMember, timeoutMs: Millis, now: Millis) {
     this.token = token;
     this.to = to;
-    this.endsAt = now + timeoutMs;
+    this.timeoutAt = now + timeoutMs;
     this.#resendAt = now + this.#backoffMs;
   }
 
   /** The next retransmission or the timeout. */
   get deadline(): Millis {
-    return Math.min(this.#resendAt, this.endsAt);
+    return Math.min(this.#resendAt, this.timeoutAt);
   }
 
   /** Returns whether a retransmission is due, and if so schedules the next one. */
@@ -51,7 +51,7 @@ export class TokenLocation {
   #here: Token | null = null;
   #handover: Handover | null = null;
   /** Only increases, so an older token is never accepted. */
-  #last: TokenAge = { epoch: 0, sequence: 0 };
+  #last: TokenVersion = { epoch: 0, sequence: 0 };
   #owner: ProcessId | null = null;
   #fence: number | null = null;
   #retiredEpoch = 0;
@@ -76,7 +76,7 @@ export class TokenLocation {
   }
 
   /** The latest token version seen, here or elsewhere. */
-  get last(): TokenAge {
+  get last(): TokenVersion {
     return this.#last;
   }
 
@@ -91,17 +91,17 @@ export class TokenLocation {
   }
 
   /** Returns whether this version is later than all seen so far. */
-  isNews(version: TokenAge): boolean {
+  isNew(version: TokenVersion): boolean {
     return isNewer(version, this.#last);
   }
 
   /** Returns whether a later version has been seen. */
-  isOutdated(version: TokenAge): boolean {
+  isOutdated(version: TokenVersion): boolean {
     return isNewer(this.#last, version);
   }
 
   /** Records that the token was received or created here. */
-  came(token: Token): void {
+  arrived(token: Token): void {
     this.#here = token;
     this.#handover = null;
     this.#last = { epoch: token.epoch, sequence: token.sequence };
@@ -128,10 +128,10 @@ export class TokenLocation {
    *
    * @returns whether it proves that the token in transit has arrived.
    */
-  seen(version: TokenAge): boolean {
+  seen(version: TokenVersion): boolean {
     const hasArrived = this.#handover?.isDone(version.epoch, version.sequence) ?? false;
     if (hasArrived) this.#handover = null;
-    if (this.isNews(version)) this.#last = version;
+    if (this.isNew(version)) this.#last = version;
     return hasArrived;
   }
 
@@ -142,11 +142,11 @@ export class TokenLocation {
   }
 
   /** Marks this epoch's token to be discarded as soon as the lock is no longer in use. */
-  doom(epoch: number): void {
+  retire(epoch: number): void {
     this.#retiredEpoch = Math.max(this.#retiredEpoch, epoch);
   }
 
-  isDoomed(epoch: number): boolean {
+  isRetired(epoch: number): boolean {
     return epoch <= this.#retiredEpoch;
   }
 
@@ -163,6 +163,6 @@ export class TokenLocation {
   }
 }
 
-function isNewer(one: TokenAge, other: TokenAge): boolean {
+function isNewer(one: TokenVersion, other: TokenVersion): boolean {
   return one.epoch > other.epoch || (one.epoch === other.epoch && one.sequence > other.sequence);
 }

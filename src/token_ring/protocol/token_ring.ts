@@ -22,7 +22,7 @@ import { Acceptor } from "./acceptor.ts";
 import { Announcements } from "./announcements.ts";
 import { Election } from "./election.ts";
 import { FirstStart } from "./first_start.ts";
-import { RING_LANDMARKS } from "./landmarks.ts";
+import { RING_COVERAGE_POINTS } from "./landmarks.ts";
 import { ListChange, type ListWait, type StoppedMachine } from "./list_change.ts";
 import { LockGrants } from "./lock_grants.ts";
 import { Membership, type NextHop } from "./membership.ts";
@@ -39,8 +39,8 @@ import {
   type RingMessage,
   type Support,
   type Token,
-  type TokenAge,
   type TokenMessage,
+  type TokenVersion,
   type Want,
 } from "./messages.ts";
 import { broadcast, type LockRequest, type TokenRingOutbox } from "./outbox.ts";
@@ -129,13 +129,13 @@ export class TokenRing {
       probe,
     });
     this.#change = new ListChange(options, outbox, now);
-    this.#acceptor.heard(this.#change.floor);
+    this.#acceptor.observeEpoch(this.#change.floor);
     this.#firstStart = new FirstStart(options, times, now);
     this.#election.skipTo(options.otherFloor ?? 0);
     const isNew = options.history !== undefined && vote.epoch === 0 && size > 1;
     // Nodes that are started together must not all ask for votes at the same moment.
     this.#earliestStartAt = isNew ? now + random.between(1, 2) * times.firstStartMs : now;
-    if (vote.epoch > 0) this.#quorum.begin(now);
+    if (vote.epoch > 0) this.#quorum.start(now);
   }
 
   /** When `tick` must be called next; Infinity if never. */
@@ -215,7 +215,7 @@ export class TokenRing {
   /** Releases the lock, or stops waiting for it. */
   unlock(request: LockRequest, now: Millis): void {
     const wasHolder = this.#grants.released(request);
-    if (wasHolder) this.#owner.restUntil = now + this.#options.paceMs;
+    if (wasHolder) this.#owner.holdUntil = now + this.#options.paceMs;
     this.#advance(now);
   }
 
@@ -273,7 +273,7 @@ export class TokenRing {
         break;
       case "ack":
         this.#answered(from, now);
-        if (!this.#acceptor.isDead(message.epoch)) this.#election.sign(now);
+        if (!this.#acceptor.isSuperseded(message.epoch)) this.#election.resetTimer(now);
         this.#observeToken(message, now);
         break;
       case "hello":
@@ -302,7 +302,7 @@ export class TokenRing {
       case "promise":
         if ((message.candidate ?? this.#options.self) !== this.#options.self) return;
         this.#answered(from, now);
-        this.#membership.met(from, message.incarnation, message.next);
+        this.#membership.updateMachine(from, message.incarnation, message.next);
         this.#election.promised(from, message, now);
         break;
       case "refuse":
@@ -339,23 +339,23 @@ export class TokenRing {
   }
 
   #receiveToken(from: ProcessId, { to, token }: TokenMessage, now: Millis): void {
-    if (to !== this.#options.incarnation) return RING_LANDMARKS.tokenMisaddressed.pass();
+    if (to !== this.#options.incarnation) return RING_COVERAGE_POINTS.tokenMisaddressed.hit();
     const { epoch, sequence } = token;
-    if (this.#acceptor.isDead(epoch)) {
-      RING_LANDMARKS.tokenOutdated.pass();
+    if (this.#acceptor.isSuperseded(epoch)) {
+      RING_COVERAGE_POINTS.tokenOutdated.hit();
       return this.#refuseSuperseded(from, epoch);
     }
-    if (this.#location.isNews(token)) {
+    if (this.#location.isNew(token)) {
       this.#handedOver(token);
       this.#take(token, now);
-    } else RING_LANDMARKS.tokenRepeated.pass();
+    } else RING_COVERAGE_POINTS.tokenRepeated.hit();
     // Forward the token before acknowledging it, to keep the latency low for waiting nodes.
     this.#advance(now);
     this.#outbox.send(from, { type: "ack", epoch, sequence });
   }
 
   /** A later version of the token in transit proves that its receiver is reachable. */
-  #handedOver({ epoch, sequence }: TokenAge): void {
+  #handedOver({ epoch, sequence }: TokenVersion): void {
     const { handover } = this.#location;
     if (handover?.token.epoch === epoch && sequence >= handover.token.sequence) {
       this.#reachability.reset(handover.to.node);
@@ -389,7 +389,7 @@ export class TokenRing {
   #receiveWant(from: ProcessId, message: Want, now: Millis): void {
     const { incarnation, next } = message;
     if (this.#membership.includes(from, incarnation)) {
-      this.#membership.met(from, incarnation, next);
+      this.#membership.updateMachine(from, incarnation, next);
       if (this.#grants.isInUse) this.#owner.answer(from, now);
     } else {
       this.#receiveHello(from, message, now);
@@ -398,8 +398,8 @@ export class TokenRing {
   }
 
   #receiveHello(from: ProcessId, { incarnation, next }: Hello | Want, now: Millis): void {
-    this.#membership.met(from, incarnation, next);
-    this.#membership.greeted(from);
+    this.#membership.updateMachine(from, incarnation, next);
+    this.#membership.joinRequested(from);
     // The sender may join the view soon, and must not be removed for requests that went unanswered
     // while it was away.
     if (this.#quorum.isChecking || this.#reachability.isSuspected(from, now)) {
@@ -410,7 +410,7 @@ export class TokenRing {
 
   #receiveRenew(from: ProcessId, message: Renew, now: Millis): void {
     const { epoch, incarnation, sentAt } = message;
-    if (this.#acceptor.isDead(epoch)) return this.#refuseSuperseded(from, epoch);
+    if (this.#acceptor.isSuperseded(epoch)) return this.#refuseSuperseded(from, epoch);
     this.#change.establish();
     // An owner without a quorum must not keep the others from replacing its token. Older releases
     // keep sending heartbeats in that state.
@@ -418,7 +418,7 @@ export class TokenRing {
       this.#rules.hasCheckQuorum;
     const isLease = message.isLease && !isStalledOwner;
     if (!this.#location.isOutdated(message)) {
-      if (!isStalledOwner) this.#election.sign(now);
+      if (!isStalledOwner) this.#election.resetTimer(now);
       this.#heardHeartbeat(from, message, now);
     }
     if (isLease) this.#acceptor.support(epoch, false, now);
@@ -436,7 +436,7 @@ export class TokenRing {
     const isNewView = this.#membership.adopt(view, epoch);
     const isOutsideRing = !this.#membership.isMember && this.#location.here === null;
     if (isNewView && isOutsideRing && this.#isLeaving) this.#finishLeaving();
-    this.#owner.signs.heard(now);
+    this.#owner.heartbeats.received(now);
     this.#location.ownedBy(from, fence);
     if (fence !== null && this.#grants.isWanted) this.#outbox.busy(from, fence);
   }
@@ -456,8 +456,8 @@ export class TokenRing {
     const refusal = this.#election.refusal(from, epoch, isOutdated, now);
     if (refusal !== null) return this.#outbox.send(from, { type: "refuse", epoch, ...refusal });
     const hasVoted = epoch <= this.#acceptor.vote.epoch;
-    this.#change.use();
-    if (hasVoted) RING_LANDMARKS.votedAgain.pass();
+    this.#change.markUsed();
+    if (hasVoted) RING_COVERAGE_POINTS.votedAgain.hit();
     else this.#outbox.store(this.#acceptor.cast(epoch, from, now));
     // A candidate that can't receive the vote retries forever, and would keep this node from
     // campaigning.
@@ -470,7 +470,7 @@ export class TokenRing {
   }
 
   #answerPreVote(from: ProcessId, { epoch, last }: Propose, now: Millis): void {
-    const isBetterInformed = from === this.#location.owner || this.#location.isNews(last);
+    const isBetterInformed = from === this.#location.owner || this.#location.isNew(last);
     const waitMs = this.#election.preVoteWaitMs(isBetterInformed, now);
     this.#outbox.send(from, { type: "refuse", epoch, promised: this.#acceptor.highest, waitMs });
   }
@@ -479,20 +479,20 @@ export class TokenRing {
     const { epoch, promised } = message;
     this.#answered(from, now);
     this.#election.refused(from, message, now);
-    if (epoch !== this.#location.epoch || !this.#rules.isDead(epoch, promised)) return;
+    if (epoch !== this.#location.epoch || !this.#rules.isSuperseded(epoch, promised)) return;
     // One refusal is enough to retire the token. A new one is created as soon as the lock is no
     // longer in use.
     this.#election.challenged(promised, now);
-    this.#location.doom(epoch);
+    this.#location.retire(epoch);
     this.#dropSuperseded(now);
   }
 
   /** Records a token version that another node reported, which may confirm the handover. */
-  #observeToken({ epoch, sequence }: TokenAge, now: Millis): void {
-    if (this.#acceptor.isDead(epoch)) return;
+  #observeToken({ epoch, sequence }: TokenVersion, now: Millis): void {
+    if (this.#acceptor.isSuperseded(epoch)) return;
     this.#firstStart.end();
-    this.#quorum.begin(now);
-    this.#acceptor.heard(epoch);
+    this.#quorum.start(now);
+    this.#acceptor.observeEpoch(epoch);
     const hasArrived = this.#location.seen({ epoch, sequence });
     if (hasArrived && this.#isLeaving) this.#finishLeaving();
     this.#dropSuperseded(now);
@@ -512,7 +512,7 @@ export class TokenRing {
     if (this.#location.epoch === null && this.#mayCampaign) this.#campaign(now);
     this.#announce(now);
     if (this.#leaveBy === null || now < this.#leaveBy) return;
-    RING_LANDMARKS.leftUnnoticed.pass();
+    RING_COVERAGE_POINTS.leftUnnoticed.hit();
     this.#finishLeaving();
   }
 
@@ -531,11 +531,11 @@ export class TokenRing {
   #endWait(now: Millis): void {
     const { floor } = this.#change;
     this.#isWaiting = false;
-    this.#acceptor.heard(floor);
+    this.#acceptor.observeEpoch(floor);
     // A ring that was running continues without `start`. A node that has just seen the token waits
     // for the next heartbeat.
     if (floor > 0) this.#election.start(now);
-    if (this.#isStarted) this.#quorum.begin(now);
+    if (this.#isStarted) this.#quorum.start(now);
   }
 
   /** Takes ownership of a token that was received or created here. */
@@ -543,15 +543,15 @@ export class TokenRing {
     this.#change.establish();
     this.#firstStart.end();
     this.#announcements.satisfied();
-    this.#quorum.begin(now);
-    this.#election.sign(now);
+    this.#quorum.start(now);
+    this.#election.resetTimer(now);
     this.#owner.take(token, now);
   }
 
   #use(now: Millis): void {
     const hop = this.#owner.use(this.#isLeaving, now);
     if (hop !== null) return this.#pass(hop, now);
-    if (!this.#owner.isSteppingDown) this.#election.sign(now);
+    if (!this.#owner.isSteppingDown) this.#election.resetTimer(now);
     this.#dropSuperseded(now); // Its epoch may be used up.
   }
 
@@ -560,21 +560,21 @@ export class TokenRing {
     const returned = this.#owner.pass(hop, now);
     if (returned === null) {
       const areOthersWaiting = this.#location.handover!.token.waiting.length > 0;
-      this.#election.sign(now);
+      this.#election.resetTimer(now);
       this.#announcements.passed(areOthersWaiting, this.#grants.isWanted, now);
     } else if (this.#isLeaving) {
       this.#finishLeaving();
     } else {
-      RING_LANDMARKS.alone.pass();
+      RING_COVERAGE_POINTS.alone.hit();
       this.#take(returned, now);
       // Don't spin while alone.
-      this.#owner.restUntil = Math.max(this.#owner.restUntil, now + 1);
+      this.#owner.holdUntil = Math.max(this.#owner.holdUntil, now + 1);
     }
   }
 
   /** Retransmits a token in transit, and handles the handover's timeout. */
   #retransmit(handover: Handover, now: Millis): void {
-    if (!this.#owner.pursue(handover, now)) return;
+    if (!this.#owner.retransmit(handover, now)) return;
     if (this.#isLeaving) this.#finishLeaving();
     else if (this.#rules.afterSilence === "skip") this.#skip(handover, now);
     else this.#election.challenged(handover.token.epoch, now);
@@ -585,7 +585,7 @@ export class TokenRing {
     const members = token.view.members.filter(({ node }) => node !== to.node);
     const view = { number: token.view.number + 1, members };
     this.#take({ ...token, view }, now);
-    this.#owner.restUntil = now;
+    this.#owner.holdUntil = now;
   }
 
   /** Runs the election: requests votes, and creates a new token once there are enough. */
@@ -607,14 +607,14 @@ export class TokenRing {
     const victory = this.#election.result(now);
     if (victory === null) return;
     const { vote, campaign: { epoch, sequence, viewNumber: number, voters } } = victory;
-    this.#change.use();
+    this.#change.markUsed();
     this.#outbox.store(vote);
     // The view contains all voters, and the sequence continues from the last token seen.
     const members = inRingOrder([...voters, { node: self, incarnation, next }]);
     const waiting = this.#membership.waitingAmong(voters, false, now);
     const view = { number: number + 1, members };
     this.#take({ epoch, sequence: sequence + 1, grants: 0, view, waiting }, now);
-    this.#owner.signs.hasten(now);
+    this.#owner.heartbeats.sendNow(now);
     this.#use(now);
   }
 
@@ -622,10 +622,10 @@ export class TokenRing {
   #dropSuperseded(now: Millis): void {
     const { epoch } = this.#location;
     if (epoch === null) return;
-    const isRetired = this.#location.isDoomed(epoch);
-    if (!isRetired && !this.#acceptor.isDead(epoch)) return;
+    const isRetired = this.#location.isRetired(epoch);
+    if (!isRetired && !this.#acceptor.isSuperseded(epoch)) return;
     if (this.#grants.isInUse && now < this.#grants.deadline) {
-      return RING_LANDMARKS.diedInUse.pass();
+      return RING_COVERAGE_POINTS.supersededInUse.hit();
     }
     this.#location.lost();
     if (this.#grants.isWanted) this.#announcements.lost();
@@ -640,11 +640,11 @@ export class TokenRing {
     const { incarnation, next } = this.#options;
     if (!this.#grants.isWanted) this.#announcements.satisfied();
     else if (now >= this.#announcements.wantAt && this.#isStarted) {
-      this.#announcements.saidWant(now);
+      this.#announcements.sentWant(now);
       this.#broadcast({ type: "want", incarnation, next });
     }
     if (now < this.#announcements.helloAt || this.#membership.isMember || this.#isLeaving) return;
-    this.#announcements.saidHello(now < this.#firstStart.until, now);
+    this.#announcements.sentHello(now < this.#firstStart.until, now);
     this.#broadcast(this.#hello);
   }
 

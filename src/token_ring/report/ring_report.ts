@@ -1,32 +1,36 @@
 /** Builds the report data for a token ring run from its history. */
 
-import { RING_MEANINGS, type RingHistory, type TokenArrived } from "../history/ring_history.ts";
+import {
+  RING_PROPERTY_DESCRIPTIONS,
+  type RingHistory,
+  type TokenArrived,
+} from "../history/ring_history.ts";
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import {
   type Excerpt,
   excerpt,
-  inMicros,
-  type SimulatedRunParts,
-  type SimulatedWorld,
-  simulatedWorld,
+  roundToMicros,
+  type SimulatedRunInput,
+  type SimulatedRunReport,
+  simulatedRunReport,
   timeOrNull,
 } from "../../report/simulated_run.ts";
 
 /** A run of a token ring. Times are in milliseconds since its start. */
-export interface RingReport extends SimulatedWorld {
+export interface RingReport extends SimulatedRunReport {
   readonly nodes: readonly string[];
   /** The time by which the ring should have created a token; null if the run ended earlier. */
   readonly settledAt: Millis | null;
   /** In order of arrival. */
-  readonly stays: Excerpt<TokenStay>;
+  readonly visits: Excerpt<TokenVisit>;
   /** In request order. */
-  readonly requests: Excerpt<LockUse>;
+  readonly requests: Excerpt<LockRequest>;
   /** When the first violation that the timeline shows happened; null if it shows none. */
   readonly focusAt: Millis | null;
 }
 
 /** The token's time at one node, until it arrives at another. */
-export interface TokenStay {
+export interface TokenVisit {
   readonly node: ProcessId;
   readonly from: Millis;
   /**
@@ -41,9 +45,9 @@ export interface TokenStay {
 }
 
 /** A request for the lock, and its outcome. */
-export interface LockUse {
+export interface LockRequest {
   readonly node: ProcessId;
-  readonly askedAt: Millis;
+  readonly requestedAt: Millis;
   /** Null if never granted. */
   readonly grantedAt: Millis | null;
   /** When the node released the lock or stopped waiting; null if it did neither. */
@@ -52,41 +56,41 @@ export interface LockUse {
   /**
    * Whether the lock was granted while it was held, or with a fencing number that didn't increase.
    */
-  readonly isWrong: boolean;
+  readonly isViolation: boolean;
 }
 
 /** The maximum number of visits, and of requests, in a report. */
 export const RING_ITEMS_MAX = 5000;
 
-export interface RingReportParts extends SimulatedRunParts {
+export interface RingReportInput extends SimulatedRunInput {
   readonly history: RingHistory;
 }
 
-export function ringReport(input: RingReportParts): RingReport {
+export function ringReport(input: RingReportInput): RingReport {
   const { history } = input;
   const { nodes, endAt, settledAt } = history;
   const requests = lockRequests(history);
   const visits = tokenVisits(history);
-  const violation = requests.find(({ isWrong: isViolation }) => isViolation) ?? null;
+  const violation = requests.find(({ isViolation }) => isViolation) ?? null;
   const focusAt = violation?.grantedAt ?? firstDuplicateTokenAt(history);
   return {
-    ...simulatedWorld(input, endAt, RING_MEANINGS),
+    ...simulatedRunReport(input, endAt, RING_PROPERTY_DESCRIPTIONS),
     nodes: Array.from({ length: nodes }, (_, node) => `node ${node}`),
     settledAt: timeOrNull(settledAt),
-    stays: excerpt(visits, RING_ITEMS_MAX, ({ to }) => focusAt !== null && to >= focusAt),
+    visits: excerpt(visits, RING_ITEMS_MAX, ({ to }) => focusAt !== null && to >= focusAt),
     requests: excerpt(
       requests,
       RING_ITEMS_MAX,
       ({ grantedAt }) => focusAt !== null && grantedAt !== null && grantedAt >= focusAt,
     ),
-    focusAt: focusAt === null ? null : inMicros(focusAt),
+    focusAt: focusAt === null ? null : roundToMicros(focusAt),
   };
 }
 
-function tokenVisits({ events, endAt }: RingHistory): TokenStay[] {
+function tokenVisits({ events, endAt }: RingHistory): TokenVisit[] {
   const arrivals = events.filter((event) => event.event === "arrived");
   const next = new Map<number, TokenArrived>();
-  const visits: TokenStay[] = [];
+  const visits: TokenVisit[] = [];
   // Iterate backwards, so that each token's next arrival is already known.
   for (const arrival of arrivals.toReversed()) {
     const { node, at, epoch, sequence } = arrival;
@@ -95,8 +99,8 @@ function tokenVisits({ events, endAt }: RingHistory): TokenStay[] {
     const to = following?.at ?? replacement?.at ?? endAt;
     visits.push({
       node,
-      from: inMicros(at),
-      to: inMicros(Math.max(at, to)),
+      from: roundToMicros(at),
+      to: roundToMicros(Math.max(at, to)),
       epoch,
       sequence,
       isLast: following === undefined && replacement !== null,
@@ -118,21 +122,21 @@ function nextOfLaterEpoch(
   return first;
 }
 
-function lockRequests({ events }: RingHistory): LockUse[] {
-  const uses = new Map<number, { -readonly [Key in keyof LockUse]: LockUse[Key] }>();
+function lockRequests({ events }: RingHistory): LockRequest[] {
+  const uses = new Map<number, { -readonly [Key in keyof LockRequest]: LockRequest[Key] }>();
   const holders = new Set<number>();
   let lastFence = -Infinity;
   for (const event of events) {
     if (event.event === "arrived") continue;
     const { request, node, at: exactly } = event;
-    const at = inMicros(exactly);
-    const pending = { node, askedAt: at, grantedAt: null, endedAt: null, fence: null };
-    const use = uses.get(request) ?? { ...pending, isWrong: false };
+    const at = roundToMicros(exactly);
+    const pending = { node, requestedAt: at, grantedAt: null, endedAt: null, fence: null };
+    const use = uses.get(request) ?? { ...pending, isViolation: false };
     uses.set(request, use);
     if (event.event === "granted") {
       use.grantedAt = at;
       use.fence = event.fence;
-      use.isWrong = holders.size > 0 || event.fence <= lastFence;
+      use.isViolation = holders.size > 0 || event.fence <= lastFence;
       lastFence = Math.max(lastFence, event.fence);
       holders.add(request);
     } else if (event.event !== "asked") {

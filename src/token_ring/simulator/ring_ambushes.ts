@@ -7,22 +7,22 @@ import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import { chooseSome, type Link } from "../../simulation/simulator/fault_schedule.ts";
 import { majorityOf } from "../protocol/ring_options.ts";
-import { type Moment, MOMENTS, type RingWorld } from "./ring_world.ts";
-import type { RingTroubles } from "./ring_troubles.ts";
+import { type RingWorld, type Trigger, TRIGGERS } from "./ring_world.ts";
+import type { RingFaultInjector } from "./ring_troubles.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 
 /**
  * The time that a ring has to recover from losing the first node that it elects after an outage.
  */
-export const SETBACK_LEASES = 6;
+export const POST_OUTAGE_CRASH_LEASES = 6;
 
-export class RingAmbushes {
+export class RingTargetedFaults {
   readonly #world: RingWorld;
   readonly #nodes: readonly SimulatedRingNode[];
-  readonly #injector: RingTroubles;
+  readonly #injector: RingFaultInjector;
   readonly #random: Random;
   /** The trigger that the next targeted fault waits for; null if none is armed. */
-  #armedTrigger: Moment | null = null;
+  #armedTrigger: Trigger | null = null;
   /**
    * When the outage started whose first elected node will crash until healing; null if no such
    * crash is pending.
@@ -38,7 +38,7 @@ export class RingAmbushes {
   constructor(
     world: RingWorld,
     nodes: readonly SimulatedRingNode[],
-    injector: RingTroubles,
+    injector: RingFaultInjector,
     random: Random,
   ) {
     this.#world = world;
@@ -51,8 +51,10 @@ export class RingAmbushes {
     const { nodes, faults } = this.#world.options;
     if (nodes < 2) return;
     if (faults.outageMs > 0) this.#scheduleOutage();
-    this.#injector.times(faults.ambushes, () => this.#armTrigger());
-    if (nodes >= 3) this.#injector.times(faults.sieges, () => this.#restartInBareQuorum());
+    this.#injector.scheduleRandomly(faults.targetedFaults, () => this.#armTrigger());
+    if (nodes >= 3) {
+      this.#injector.scheduleRandomly(faults.quorumRestarts, () => this.#restartInBareQuorum());
+    }
   }
 
   // --- after an outage
@@ -65,7 +67,7 @@ export class RingAmbushes {
   #scheduleOutage(): void {
     const { time, options: { faults: { outageMs }, faultPeriodMs, leaseMs } } = this.#world;
     const crashesWinner = this.#random.chance(0.7);
-    const endMs = faultPeriodMs - (crashesWinner ? SETBACK_LEASES * leaseMs : 0);
+    const endMs = faultPeriodMs - (crashesWinner ? POST_OUTAGE_CRASH_LEASES * leaseMs : 0);
     time.at(Math.max(0, endMs - outageMs), () => {
       // The outgoing links of all nodes include every link once.
       this.#injector.cutFor(
@@ -75,7 +77,7 @@ export class RingAmbushes {
       if (!crashesWinner) return;
       this.#outageStartedAt = time.nowMs;
       // Otherwise the holder could keep the token, and there would be no election.
-      this.#nodes[this.#injector.holder()]!.crash(0);
+      this.#nodes[this.#injector.pickHolder()]!.crash(0);
     });
   }
 
@@ -90,20 +92,20 @@ export class RingAmbushes {
   // --- at a trigger
 
   #armTrigger(): void {
-    const trigger = MOMENTS[this.#random.below(MOMENTS.length)]!;
+    const trigger = TRIGGERS[this.#random.below(TRIGGERS.length)]!;
     this.#armedTrigger = trigger;
     if (trigger === "arrival") return;
     // Force an election. Two nodes that can't reach each other may both become candidates.
     const [one, other] = chooseSome(this.#nodes.length, 2, this.#random) as [ProcessId, ProcessId];
     this.#injector.cutFor(linksBetween(one, [other]), this.#drawLeases(2, 6));
-    this.#nodes[this.#injector.holder()]!.crash(0);
+    this.#nodes[this.#injector.pickHolder()]!.crash(0);
   }
 
   /**
    * Called right after a node has reached a trigger, before its next step. `partner` is the node
    * that it voted for, or that passed it the token.
    */
-  reached(trigger: Moment, node: SimulatedRingNode, partner: ProcessId | null): void {
+  onTrigger(trigger: Trigger, node: SimulatedRingNode, partner: ProcessId | null): void {
     if (this.#world.isHealed) return;
     if (trigger === "victory" && this.#outageStartedAt !== null) {
       return this.#crashElectionWinner(node, this.#outageStartedAt);
@@ -129,7 +131,7 @@ export class RingAmbushes {
   #restartInBareQuorum(): void {
     const { time, options: { nodes } } = this.#world;
     const user = this.#nodes.find(({ users }) => users.some(({ isHolding }) => isHolding));
-    const holder = user?.self ?? this.#injector.holder();
+    const holder = user?.self ?? this.#injector.pickHolder();
     const others = chooseSome(nodes, nodes, this.#random).filter((node) => node !== holder);
     const supporters = others.splice(0, majorityOf(nodes) - 1);
     const spanMs = this.#drawLeases(0.8, 2);
@@ -158,7 +160,7 @@ export class RingAmbushes {
   }
 
   /** Called when a node's process has exited. */
-  ended(node: ProcessId): void {
+  onExit(node: ProcessId): void {
     const holder = this.#holderBySupporter.get(node);
     if (holder === undefined) return;
     this.#holderBySupporter.delete(node);
@@ -166,7 +168,7 @@ export class RingAmbushes {
   }
 
   /** Returns whether an exited node stays down until everything heals. */
-  isLost(node: ProcessId): boolean {
+  staysDown(node: ProcessId): boolean {
     return this.#downUntilHealed.has(node);
   }
 

@@ -36,14 +36,14 @@ export function ringBounds(
   slowestMs: Millis,
   processes: number,
 ): RingBounds {
-  const { askAgainMs, wantFirstMs, wantLastMs, flightMs, campaignMinMs } = ringTimes(leaseMs);
+  const { leaseRetryMs, wantFirstMs, wantMaxMs, rotationMs, campaignMinMs } = ringTimes(leaseMs);
   const hopMs = slowestMs + lateMaxMs;
   return {
     hopMs: MARGIN * hopMs,
     // One round trip to the supporters.
-    grantMs: MARGIN * (askAgainMs + 2 * hopMs),
+    grantMs: MARGIN * (leaseRetryMs + 2 * hopMs),
     // A token in flight may have missed the first request.
-    noticeMs: MARGIN * (Math.max(wantFirstMs, wantLastMs) + flightMs + 2 * hopMs),
+    noticeMs: MARGIN * (Math.max(wantFirstMs, wantMaxMs) + rotationMs + 2 * hopMs),
     repairMs: REPAIR_LEASES * leaseMs,
     campaigns: { processes, pauseMs: campaignMinMs / MARGIN },
   };
@@ -53,10 +53,10 @@ export function ringBounds(
  * Returns whether the network is fast and lossless, the machine list is constant, and a majority
  * remains if one node fails.
  */
-export function isGood({ nodes, leaseMs, faults }: RingSimulationOptions): boolean {
-  const { lossRate, reorderRate, echoRate, lateMaxMs, delayMeanMs, listChanges } = faults;
+export function isBenignNetwork({ nodes, leaseMs, faults }: RingSimulationOptions): boolean {
+  const { lossRate, reorderRate, lateDuplicateRate, lateMaxMs, delayMeanMs, listChanges } = faults;
   const isFast = NEGLIGIBLE_DELAY_RATIO * (delayMeanMs + lateMaxMs) < leaseMs;
-  return nodes >= 3 && isFast && lossRate + reorderRate + echoRate + listChanges === 0;
+  return nodes >= 3 && isFast && lossRate + reorderRate + lateDuplicateRate + listChanges === 0;
 }
 
 /** The crash of a node that held the token, or was about to create it. */
@@ -74,13 +74,13 @@ export interface TokenCrash {
  * Returns the crashes that lost the token and whose repair can be checked, each with the time of
  * the next fault.
  */
-export function judgedCrashes(
+export function checkableCrashes(
   crashes: readonly TokenCrash[],
   spans: readonly FaultSpan[],
   options: RingSimulationOptions,
 ): HolderCrash[] {
   const { leaseMs } = options;
-  if (!isGood(options)) return [];
+  if (!isBenignNetwork(options)) return [];
   return crashes.flatMap(({ node, at, outageAt }) => {
     const since = (outageAt ?? at) - CALM_LEASES * leaseMs;
     let calmUntil = Infinity;
@@ -102,7 +102,7 @@ export function calmPeriods(
   options: RingSimulationOptions,
 ): Period[] {
   const { leaseMs, startMaxMs, grantsPerEpoch } = options;
-  if (!isGood(options) || grantsPerEpoch < GRANTS_PER_EPOCH) return [];
+  if (!isBenignNetwork(options) || grantsPerEpoch < GRANTS_PER_EPOCH) return [];
   const periods: Period[] = [];
   const calmMs = RECOVERY_LEASES * leaseMs;
   let since = startMaxMs + calmMs;

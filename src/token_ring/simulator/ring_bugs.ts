@@ -5,7 +5,7 @@ import type { Random } from "../../core/protocol/random.ts";
 import { GRANTS_PER_EPOCH, type RingMessage, type Token, type Vote } from "../protocol/messages.ts";
 import type { LockRequest, TokenRingOutbox } from "../protocol/outbox.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
-import type { RingMaker } from "./ring_simulation_options.ts";
+import type { RingFactory } from "./ring_simulation_options.ts";
 import {
   MAX_DRIFT,
   RING_RULES,
@@ -22,7 +22,7 @@ export interface RingBug {
   /** The property that the bug violates, or `liveness`. */
   readonly caughtBy: string;
   /** Creates a node with the bug. */
-  readonly makeRing: RingMaker;
+  readonly makeRing: RingFactory;
 }
 
 /** The comment on each bug states what the real protocol does instead. */
@@ -61,7 +61,7 @@ const BUGS: readonly RingBug[] = [
       "nodes ignore the epoch of a token, so a token that was presumed lost keeps circulating " +
       "next to its replacement",
     caughtBy: "exclusion",
-    makeRing: withRules({ isDead: () => false }),
+    makeRing: withRules({ isSuperseded: () => false }),
   },
   {
     // correct: if the successor is silent, a token of a higher epoch is created.
@@ -273,7 +273,7 @@ export const RING_BUGS: ReadonlyMap<string, RingBug> = new Map(BUGS.map((bug) =>
 const FOREVER_MS = 1e12;
 
 /** Returns a factory for the real protocol with some rules replaced. */
-function withRules(rules: Partial<RingRules>): RingMaker {
+function withRules(rules: Partial<RingRules>): RingFactory {
   return (...args) => new TokenRing(...args, { ...RING_RULES, ...rules });
 }
 
@@ -282,7 +282,7 @@ function withRules(rules: Partial<RingRules>): RingMaker {
  */
 function withChangedList(
   change: (options: TokenRingOptions) => Partial<TokenRingOptions>,
-): RingMaker {
+): RingFactory {
   return (options, ...rest) => {
     const isChanged = (options.history?.previous.length ?? 0) > 0;
     return new TokenRing(isChanged ? { ...options, ...change(options) } : options, ...rest);
@@ -290,7 +290,7 @@ function withChangedList(
 }
 
 /** Returns a factory for the real protocol with some of its outputs replaced. */
-function withOutbox(change: (outbox: TokenRingOutbox) => Partial<TokenRingOutbox>): RingMaker {
+function withOutbox(change: (outbox: TokenRingOutbox) => Partial<TokenRingOutbox>): RingFactory {
   return (options, outbox, ...rest) =>
     new TokenRing(options, { ...outbox, ...change(outbox) }, ...rest);
 }
@@ -299,7 +299,7 @@ function withOutbox(change: (outbox: TokenRingOutbox) => Partial<TokenRingOutbox
 class BuggyRing extends TokenRing {
   protected readonly options: TokenRingOptions;
 
-  constructor(...args: Parameters<RingMaker>) {
+  constructor(...args: Parameters<RingFactory>) {
     super(...args);
     this.options = args[0];
   }

@@ -36,20 +36,20 @@ export const RING_FAULT_KNOBS = {
     0,
     "How often the node with the token is cut off from all others, in one or both directions",
   ),
-  ambushes: fault(
+  targetedFaults: fault(
     ["--targeted-faults", "--ambushes"],
     count(0, 100),
     0,
     "How often a fault hits a node just after it has voted, won an election or received the token, " +
       "before it can notify the others",
   ),
-  sieges: fault(
+  quorumRestarts: fault(
     ["--quorum-restarts", "--sieges"],
     count(0, 100),
     0,
     "How often the lock holder is left with a bare majority, one node of which then restarts",
   ),
-  echoRate: fault(
+  lateDuplicateRate: fault(
     ["--late-duplicates", "--echoes"],
     SHARE,
     0,

@@ -6,11 +6,11 @@
 import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import { chooseSome, type Link } from "../../simulation/simulator/fault_schedule.ts";
-import type { LastingFault } from "../history/ring_history.ts";
+import type { PersistentFault } from "../history/ring_history.ts";
 import { majorityOf } from "../protocol/ring_options.ts";
-import { isGood } from "./ring_bounds.ts";
+import { isBenignNetwork } from "./ring_bounds.ts";
 import type { RingWorld } from "./ring_world.ts";
-import type { RingTroubles } from "./ring_troubles.ts";
+import type { RingFaultInjector } from "./ring_troubles.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 
 /**
@@ -30,10 +30,10 @@ const WAIT_LEASES = 3;
 const MODES = ["deaf", "deaf", "deaf", "mute", "patchy", "link", "link"] as const;
 
 /** Cuts the links, and records the nodes' state just before healing. */
-export class RingLastingFault {
+export class RingMinorityFault {
   readonly #world: RingWorld;
   readonly #nodes: readonly SimulatedRingNode[];
-  readonly #injector: RingTroubles;
+  readonly #injector: RingFaultInjector;
   readonly #random: Random;
   #links: readonly Link[] = [];
   #healthy: readonly ProcessId[] = [];
@@ -43,7 +43,7 @@ export class RingLastingFault {
   constructor(
     world: RingWorld,
     nodes: readonly SimulatedRingNode[],
-    injector: RingTroubles,
+    injector: RingFaultInjector,
     random: Random,
   ) {
     this.#world = world;
@@ -62,10 +62,10 @@ export class RingLastingFault {
   /**
    * Returns the checkers' input, just before healing; null if other faults left no time to check.
    */
-  outcome(): LastingFault | null {
+  outcome(): PersistentFault | null {
     const { time, spans, options } = this.#world;
     const startedAt = this.#startedAt;
-    if (startedAt === null || !isGood(options)) return null;
+    if (startedAt === null || !isBenignNetwork(options)) return null;
     const others = spans.all.filter(({ links }) => links !== this.#links);
     const calmAt = Math.max(startedAt, ...others.map(({ end }) => end ?? Infinity));
     const since = calmAt + ADAPTATION_LEASES * options.leaseMs;
@@ -76,7 +76,7 @@ export class RingLastingFault {
       healthy: this.#healthy,
       waitMs: WAIT_LEASES * options.leaseMs,
       hasQuorum: this.#nodes.map(({ self }) => this.#hasQuorum(self)),
-      reportsQuorum: this.#nodes.map(({ knowledge }) => knowledge?.isCutOff === false),
+      reportsQuorum: this.#nodes.map(({ ringState }) => ringState?.isCutOff === false),
     };
   }
 
@@ -85,13 +85,13 @@ export class RingLastingFault {
     const count = 1 + this.#random.below(nodes - majorityOf(nodes));
     const drawn = chooseSome(nodes, nodes, this.#random);
     const order = this.#random.chance(0.35)
-      ? [...new Set([this.#injector.holder(), ...drawn])]
+      ? [...new Set([this.#injector.pickHolder(), ...drawn])]
       : drawn;
     this.#healthy = order.slice(count);
     this.#links = order.slice(0, count).flatMap((node) => this.#drawLinks(node));
     this.#injector.cutFor(this.#links, faults.oneWayMs);
     counts.lastingFaults++;
-    if (this.#nodes.every(({ knowledge }) => (knowledge?.epoch ?? 0) > 0)) {
+    if (this.#nodes.every(({ ringState }) => (ringState?.epoch ?? 0) > 0)) {
       this.#startedAt = time.nowMs;
     }
     if (this.#random.chance(0.3)) return;
@@ -102,7 +102,7 @@ export class RingLastingFault {
   #pauseHolder(): void {
     const { time, counts, isHealed, options: { leaseMs } } = this.#world;
     if (isHealed) return;
-    const node = this.#nodes[this.#injector.holder()]!;
+    const node = this.#nodes[this.#injector.pickHolder()]!;
     counts.paused++;
     node.pause();
     time.after(this.#random.between(1, 2) * leaseMs, () => node.resume());

@@ -11,7 +11,7 @@ import type { Random } from "../../core/protocol/random.ts";
 import { chooseSome } from "../../simulation/simulator/fault_schedule.ts";
 import { majorityOf } from "../protocol/ring_options.ts";
 import type { RingWorld } from "./ring_world.ts";
-import type { RingTroubles } from "./ring_troubles.ts";
+import type { RingFaultInjector } from "./ring_troubles.ts";
 import type { SimulatedRingNode } from "./simulated_ring_node.ts";
 
 /** The longest time from a change of the file to the restart of a node, in leases. */
@@ -20,7 +20,7 @@ const ROLLING_LEASES = 6;
 export class RingListChanges {
   readonly #world: RingWorld;
   readonly #nodes: readonly SimulatedRingNode[];
-  readonly #injector: RingTroubles;
+  readonly #injector: RingFaultInjector;
   readonly #random: Random;
   /** The files used so far, as indexes into the world's `files`. */
   readonly #used: number[] = [];
@@ -32,7 +32,7 @@ export class RingListChanges {
   constructor(
     world: RingWorld,
     nodes: readonly SimulatedRingNode[],
-    injector: RingTroubles,
+    injector: RingFaultInjector,
     random: Random,
   ) {
     this.#world = world;
@@ -50,7 +50,7 @@ export class RingListChanges {
     this.#unfinishedRate = this.#random.chance(0.4) ? 0.9 : 0.1;
     const machines = this.#world.files[first]!;
     this.#stragglers = new Set(machines.slice(0, majorityOf(machines.length)));
-    this.#injector.times(listChanges, () => this.#change());
+    this.#injector.scheduleRandomly(listChanges, () => this.#change());
   }
 
   /** Returns whether the user of a machine may type `start`. */

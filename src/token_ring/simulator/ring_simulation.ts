@@ -8,7 +8,7 @@
  */
 
 import type {
-  LastingFault,
+  PersistentFault,
   RingEvent,
   RingHistory,
   TokenArrived,
@@ -17,25 +17,25 @@ import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import { chooseSome } from "../../simulation/simulator/fault_schedule.ts";
 import { NO_FAULTS } from "../../simulation/simulator/faults.ts";
-import { RingAmbushes } from "./ring_ambushes.ts";
-import { RingLastingFault } from "./ring_lasting_fault.ts";
+import { RingTargetedFaults } from "./ring_ambushes.ts";
+import { RingMinorityFault } from "./ring_lasting_fault.ts";
 import { RingListChanges } from "./ring_list_changes.ts";
-import { RingTroubles } from "./ring_troubles.ts";
-import { calmPeriods, judgedCrashes, ringBounds, type TokenCrash } from "./ring_bounds.ts";
+import { RingFaultInjector } from "./ring_troubles.ts";
+import { calmPeriods, checkableCrashes, ringBounds, type TokenCrash } from "./ring_bounds.ts";
 import { ringCosts } from "./ring_costs.ts";
 import type { Costs } from "../../simulation/simulator/costs.ts";
 import { noRingFaultCounts, type RingFaultCounts } from "./ring_faults.ts";
 import type { RingSimulationOptions } from "./ring_simulation_options.ts";
 import { SimulatedLockUser } from "./simulated_lock_user.ts";
-import { FILES, SimulatedRingNode } from "./simulated_ring_node.ts";
+import { FULL_FILE_COUNT, SimulatedRingNode } from "./simulated_ring_node.ts";
 import {
   type Untimed,
   type WorldResult,
   WorldSimulation,
 } from "../../simulation/simulator/world_simulation.ts";
 import { ArrivalOrder, SimulatedNetwork } from "../../simulation/simulator/simulated_network.ts";
-import { streamOf } from "../../simulation/simulator/streams.ts";
-import type { Moment, RingParcel, RingWorld } from "./ring_world.ts";
+import { randomStream } from "../../simulation/simulator/streams.ts";
+import type { RingPacket, RingWorld, Trigger } from "./ring_world.ts";
 
 /** Separate streams of random numbers, so that draws stay independent. */
 const STREAM = {
@@ -93,10 +93,10 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   readonly #starters: ReadonlySet<ProcessId>;
   /** The machines whose firewalls reject. */
   readonly #rejecting: ReadonlySet<ProcessId>;
-  readonly #targetedFaults: RingAmbushes;
+  readonly #targetedFaults: RingTargetedFaults;
   readonly #listChanges: RingListChanges;
-  readonly #minorityFault: RingLastingFault;
-  #minorityOutcome: LastingFault | null = null;
+  readonly #minorityFault: RingMinorityFault;
+  #minorityOutcome: PersistentFault | null = null;
   readonly #epochs = new Set<number>();
   readonly #arrivals: ArrivalOrder;
   readonly #duplicateRandom: Random;
@@ -119,26 +119,26 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   constructor(options: RingSimulationOptions) {
     const { nodes, faults, starters, lateNodes, faultPeriodMs } = options;
     super(options);
-    const random = streamOf(options, STREAM.files);
+    const random = randomStream(options, STREAM.files);
     const all = Array.from({ length: nodes }, (_, node) => node);
     this.files = [
       all,
-      ...Array.from({ length: FILES - 1 }, () => chooseSome(nodes, nodes, random)),
+      ...Array.from({ length: FULL_FILE_COUNT - 1 }, () => chooseSome(nodes, nodes, random)),
     ];
     this.#arrivals = new ArrivalOrder(nodes);
-    this.#duplicateRandom = streamOf(options, STREAM.lateDuplicates);
+    this.#duplicateRandom = randomStream(options, STREAM.lateDuplicates);
     this.#network = new SimulatedNetwork({
       size: nodes,
       links: null,
-      random: streamOf(options, STREAM.links),
+      random: randomStream(options, STREAM.links),
       faults: { ...NO_FAULTS, ...faults },
       counts: this.counts,
-      stranger: {
-        random: streamOf(options, STREAM.attacker),
+      attacker: {
+        random: randomStream(options, STREAM.attacker),
         onDefect: (description) => this.defect(description),
       },
     });
-    const firewalls = streamOf(options, STREAM.firewalls);
+    const firewalls = randomStream(options, STREAM.firewalls);
     const { rejectRate } = faults;
     this.#rejecting = new Set(all.filter(() => rejectRate > 0 && firewalls.chance(rejectRate)));
     this.#starters = new Set(chooseSome(nodes, Math.min(starters, nodes), this.random));
@@ -149,11 +149,11 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       this.time.after(startMs, () => this.start(node));
       if (late.has(node)) this.spans.begin("late", node);
     }
-    const injector = new RingTroubles(this, this.#nodes, this.#network, this.random);
-    this.#targetedFaults = new RingAmbushes(this, this.#nodes, injector, this.random);
+    const injector = new RingFaultInjector(this, this.#nodes, this.#network, this.random);
+    this.#targetedFaults = new RingTargetedFaults(this, this.#nodes, injector, this.random);
     injector.schedule();
     this.#targetedFaults.schedule();
-    this.#minorityFault = new RingLastingFault(this, this.#nodes, injector, this.random);
+    this.#minorityFault = new RingMinorityFault(this, this.#nodes, injector, this.random);
     this.#minorityFault.schedule();
     this.#listChanges = new RingListChanges(this, this.#nodes, injector, this.random);
     this.#listChanges.schedule(this.#starters);
@@ -178,10 +178,10 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
 
   /** Called when a process has started on a machine. */
   begun(node: ProcessId): void {
-    this.#network.begun(node);
+    this.#network.processStarted(node);
   }
 
-  transmit(from: ProcessId, to: ProcessId, packet: RingParcel): void {
+  transmit(from: ProcessId, to: ProcessId, packet: RingPacket): void {
     const number = this.#arrivals.sent();
     this.#network.transmit(from, to, Math.round(this.time.nowMs * 1000), (at) => {
       if (++this.#inFlight > DATAGRAMS_IN_FLIGHT_MAX) this.defect("the network is flooded");
@@ -207,9 +207,11 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   }
 
   /** Sometimes delivers the same datagram again much later. */
-  #duplicateLate(from: ProcessId, to: ProcessId, packet: RingParcel): void {
-    const { faults: { echoRate }, leaseMs } = this.options;
-    if (echoRate === 0 || this.isHealed || !this.#duplicateRandom.chance(echoRate)) return;
+  #duplicateLate(from: ProcessId, to: ProcessId, packet: RingPacket): void {
+    const { faults: { lateDuplicateRate }, leaseMs } = this.options;
+    if (
+      lateDuplicateRate === 0 || this.isHealed || !this.#duplicateRandom.chance(lateDuplicateRate)
+    ) return;
     this.counts.echoed++;
     this.time.after(this.#duplicateRandom.between(0, LATE_DUPLICATE_LEASES * leaseMs), () => {
       this.#nodes[to]!.receive(packet, this.#nodes[from]!);
@@ -235,10 +237,10 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
       endAt: this.time.nowMs,
       noticeMs: this.#noticeMs,
       bounds: ringBounds(options, this.#slowestMs, processes),
-      crashes: judgedCrashes(this.#tokenCrashes, this.spans.all, options),
+      crashes: checkableCrashes(this.#tokenCrashes, this.spans.all, options),
       calm: calmPeriods(this.spans.all, options),
-      ...(this.#minorityOutcome !== null && { lasting: this.#minorityOutcome }),
-      knowledge: this.#nodes.map(({ knowledge }) => knowledge),
+      ...(this.#minorityOutcome !== null && { persistentFault: this.#minorityOutcome }),
+      finalStates: this.#nodes.map(({ ringState }) => ringState),
     };
     const datagrams = this.#sentAtLoadEnd - this.#sentAtLoadStart;
     return {
@@ -267,13 +269,18 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   }
 
   #addNode(self: ProcessId): void {
-    const { nodes, wishRate, users } = this.options;
-    const random = streamOf(this.options, STREAM.node, self);
-    const hasPreferredNext = nodes > 1 && random.chance(wishRate);
+    const { nodes, successorRequestRate, users } = this.options;
+    const random = randomStream(this.options, STREAM.node, self);
+    const hasPreferredNext = nodes > 1 && random.chance(successorRequestRate);
     const next = hasPreferredNext ? (self + 1 + random.below(nodes - 1)) % nodes : null;
-    const node = new SimulatedRingNode(this, streamOf(this.options, STREAM.ring, self), self, next);
+    const node = new SimulatedRingNode(
+      this,
+      randomStream(this.options, STREAM.ring, self),
+      self,
+      next,
+    );
     for (let user = 0; user < users; user++) {
-      const random = streamOf(this.options, STREAM.workload, self, user);
+      const random = randomStream(this.options, STREAM.workload, self, user);
       node.users.push(new SimulatedLockUser(this, random, node));
     }
     this.#nodes.push(node);
@@ -300,15 +307,15 @@ export class RingSimulation extends WorldSimulation<RingSimulationOptions> imple
   }
 
   /** Called right after a node has reached a trigger for targeted faults. */
-  onTrigger(trigger: Moment, self: ProcessId, partner: ProcessId | null): void {
-    this.#targetedFaults.reached(trigger, this.#nodes[self]!, partner);
+  onTrigger(trigger: Trigger, self: ProcessId, partner: ProcessId | null): void {
+    this.#targetedFaults.onTrigger(trigger, this.#nodes[self]!, partner);
   }
 
   /** Schedules the restart of a process that has exited. */
   onExit(self: ProcessId): void {
     const { downMaxMs } = this.options.faults;
-    this.#targetedFaults.ended(self);
-    if (this.#targetedFaults.isLost(self)) return;
+    this.#targetedFaults.onExit(self);
+    if (this.#targetedFaults.staysDown(self)) return;
     this.time.after(this.random.between(0, downMaxMs), () => this.start(self));
   }
 

@@ -21,7 +21,7 @@ import type { RingFaults } from "./ring_faults.ts";
 import type { TokenRingOptions } from "../protocol/ring_options.ts";
 
 /** Creates a node, or a variant of it. */
-export type RingMaker = (
+export type RingFactory = (
   options: TokenRingOptions,
   outbox: TokenRingOutbox,
   random: Random,
@@ -70,7 +70,7 @@ export const RING_LOAD_KNOBS = {
     0,
     "Number of nodes that are started later than the others",
   ),
-  wishRate: setting(
+  successorRequestRate: setting(
     ["--successor-requests", "--wishes"],
     SHARE,
     0,
@@ -106,13 +106,13 @@ export const RING_LOAD_KNOBS = {
     2 * LEASE_MS,
     "Longest time of such a long hold",
   ),
-  giveUpRate: setting(
+  timedRequestRate: setting(
     ["--timed-requests", "--give-ups"],
     SHARE,
     0,
     "Share of requests that are withdrawn unless they are granted in time",
   ),
-  patienceMaxMs: setting(
+  requestTimeoutMaxMs: setting(
     ["--request-timeout-max", "--patience-max"],
     DURATION,
     500,
@@ -150,5 +150,5 @@ export interface RingSimulationOptions
   extends SettingValues<typeof RING_LOAD_KNOBS>, SettingValues<typeof RING_PHASE_KNOBS> {
   readonly seed: number;
   readonly faults: RingFaults;
-  readonly makeRing?: RingMaker;
+  readonly makeRing?: RingFactory;
 }

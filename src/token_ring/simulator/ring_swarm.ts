@@ -4,8 +4,8 @@ import { Random } from "../../core/protocol/random.ts";
 import { GRANTS_PER_EPOCH } from "../protocol/messages.ts";
 import { MAX_DRIFT } from "../protocol/ring_options.ts";
 import { PARTITION_MODES } from "../../simulation/simulator/faults.ts";
-import { drawStrangerRate } from "../../simulation/simulator/stranger.ts";
-import { SETBACK_LEASES } from "./ring_ambushes.ts";
+import { drawAttackerRate } from "../../simulation/simulator/stranger.ts";
+import { POST_OUTAGE_CRASH_LEASES } from "./ring_ambushes.ts";
 import { NO_RING_FAULTS, type RingFaults } from "./ring_faults.ts";
 import {
   RECOVERY_LEASES,
@@ -72,15 +72,15 @@ export function drawRingRun(seed: number): RingSimulationOptions {
     starters: isOn() ? 1 : 1 + random.below(nodes),
     startMaxMs: isOn(0.5) ? 0 : between(0, 500),
     lateNodes: profile !== "calm" && profile !== "minority" && isOn(0.3) ? random.below(nodes) : 0,
-    wishRate: isOn(0.3) ? 0.5 : 0,
+    successorRequestRate: isOn(0.3) ? 0.5 : 0,
     users: isOn() ? 1 : isOn(0.9) ? 1 + random.below(3) : 10 + random.below(20),
     pauseMinMs: 0,
     pauseMaxMs: isBusy ? between(0, 5) : between(5, 2000),
     holdMaxMs: isBusy ? between(5, 50) : between(0, 200),
     longHoldRate: hasLongHolds ? between(0.5, 1) : isOn() ? between(0, 0.3) : 0,
     longHoldMaxMs: 2 * leaseMs,
-    giveUpRate: isOn() ? 0.2 : 0,
-    patienceMaxMs: between(1, 1000),
+    timedRequestRate: isOn() ? 0.2 : 0,
+    requestTimeoutMaxMs: between(1, 1000),
     grantsPerEpoch: profile !== "minority" && isOn(0.1) ? 2 + random.below(50) : GRANTS_PER_EPOCH,
     faults,
     faultPeriodMs: drawPeriodLeases(faults) * leaseMs + faults.outageMs + faults.oneWayMs,
@@ -124,7 +124,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
       case "changing":
         return 24;
       case "calm":
-        return outageMs > 0 ? 5 + SETBACK_LEASES : 30;
+        return outageMs > 0 ? 5 + POST_OUTAGE_CRASH_LEASES : 30;
       case "anything":
         return 2 + random.below(6);
     }
@@ -145,13 +145,17 @@ export function drawRingRun(seed: number): RingSimulationOptions {
           downMaxMs: between(10, 100),
         };
       case "bare-quorum":
-        return { ...drawFast(), sieges: 4 + random.below(5), downMaxMs: between(1, leaseMs / 5) };
+        return {
+          ...drawFast(),
+          quorumRestarts: 4 + random.below(5),
+          downMaxMs: between(1, leaseMs / 5),
+        };
       case "targeted":
         return {
           ...drawFast(),
-          ambushes: 5 + random.below(8),
+          targetedFaults: 5 + random.below(8),
           sleeps: isOn(0.3) ? 1 + random.below(4) : 0,
-          echoRate: isOn(0.3) ? between(0, 0.3) : 0,
+          lateDuplicateRate: isOn(0.3) ? between(0, 0.3) : 0,
           downMaxMs: between(1, leaseMs / 5),
         };
       case "minority":
@@ -167,7 +171,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
           holderCuts: random.below(4),
           holderCrashes: random.below(4),
           linkCuts: random.below(10),
-          echoRate: isOn(0.3) ? between(0, 0.3) : 0,
+          lateDuplicateRate: isOn(0.3) ? between(0, 0.3) : 0,
           downMaxMs: between(1, leaseMs / 5),
         };
       case "calm":
@@ -189,7 +193,7 @@ export function drawRingRun(seed: number): RingSimulationOptions {
       lossRate: isOn() ? between(0, 0.3) : 0,
       duplicateRate: isOn() ? between(0, 0.5) : 0,
       reorderRate: isOn() ? between(0, 0.3) : 0,
-      strangerRate: drawStrangerRate(seed),
+      strangerRate: drawAttackerRate(seed),
       clogs: maybeUpTo(4),
       clogMaxMs: 5000,
       partitions: maybeUpTo(4),
@@ -203,10 +207,10 @@ export function drawRingRun(seed: number): RingSimulationOptions {
       downMaxMs: isOn() ? between(1, 500) : between(1, 3 * leaseMs),
       holderPauses: maybeUpTo(4),
       holderCuts: maybeUpTo(4),
-      ambushes: maybeUpTo(3),
-      sieges: maybeUpTo(2),
+      targetedFaults: maybeUpTo(3),
+      quorumRestarts: maybeUpTo(2),
       sleeps: maybeUpTo(3),
-      echoRate: isOn(0.3) ? between(0, 0.3) : 0,
+      lateDuplicateRate: isOn(0.3) ? between(0, 0.3) : 0,
       outageMs: isOn(0.1) ? between(3, 40) * leaseMs : 0,
       linkCuts: maybeUpTo(6),
       leaves: maybeUpTo(4),

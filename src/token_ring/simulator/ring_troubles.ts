@@ -26,7 +26,7 @@ const LOOK_UP_MAX_MS: Millis = 4000;
 const CUT_MODES = ["both", "deaf", "mute", "late"] as const;
 
 /** Crashes and pauses nodes, and cuts the links between them. */
-export class RingTroubles {
+export class RingFaultInjector {
   readonly #world: RingWorld;
   readonly #nodes: readonly SimulatedRingNode[];
   readonly #network: SimulatedNetwork;
@@ -53,19 +53,22 @@ export class RingTroubles {
       time.at(fault.at / 1000, () => this.#startFault(fault));
       time.at(fault.end / 1000, () => this.#recover(fault));
     }
-    this.times(faults.crashes, () => this.#crash(this.#randomNode()));
-    this.times(faults.holderCrashes, () => this.#crash(this.holder()));
-    this.times(faults.pauses, () => this.pause(this.#randomNode(), this.#drawSteps()));
-    this.times(faults.holderPauses, () => this.pause(this.holder(), this.#drawSteps()));
-    this.times(faults.holderCuts, () => this.#cutOff(this.holder()));
-    this.times(faults.linkCuts, () => this.#cutLink());
-    this.times(faults.leaves, () => this.leave(this.#randomNode()));
-    this.times(faults.sleeps, () => this.#sleep(this.holder()));
-    this.times(faults.moves, () => this.#move(this.#randomNode()));
+    this.scheduleRandomly(faults.crashes, () => this.#crash(this.#randomNode()));
+    this.scheduleRandomly(faults.holderCrashes, () => this.#crash(this.pickHolder()));
+    this.scheduleRandomly(faults.pauses, () => this.pause(this.#randomNode(), this.#drawSteps()));
+    this.scheduleRandomly(
+      faults.holderPauses,
+      () => this.pause(this.pickHolder(), this.#drawSteps()),
+    );
+    this.scheduleRandomly(faults.holderCuts, () => this.#cutOff(this.pickHolder()));
+    this.scheduleRandomly(faults.linkCuts, () => this.#cutLink());
+    this.scheduleRandomly(faults.leaves, () => this.leave(this.#randomNode()));
+    this.scheduleRandomly(faults.sleeps, () => this.#sleep(this.pickHolder()));
+    this.scheduleRandomly(faults.moves, () => this.#move(this.#randomNode()));
   }
 
   /** Schedules a fault `count` times, at random times in the fault period. */
-  times(count: number, inject: () => void): void {
+  scheduleRandomly(count: number, inject: () => void): void {
     const { time, options: { faultPeriodMs } } = this.#world;
     for (let i = 0; i < count; i++) {
       time.at(this.#random.between(0, faultPeriodMs), () => {
@@ -91,7 +94,7 @@ export class RingTroubles {
   }
 
   /** Returns a node that believes it holds the token, or else any node. */
-  holder(): ProcessId {
+  pickHolder(): ProcessId {
     const holders = this.#nodes.filter(({ isOwner }) => isOwner);
     if (holders.length === 0) return this.#randomNode();
     return holders[this.#random.below(holders.length)]!.self;
@@ -183,7 +186,7 @@ export class RingTroubles {
 
   #cut(links: readonly Link[], endMs: Millis): void {
     this.#world.counts.partitions++;
-    this.#world.spans.ofLinks("cut", links, endMs);
+    this.#world.spans.addLinkFault("cut", links, endMs);
     for (const { from, to } of links) this.#network.cut(from, to);
   }
 
@@ -197,7 +200,7 @@ export class RingTroubles {
   }
 
   #clog(links: readonly Link[], endMicros: number): void {
-    this.#world.spans.ofLinks("clog", links, endMicros / 1000);
+    this.#world.spans.addLinkFault("clog", links, endMicros / 1000);
     for (const { from, to } of links) this.#network.clog(from, to, endMicros);
   }
 

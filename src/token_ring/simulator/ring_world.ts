@@ -12,15 +12,15 @@ import type { RingSimulationOptions } from "./ring_simulation_options.ts";
 /**
  * A datagram in flight: its bytes, or its decoded content with the node numbers of a machines file.
  */
-export type RingParcel = Uint8Array | (RingDatagram & { readonly file: number });
+export type RingPacket = Uint8Array | (RingDatagram & { readonly file: number });
 
 /**
  * The moments at which a node can be hit: it has stored or sent a vote for another node, it has won
  * an election, or it has received the token and not yet acknowledged it.
  */
-export const MOMENTS = ["vote", "victory", "arrival"] as const;
+export const TRIGGERS = ["vote", "victory", "arrival"] as const;
 
-export type Moment = typeof MOMENTS[number];
+export type Trigger = typeof TRIGGERS[number];
 
 /** A run in progress. `RingSimulation` implements and documents these members. */
 export interface RingWorld {
@@ -36,10 +36,10 @@ export interface RingWorld {
   defect(description: string): void;
   newRequest(): number;
   observe(observation: Untimed<RingEvent>): void;
-  transmit(from: ProcessId, to: ProcessId, packet: RingParcel): void;
+  transmit(from: ProcessId, to: ProcessId, packet: RingPacket): void;
   isRejected(from: ProcessId, to: ProcessId): boolean;
   start(self: ProcessId): void;
-  onTrigger(trigger: Moment, self: ProcessId, partner: ProcessId | null): void;
+  onTrigger(trigger: Trigger, self: ProcessId, partner: ProcessId | null): void;
   tokenLost(node: ProcessId, outageAt: Millis | null): void;
   onExit(self: ProcessId): void;
 }

@@ -67,7 +67,7 @@ export class SimulatedLockUser {
   }
 
   /** Starts requesting the lock repeatedly, with pauses in between. */
-  begin(): void {
+  start(): void {
     const { pauseMinMs, pauseMaxMs } = this.#world.options;
     this.#after(this.#random.between(pauseMinMs, pauseMaxMs), () => this.#request());
   }
@@ -116,7 +116,7 @@ export class SimulatedLockUser {
   }
 
   /** Called when the token has arrived at the node, which now requests a lease. */
-  tokenCame(): void {
+  onTokenArrived(): void {
     if (this.#waiting === null || !this.#cancelsOnToken) return;
     this.#cancelsOnToken = false;
     const request = this.#waiting;
@@ -142,21 +142,21 @@ export class SimulatedLockUser {
     if (!this.has(request)) return; // The guard has already stopped the command.
     this.#withdraw();
     this.#endHold();
-    this.begin();
+    this.start();
   }
 
   #request(): void {
     if (!this.#node.isUp || this.#world.isQuiet) return;
-    const { giveUpRate, patienceMaxMs } = this.#world.options;
+    const { timedRequestRate, requestTimeoutMaxMs: failureTimeoutMaxMs } = this.#world.options;
     // A grant from a crashed process may not have ended yet.
     if (!this.isIdle) return this.#after(ORPHAN_MAX_MS, () => this.#request());
     const request = this.#world.newRequest();
     this.#waiting = request;
     this.#world.observe({ event: "asked", node: this.#node.self, request });
-    const mayCancel = this.#random.chance(giveUpRate);
+    const mayCancel = this.#random.chance(timedRequestRate);
     this.#cancelsOnToken = mayCancel && this.#random.chance(0.3);
     if (mayCancel && !this.#cancelsOnToken) {
-      this.#after(this.#random.between(0, patienceMaxMs), () => {
+      this.#after(this.#random.between(0, failureTimeoutMaxMs), () => {
         this.#withdraw();
         this.#release(request);
       });
@@ -184,7 +184,7 @@ export class SimulatedLockUser {
   /** Notifies the process that this request, granted or not, is finished. */
   #release(request: LockRequest): void {
     this.#node.unlock(request);
-    if (this.isIdle) this.begin();
+    if (this.isIdle) this.start();
   }
 
   #endHold(): void {

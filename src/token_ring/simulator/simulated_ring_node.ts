@@ -18,16 +18,16 @@ import {
 } from "../protocol/messages.ts";
 import type { LockRequest, TokenRingOutbox } from "../protocol/outbox.ts";
 import { TokenRing } from "../protocol/token_ring.ts";
-import type { RingNodeKnowledge } from "../history/ring_history.ts";
-import { voteWithOtherNumbers } from "../protocol/acceptor.ts";
-import { groupOf } from "../wire/ring_datagrams.ts";
-import { RingLanguages } from "../wire/ring_languages.ts";
-import type { RingMaker, SimulatedRing } from "./ring_simulation_options.ts";
-import type { RingParcel, RingWorld } from "./ring_world.ts";
+import type { RingNodeState } from "../history/ring_history.ts";
+import { renumberedVote } from "../protocol/acceptor.ts";
+import { readGroup } from "../wire/ring_datagrams.ts";
+import { RingCodecs } from "../wire/ring_languages.ts";
+import type { RingFactory, SimulatedRing } from "./ring_simulation_options.ts";
+import type { RingPacket, RingWorld } from "./ring_world.ts";
 import type { SimulatedLockUser } from "./simulated_lock_user.ts";
 
 /** The number of machines files that list all machines. */
-export const FILES = 4;
+export const FULL_FILE_COUNT = 4;
 
 /**
  * Every Nth datagram is encoded and decoded, which takes longer than all the rest of the
@@ -53,7 +53,7 @@ interface Disk {
 
 export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld> {
   readonly #next: ProcessId | null;
-  #codecs: RingLanguages;
+  #codecs: RingCodecs;
   readonly #disk: Disk = {
     vote: { epoch: 0, candidate: 0 },
     file: 0,
@@ -96,7 +96,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   }
 
   /** The process's view of the ring; null if no process is running. */
-  get knowledge(): RingNodeKnowledge | null {
+  get ringState(): RingNodeState | null {
     if (this.process === null) return null;
     const { epoch, view, hasQuorum } = this.process.node.status;
     const members = view.members.map(({ node }) => this.machines[node]!);
@@ -131,7 +131,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     if (this.process !== null) return;
     if (!files[this.nextFile]!.includes(this.self)) return spans.begin("late", this.self);
     const { leaseMs, paceMs } = options;
-    const makeRing: RingMaker = options.makeRing ?? ((...ring) => new TokenRing(...ring));
+    const makeRing: RingFactory = options.makeRing ?? ((...ring) => new TokenRing(...ring));
     const isQuarantined = this.clock.now < this.#disk.supportsUntil;
     if (isQuarantined) counts.quarantined++;
     this.#disk.supportsUntil = Infinity;
@@ -160,8 +160,8 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
       this.random.fork(incarnation),
       this.clock.now,
     );
-    this.began({ node, tickAt: Infinity, isLeaving: false });
-    for (const user of this.users) user.begin();
+    this.registerProcess({ node, tickAt: Infinity, isLeaving: false });
+    for (const user of this.users) user.start();
     this.setTimer();
   }
 
@@ -169,9 +169,9 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   #openFile(): void {
     const { options: { otherFileRate }, files } = this.world;
     const isOther = this.nextFile === 0 && otherFileRate > 0 && this.random.chance(otherFileRate);
-    const file = isOther ? 1 + this.random.below(FILES - 1) : this.nextFile;
+    const file = isOther ? 1 + this.random.below(FULL_FILE_COUNT - 1) : this.nextFile;
     const self = files[file]!.indexOf(this.self);
-    if (file !== this.#disk.file) this.#disk.vote = voteWithOtherNumbers(this.#disk.vote, self);
+    if (file !== this.#disk.file) this.#disk.vote = renumberedVote(this.#disk.vote, self);
     if (!isSameList(file, this.#disk.file)) {
       const { lists, vote } = this.#disk;
       const isNewList = (list: readonly ProcessId[]) =>
@@ -183,10 +183,10 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     this.#codecs = this.#createCodecs(file, self);
   }
 
-  #createCodecs(file: number, self: ProcessId): RingLanguages {
+  #createCodecs(file: number, self: ProcessId): RingCodecs {
     const { options: { faults }, files } = this.world;
     const size = files[file]!.length;
-    return new RingLanguages({ group: file, self, size, isSealed: faults.strangerRate > 0 });
+    return new RingCodecs({ group: file, self, size, isSealed: faults.strangerRate > 0 });
   }
 
   /** Kills the process now, or after `afterSteps` more steps. */
@@ -217,7 +217,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   }
 
   get isAsleep(): boolean {
-    return this.clock.standsStill;
+    return this.clock.isStopped;
   }
 
   /**
@@ -252,7 +252,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   /** Wakes the machine, if it is still asleep. */
   wake(): void {
     if (!this.isAsleep) return;
-    const missedMs = this.clock.goOn();
+    const missedMs = this.clock.resume();
     this.#missedMs += missedMs;
     this.#sleptMs += missedMs;
     for (const user of this.users) user.slept(missedMs);
@@ -266,7 +266,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     super.heal();
   }
 
-  protected override goOn(): void {
+  protected override catchUp(): void {
     const deferredOutputs = this.#deferredOutputs;
     this.#deferredOutputs = [];
     for (const [i, step] of deferredOutputs.entries()) {
@@ -277,18 +277,18 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     // The real host compares its clocks before each turn.
     const sleptMs = this.#sleptMs;
     this.#sleptMs = 0;
-    if (sleptMs > 0) this.enter((ring, now) => ring.slept(sleptMs, now));
-    super.goOn();
+    if (sleptMs > 0) this.handleInput((ring, now) => ring.slept(sleptMs, now));
+    super.catchUp();
   }
 
   // --- input
 
-  receive(packet: RingParcel, from: SimulatedRingNode): void {
+  receive(packet: RingPacket, from: SimulatedRingNode): void {
     if (this.process === null) return;
     const isEncoded = packet instanceof Uint8Array;
     if (!this.hasRoom(isEncoded ? packet.length : ASSUMED_DATAGRAM_BYTES)) return;
-    this.enter((ring, now) => {
-      const file = isEncoded ? groupOf(packet) : packet.file;
+    this.handleInput((ring, now) => {
+      const file = isEncoded ? readGroup(packet) : packet.file;
       if (!isSameList(file, this.#disk.file)) return this.#reportOtherRing(from.self, file);
       const decoded = isEncoded ? this.#codecs.decode(packet) : packet;
       if (decoded === "malformed") this.world.defect("a datagram is malformed");
@@ -308,7 +308,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     known.add(file);
     time.after(this.random.between(0, listMaxMs), () => {
       if (known !== this.#otherFiles) return; // The process has exited.
-      this.enter((ring, now) => ring.sawOtherList(sender, files[file]!, now));
+      this.handleInput((ring, now) => ring.sawOtherList(sender, files[file]!, now));
     });
   }
 
@@ -326,28 +326,28 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
         const numbers = this.machines.map((machine) => other.machines.indexOf(machine));
         codecs.learn(group, numbers, this.machines.indexOf(other.self));
       }
-      if (codecs.knows(groupOf(bytes))) this.receive(bytes, other);
+      if (codecs.knows(readGroup(bytes))) this.receive(bytes, other);
     });
   }
 
   /** Simulates the user typing `start`. */
   startRing(): void {
-    this.enter((ring, now) => ring.start(now));
+    this.handleInput((ring, now) => ring.start(now));
   }
 
   lock(request: LockRequest): void {
-    this.enter((ring, now) => ring.lock(request, now));
+    this.handleInput((ring, now) => ring.lock(request, now));
   }
 
   unlock(request: LockRequest): void {
-    this.enter((ring, now) => ring.unlock(request, now));
+    this.handleInput((ring, now) => ring.unlock(request, now));
   }
 
   /** Makes the process leave. Its users must have released the lock. */
   leave(): void {
     if (!this.isUp) return;
     this.process!.isLeaving = true;
-    this.enter((ring, now) => ring.leave(now));
+    this.handleInput((ring, now) => ring.leave(now));
   }
 
   // --- output
@@ -386,10 +386,10 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
         step(() => {
           world.counts.hops++;
           world.observe({ event: "arrived", node: self, epoch, sequence });
-          for (const user of this.users) user.tokenCame();
+          for (const user of this.users) user.onTokenArrived();
           world.onTrigger("arrival", self, this.#passedBy);
         }),
-      viewed: () => {}, // Checked at the end of the run.
+      viewChanged: () => {}, // Checked at the end of the run.
       quorum: () => {}, // The simulator doesn't need this.
       busy: () => {}, // The simulator doesn't need this.
       granted: (request, fence, until) => {
@@ -409,7 +409,9 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
     const { process, world: { time, options } } = this;
     if (process?.node.rejected === undefined) return;
     time.after(2 * options.faults.delayMeanMs, () => {
-      if (this.process === process) this.enter((ring, now) => ring.rejected!(to, message, now));
+      if (this.process === process) {
+        this.handleInput((ring, now) => ring.rejected!(to, message, now));
+      }
     });
   }
 
@@ -417,10 +419,10 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
    * Encodes a message if necessary. If all files number the nodes alike, most datagrams can skip
    * the codec.
    */
-  #toPacket(to: ProcessId, message: RingMessage): RingParcel {
+  #toPacket(to: ProcessId, message: RingMessage): RingPacket {
     const mayDiffer = this.world.options.otherFileRate > 0;
     if (mayDiffer || ++this.#sent % ENCODED_EVERY === 0) {
-      return this.#codecs.of(to).encode(message);
+      return this.#codecs.codecFor(to).encode(message);
     }
     return { from: this.machines.indexOf(this.self), message, file: this.#disk.file };
   }
@@ -442,7 +444,7 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   #die(): void {
     if (this.process === null) return;
     if (this.isOwner) this.world.tokenLost(this.self, null);
-    this.ended("crash");
+    this.removeProcess("crash");
     for (const user of this.users) user.crashed();
     this.world.onExit(this.self);
   }
@@ -450,12 +452,12 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
   /** Records for later processes how long this one's support may last. */
   #onLeft(): void {
     this.#disk.supportsUntil = this.process!.node.status.supportsUntil;
-    this.ended("leave");
+    this.removeProcess("leave");
     this.world.onExit(this.self);
   }
 
-  protected override ended(cause: "crash" | "leave"): void {
-    super.ended(cause);
+  protected override removeProcess(cause: "crash" | "leave"): void {
+    super.removeProcess(cause);
     this.#sleptMs = 0;
     this.#activePauses = 0;
     this.#pendingFault = null;
@@ -465,5 +467,5 @@ export class SimulatedRingNode extends SimulatedMachine<SimulatedRing, RingWorld
 
 /** Returns whether two files list the same machines. */
 function isSameList(one: number, other: number): boolean {
-  return one === other || (one < FILES && other < FILES);
+  return one === other || (one < FULL_FILE_COUNT && other < FULL_FILE_COUNT);
 }

@@ -17,7 +17,7 @@
 import { type Refusals, refusals } from "../../core/wire/refusals.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { MAX_EPOCH, MAX_NODES } from "../protocol/messages.ts";
-import type { RingMachine, RingTerms } from "./ring_lists.ts";
+import type { RingConfig, RingMachine } from "./ring_lists.ts";
 import {
   address,
   array,
@@ -35,7 +35,7 @@ import {
 } from "../../core/wire/validation.ts";
 
 /** The node that the client expects. Any other node refuses the request. */
-export interface Addressed {
+export interface RequestTarget {
   /** Identifies the machine list and the lease. */
   readonly group: number;
   /** The node's name. */
@@ -44,11 +44,11 @@ export interface Addressed {
    * The configuration behind `group`, since the node may list the same machines in a different
    * order.
    */
-  readonly terms?: RingTerms | undefined;
+  readonly terms?: RingConfig | undefined;
 }
 
 /** Turns the connection into a token link: each further frame is handled like a datagram. */
-export interface RingTokensRequest extends Addressed {
+export interface RingTokensRequest extends RequestTarget {
   readonly type: "tokens";
   /** The sender's name. */
   readonly from: string;
@@ -63,7 +63,7 @@ export type RingCommand = (typeof RING_COMMANDS)[number];
  * Runs a command as if it were typed at the node's prompt. Only supported by a node whose status
  * has `takesCommands`. A granted lock is kept only if the client confirms it with `alive`.
  */
-export interface RingCommandRequest extends Addressed {
+export interface RingCommandRequest extends RequestTarget {
   readonly type: "command";
   readonly command: RingCommand;
 }
@@ -72,19 +72,19 @@ export interface RingCommandRequest extends Addressed {
  * Asks the node to exit so that another process can take over. Only supported by a node whose
  * status has `isTemporary`.
  */
-export interface RingPlaceRequest extends Addressed {
+export interface RingTakeoverRequest extends RequestTarget {
   readonly type: "place";
 }
 
 /** The messages that a client sends while it waits for or holds the lock. */
-export type RingLockWord =
+export type RingLockUpdate =
   /** A heartbeat with the client's clock. A silent client loses the lock when its lease expires. */
   | { readonly type: "alive"; readonly sentAt: Millis }
   /** Releases the lock, or stops waiting. The lock's user has stopped. */
   | { readonly type: "unlock" };
 
 /** Requests the lock. `sentAt` is on the client's clock. */
-export interface RingLockRequest extends Addressed {
+export interface RingLockRequest extends RequestTarget {
   readonly type: "lock";
   readonly sentAt: Millis;
 }
@@ -92,10 +92,10 @@ export interface RingLockRequest extends Addressed {
 /** Every request a node may receive. */
 export type RingRequest =
   | RingLockRequest
-  | RingLockWord
-  | ({ readonly type: "status" } & Addressed)
+  | RingLockUpdate
+  | ({ readonly type: "status" } & RequestTarget)
   | RingTokensRequest
-  | RingPlaceRequest
+  | RingTakeoverRequest
   | RingCommandRequest;
 
 export interface RingNodeStatus {
@@ -179,10 +179,10 @@ const clock: Check<Millis> = number(-MAX, MAX);
 const fence = integer(0, MAX);
 const count = integer(0, MAX);
 const machines = integer(0, MAX_NODES);
-const addressed: Shape<Addressed> = {
+const addressed: Shape<RequestTarget> = {
   group,
   node: name,
-  terms: optional(record<RingTerms>({
+  terms: optional(record<RingConfig>({
     machines: array(record<RingMachine>({ name, address }), MAX_NODES),
     leaseMs: number(0, MAX),
   })),

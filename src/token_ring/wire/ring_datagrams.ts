@@ -26,8 +26,8 @@ import {
   type RingMessage,
   type RingView,
   type Token,
-  type TokenAge,
   type TokenMessage,
+  type TokenVersion,
 } from "../protocol/messages.ts";
 import { decodeValue, encodeValue } from "../../core/wire/msgpack.ts";
 import {
@@ -45,9 +45,9 @@ import {
   boolean,
   type Check,
   integer,
+  invalidField,
   nullable,
   number,
-  wrong,
 } from "../../core/wire/validation.ts";
 
 /** The kinds of ring datagrams. They don't overlap with those of frames and chats. */
@@ -93,7 +93,7 @@ export interface RingDatagramOptions {
   readonly isSealed?: boolean;
 }
 
-export type RingReading = RingDatagram | "other ring" | "malformed";
+export type RingDecodeResult = RingDatagram | "other ring" | "malformed";
 
 /** Encodes and decodes one node's datagrams. */
 export class RingDatagrams {
@@ -137,7 +137,7 @@ export class RingDatagrams {
   }
 
   /** Decodes a datagram, and validates all of it before returning anything. */
-  decode(bytes: Uint8Array): RingReading {
+  decode(bytes: Uint8Array): RingDecodeResult {
     const known = this.#templates.read(bytes);
     if (known !== null) return this.#toLocal(known);
     try {
@@ -164,7 +164,7 @@ export class RingDatagrams {
     return encodeValue(this.#bodies.write(message, header)).slice();
   }
 
-  #read(value: unknown): RingReading {
+  #read(value: unknown): RingDecodeResult {
     if (!Array.isArray(value)) return "malformed";
     const [version, kind, ring, from] = value;
     const isKnown = version === DATAGRAM_VERSION &&
@@ -177,7 +177,7 @@ export class RingDatagrams {
 }
 
 /** Returns the list ID of a datagram that was decoded as "other ring". */
-export function groupOf(bytes: Uint8Array): number {
+export function readGroup(bytes: Uint8Array): number {
   return (decodeValue(bytes) as readonly number[])[2]!;
 }
 
@@ -190,7 +190,7 @@ const clock = number(-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
 /** 0 means before the first epoch. */
 const epochOrNone = integer(0, MAX_EPOCH);
 const machineId = integer(0, 0xffff_ffff);
-const last = new Tuple<TokenAge>({ epoch: epochOrNone, sequence: count });
+const last = new Tuple<TokenVersion>({ epoch: epochOrNone, sequence: count });
 
 /**
  * Returns the message layouts for a ring of this size. They reject node numbers outside the ring.
@@ -208,7 +208,7 @@ function messageLayouts(
     write: rows.write,
     read(value, field) {
       const all = rows.read(value, field);
-      if (all.length === 0) throw wrong(field, "somebody");
+      if (all.length === 0) throw invalidField(field, "somebody");
       rejectDuplicates(all.map((member) => member.node), field);
       return all;
     },
@@ -257,5 +257,5 @@ function messageLayouts(
 /** Returns the nodes, or throws if there are duplicates. */
 function rejectDuplicates(nodes: readonly ProcessId[], field: string): readonly ProcessId[] {
   if (new Set(nodes).size === nodes.length) return nodes;
-  throw wrong(field, "different nodes");
+  throw invalidField(field, "different nodes");
 }

@@ -7,10 +7,14 @@
  */
 
 import type { ProcessId } from "../../core/protocol/process.ts";
-import { type RingDatagramOptions, RingDatagrams, type RingReading } from "./ring_datagrams.ts";
+import {
+  type RingDatagramOptions,
+  RingDatagrams,
+  type RingDecodeResult,
+} from "./ring_datagrams.ts";
 
 /** One codec for each known order of the machines. */
-export class RingLanguages {
+export class RingCodecs {
   readonly #options: RingDatagramOptions;
   readonly #own: RingDatagrams;
   /** The node's own codec, followed by the others, most recently learned first. */
@@ -31,7 +35,7 @@ export class RingLanguages {
   }
 
   /** Returns the codec for sending to a node. */
-  of(node: ProcessId): RingDatagrams {
+  codecFor(node: ProcessId): RingDatagrams {
     return this.#lastUsed[node]!;
   }
 
@@ -48,7 +52,7 @@ export class RingLanguages {
   }
 
   /** Decodes a datagram. Returns "other ring" if its list is unknown. */
-  decode(bytes: Uint8Array): RingReading {
+  decode(bytes: Uint8Array): RingDecodeResult {
     for (const datagrams of this.#known) {
       const reading = datagrams.decode(bytes);
       if (reading === "other ring") continue;

@@ -7,7 +7,7 @@ import type { Millis, ProcessId } from "../../core/protocol/process.ts";
 import { type Address, formatAddress, readAddress } from "../../core/protocol/address.ts";
 import { decodeValue, encodeValue } from "../../core/wire/msgpack.ts";
 import { type Codec, DATAGRAM_VERSION, table, Tuple } from "../../core/wire/tuples.ts";
-import { boolean, integer, number, text, wrong } from "../../core/wire/validation.ts";
+import { boolean, integer, invalidField, number, text } from "../../core/wire/validation.ts";
 import { MAX_NODES } from "../protocol/messages.ts";
 import { MAX_WAIT_MS } from "./ring_datagrams.ts";
 
@@ -22,7 +22,7 @@ export interface RingMachine {
 }
 
 /** The configuration that the nodes of a ring must agree on. */
-export interface RingTerms {
+export interface RingConfig {
   /** In any order. */
   readonly machines: readonly RingMachine[];
   readonly leaseMs: Millis;
@@ -59,7 +59,7 @@ const hostAndPort: Codec<Address> = {
   write: formatAddress,
   read(value, field) {
     const address = typeof value === "string" ? readAddress(value) : null;
-    if (address === null) throw wrong(field, "HOST:PORT");
+    if (address === null) throw invalidField(field, "HOST:PORT");
     return address;
   },
 };
@@ -101,7 +101,7 @@ export function decodeListPart(bytes: Uint8Array): RingListPart | null {
 }
 
 /** Splits a list into parts that fit into datagrams. */
-export function partsOf(
+export function splitList(
   machines: readonly RingMachine[],
 ): Pick<RingListPart, "first" | "machines">[] {
   const parts: { first: number; machines: RingMachine[] }[] = [];

@@ -6,20 +6,20 @@
 import { plural } from "../../core/protocol/plural.ts";
 import { separates } from "../../core/protocol/fault_plan.ts";
 import type { Millis } from "../../core/protocol/process.ts";
-import { goneIn, type TrialRecord } from "../history/trial_history.ts";
+import { crashedNodes, type RunRecord } from "../history/trial_history.ts";
 import { at, seconds } from "./finding.ts";
 
 /** A message sent this long before a cut may still be in flight when the cut starts. */
 const IN_FLIGHT_MS = 200;
 
 /** Suggests why node `to` is missing data that node `from` has had since a given time. */
-export function whyMissing(record: TrialRecord, from: number, to: number, since: Millis): string {
+export function explainMissing(record: RunRecord, from: number, to: number, since: Millis): string {
   const { plan, traffic } = record;
-  const restarted = whyForgotten(record, [to, from], since);
+  const restarted = explainRestart(record, [to, from], since);
   if (restarted !== null) return restarted;
   if (from === to) return "Does it keep what it acknowledges?";
   const crash = plan.crashes.find(({ process }) => process === from);
-  if (crash !== undefined && goneIn(record).has(from)) {
+  if (crash !== undefined && crashedNodes(record).has(from)) {
     return `n${from} crashed ${
       at(crash.atMs)
     }: do the others forward what they received from it, and ` +
@@ -45,8 +45,8 @@ export function whyMissing(record: TrialRecord, from: number, to: number, since:
 }
 
 /** Blames a restart of one of these nodes after a given time. Returns null if there was none. */
-export function whyForgotten(
-  { plan }: TrialRecord,
+export function explainRestart(
+  { plan }: RunRecord,
   nodes: readonly number[],
   since: Millis,
 ): string | null {
@@ -59,7 +59,7 @@ export function whyForgotten(
 }
 
 /** Suggests why something happened twice. */
-export function whyTwice({ traffic: { duplicated } }: TrialRecord): string {
+export function explainDuplicate({ traffic: { duplicated } }: RunRecord): string {
   const cause = duplicated === 0
     ? "A message may be retransmitted, or arrive by two routes"
     : `The network duplicated ${plural(duplicated, "message")}`;

@@ -5,28 +5,31 @@
 
 import { sumBy } from "../../core/protocol/sum.ts";
 import { plural } from "../../core/protocol/plural.ts";
-import type { Finding, Request, TrialRecord } from "../history/trial_history.ts";
-import { whyMissing, whyTwice } from "./circumstances.ts";
-import { finalAnswers, inTheEnd, owedIn } from "./eventual.ts";
-import { at, type Breach, finding, first, ofType, succeeded } from "./finding.ts";
+import type { Finding, Request, RunRecord } from "../history/trial_history.ts";
+import { explainDuplicate, explainMissing } from "./circumstances.ts";
+import { finalAnswers, formatRunEnd, requiredWrites } from "./eventual.ts";
+import { at, finding, first, ofType, succeeded, type Violation } from "./finding.ts";
 
 const INTEGRITY = {
   property: "integrity",
-  meaning: "No read is outside the range that the adds so far allow",
+  description: "No read is outside the range that the adds so far allow",
 };
 const VALIDITY = {
   property: "validity",
-  meaning: "Eventually, each node counts each acknowledged add exactly once",
+  description: "Eventually, each node counts each acknowledged add exactly once",
 };
-const AGREEMENT = { property: "agreement", meaning: "Eventually, all nodes have the same value" };
+const AGREEMENT = {
+  property: "agreement",
+  description: "Eventually, all nodes have the same value",
+};
 
 const deltaOf = ({ body }: Request) => body.delta as number;
 const valueOf = ({ answer }: Request) => answer!.value as number;
 
-export function checkCounter(record: TrialRecord, isUniform: boolean): Finding[] {
+export function checkCounter(record: RunRecord, isUniform: boolean): Finding[] {
   const adds = ofType(record.requests, "add").filter(({ outcome }) => outcome !== "failed");
-  const { latest, silence: unanswered } = finalAnswers(record, "read");
-  const isRequired = owedIn(record, isUniform);
+  const { latest, unanswered } = finalAnswers(record, "read");
+  const isRequired = requiredWrites(record, isUniform);
   return [
     finding(INTEGRITY, first(findOutOfRange(record, adds))),
     finding(VALIDITY, unanswered ?? first(findWrongSums(record, adds, isRequired, latest))),
@@ -34,13 +37,13 @@ export function checkCounter(record: TrialRecord, isUniform: boolean): Finding[]
   ];
 }
 
-function* findOutOfRange(record: TrialRecord, adds: readonly Request[]): Generator<Breach> {
+function* findOutOfRange(record: RunRecord, adds: readonly Request[]): Generator<Violation> {
   const reads = succeeded(record.requests, "read").sort((a, b) => a.answeredAt - b.answeredAt);
   let min = 0;
   let max = 0;
   let next = 0;
   for (const read of reads) {
-    for (; next < adds.length && adds[next]!.askedAt <= read.answeredAt; next++) {
+    for (; next < adds.length && adds[next]!.requestedAt <= read.answeredAt; next++) {
       min += Math.min(0, deltaOf(adds[next]!));
       max += Math.max(0, deltaOf(adds[next]!));
     }
@@ -51,18 +54,18 @@ function* findOutOfRange(record: TrialRecord, adds: readonly Request[]): Generat
       sentence: `n${read.node} showed ${value} ${at(read.answeredAt)}, but the ${
         plural(next, "add")
       } until then can come to ${bound}, unless one is counted twice`,
-      advice: whyTwice(record),
+      advice: explainDuplicate(record),
       requests: [read],
     };
   }
 }
 
 function* findWrongSums(
-  record: TrialRecord,
+  record: RunRecord,
   adds: readonly Request[],
   isRequired: (add: Request) => boolean,
   finalReads: readonly Request[],
-): Generator<Breach> {
+): Generator<Violation> {
   const required = adds.filter(isRequired);
   const sum = sumBy(required, deltaOf);
   const indeterminate = adds.filter((add) => !isRequired(add)).map(deltaOf);
@@ -73,19 +76,19 @@ function* findWrongSums(
       ? ""
       : `, and the difference isn't among the ${indeterminate.length} that may have happened`;
     yield {
-      sentence: `${inTheEnd(record)}, n${read.node} shows ${valueOf(read)}, but the ${
+      sentence: `${formatRunEnd(record)}, n${read.node} shows ${valueOf(read)}, but the ${
         plural(required.length, "acknowledged add")
       } come${required.length === 1 ? "s" : ""} to ${sum}${detail}`,
       advice: explainWrongSum(record, adds, read, valueOf(read) > sum),
       requests: [read],
-      mayMend: true,
+      mayResolve: true,
     };
   }
 }
 
 /** A sum doesn't show which add is missing, so the advice is based on the injected faults. */
 function explainWrongSum(
-  record: TrialRecord,
+  record: RunRecord,
   adds: readonly Request[],
   { node }: Request,
   isTooHigh: boolean,
@@ -93,11 +96,13 @@ function explainWrongSum(
   const { plan: { cuts, restarts }, traffic: { lost, cut, duplicated } } = record;
   const onlyGrows = adds.every((add) => deltaOf(add) > 0);
   const mayBeMissing = lost + cut + restarts.length > 0;
-  if (onlyGrows ? isTooHigh : duplicated > 0 && !mayBeMissing) return whyTwice(record);
+  if (onlyGrows ? isTooHigh : duplicated > 0 && !mayBeMissing) return explainDuplicate(record);
   const part = cuts[0]?.parts.find((each) => !each.includes(node));
   const from = restarts[0]?.process ?? part?.[0] ?? (node + 1) % record.nodes;
   const since = restarts.length > 0 ? 0 : cuts[0]?.fromMs ?? 0;
-  if (mayBeMissing || record.traffic.messages === 0) return whyMissing(record, from, node, since);
+  if (mayBeMissing || record.traffic.messages === 0) {
+    return explainMissing(record, from, node, since);
+  }
   return "No message was lost: can one node's add overwrite another one's, or a late message a " +
     "newer one?";
 }
@@ -119,13 +124,13 @@ function subsetSums(numbers: readonly number[]): (sum: number) => boolean {
   return (sum) => sum >= lowest && (sums >> BigInt(sum - lowest) & 1n) === 1n;
 }
 
-function findDifference(record: TrialRecord, [one, ...rest]: readonly Request[]): Breach | null {
+function findDifference(record: RunRecord, [one, ...rest]: readonly Request[]): Violation | null {
   const other = rest.find((read) => valueOf(read) !== valueOf(one!));
   if (one === undefined || other === undefined) return null;
   return {
-    sentence: `${inTheEnd(record)}, n${one.node} shows ${valueOf(one)}, ` +
+    sentence: `${formatRunEnd(record)}, n${one.node} shows ${valueOf(one)}, ` +
       `and n${other.node} shows ${valueOf(other)}`,
     requests: [one, other],
-    mayMend: true,
+    mayResolve: true,
   };
 }

@@ -3,16 +3,16 @@
  * state.
  */
 
-import { sortedText } from "../../core/protocol/json_text.ts";
-import { goneIn, nodesOf, type Request, type TrialRecord } from "../history/trial_history.ts";
-import { type Breach, seconds } from "./finding.ts";
+import { canonicalJson } from "../../core/protocol/json_text.ts";
+import { allNodes, crashedNodes, type Request, type RunRecord } from "../history/trial_history.ts";
+import { seconds, type Violation } from "./finding.ts";
 
 /**
  * Returns a predicate for whether a write must be visible eventually. Writes acknowledged by a node
  * that crashes permanently may be lost, unless the program claims to be uniform.
  */
-export function owedIn(record: TrialRecord, isUniform: boolean): (write: Request) => boolean {
-  const crashed = goneIn(record);
+export function requiredWrites(record: RunRecord, isUniform: boolean): (write: Request) => boolean {
+  const crashed = crashedNodes(record);
   return ({ outcome, node }) => outcome === "ok" && (isUniform || !crashed.has(node));
 }
 
@@ -21,11 +21,11 @@ export interface FinalAnswers {
   /** The latest successful request of each node that has one. */
   readonly latest: readonly Request[];
   /** The violation if a node has no successful request; otherwise null. */
-  readonly silence: Breach | null;
+  readonly unanswered: Violation | null;
 }
 
 /** Collects the answers to the final requests of a type. */
-export function finalAnswers(record: TrialRecord, type: string): FinalAnswers {
+export function finalAnswers(record: RunRecord, type: string): FinalAnswers {
   const asked = new Map<number, Request>();
   const answered = new Map<number, Request>();
   for (const request of record.requests) {
@@ -33,23 +33,23 @@ export function finalAnswers(record: TrialRecord, type: string): FinalAnswers {
     asked.set(request.node, request);
     if (request.outcome === "ok") answered.set(request.node, request);
   }
-  const latest = nodesOf(record).flatMap((node) => answered.get(node) ?? []);
+  const latest = allNodes(record).flatMap((node) => answered.get(node) ?? []);
   const pending = asked.values().find(({ node }) => !answered.has(node));
-  if (pending === undefined) return { latest, silence: null };
+  if (pending === undefined) return { latest, unanswered: null };
   const how = pending.answer === null ? "no" : "only an error to a";
   return {
     latest,
-    silence: {
-      sentence: `n${pending.node} answered ${how} ${type} ${inTheEnd(record)}`,
+    unanswered: {
+      sentence: `n${pending.node} answered ${how} ${type} ${formatRunEnd(record)}`,
       advice: "Does it still wait for a message that was lost?",
       requests: [pending],
-      mayMend: true,
+      mayResolve: true,
     },
   };
 }
 
 /** Whether a node delivered or returned something new in the last quarter of the settling time. */
-export function isStillMoving({ requests, deliveries, healedAt, endedAt }: TrialRecord): boolean {
+export function isStillConverging({ requests, deliveries, healedAt, endedAt }: RunRecord): boolean {
   const since = endedAt - (endedAt - healedAt) / 4;
   const seenByNode = new Map<number, Set<string>>();
   for (const { isFinal, node, answer, answeredAt } of requests) {
@@ -57,7 +57,9 @@ export function isStillMoving({ requests, deliveries, healedAt, endedAt }: Trial
     const seen = seenByNode.getOrInsertComputed(node, () => new Set());
     const content = answer.value ?? answer.messages ?? answer.msgs;
     // Sets are unordered, and Go iterates over a map in a different order each time.
-    const text = sortedText(Array.isArray(content) ? content.map(sortedText).sort() : content);
+    const text = canonicalJson(
+      Array.isArray(content) ? content.map(canonicalJson).sort() : content,
+    );
     if (answeredAt > since && seen.size > 0 && !seen.has(text)) return true;
     seen.add(text);
   }
@@ -65,6 +67,6 @@ export function isStillMoving({ requests, deliveries, healedAt, endedAt }: Trial
 }
 
 /** Formats the end of a run: "10.0 s after the end of requests and faults". */
-export function inTheEnd({ healedAt, endedAt }: TrialRecord): string {
+export function formatRunEnd({ healedAt, endedAt }: RunRecord): string {
   return `${seconds(Math.max(0, endedAt - healedAt), 1)} after the end of requests and faults`;
 }

@@ -4,9 +4,11 @@ import type { Millis } from "../../core/protocol/process.ts";
 import type { Finding, Request, Witness } from "../history/trial_history.ts";
 
 /** A property's name and description. */
-export type Property = Pick<Finding, "property" | "meaning"> & Partial<Pick<Finding, "isPromised">>;
+export type Property =
+  & Pick<Finding, "property" | "description">
+  & Partial<Pick<Finding, "isPromised">>;
 
-export interface Breach {
+export interface Violation {
   /** Without a full stop. */
   readonly sentence: string;
   readonly advice?: string | null;
@@ -17,41 +19,40 @@ export interface Breach {
   readonly at?: Millis;
   readonly deliveries?: Witness["deliveries"];
   /** Whether the violation would disappear once the nodes catch up. */
-  readonly mayMend?: boolean;
+  readonly mayResolve?: boolean;
 }
 
 /** Creates the finding for a violation, or the finding that the property holds if there is none. */
-export function finding(property: Property, breach: Breach | null): Finding {
+export function finding(property: Property, violation: Violation | null): Finding {
   const holding: Finding = {
     isPromised: true,
     ...property,
     outcome: "holds",
     sentence: null,
     advice: null,
-    mayMend: false,
+    mayResolve: false,
     witness: null,
   };
-  if (breach === null) return holding;
-  const { sentence, advice = null, requests, deliveries = [], mayMend: mayResolve = false } =
-    breach;
-  const nodes = [...new Set(breach.nodes ?? requests.map(({ node }) => node))];
-  const at = breach.at ?? Math.max(...requests.map(observedAt));
+  if (violation === null) return holding;
+  const { sentence, advice = null, requests, deliveries = [], mayResolve = false } = violation;
+  const nodes = [...new Set(violation.nodes ?? requests.map(({ node }) => node))];
+  const at = violation.at ?? Math.max(...requests.map(observedAt));
   const witness = { nodes, at, requests, deliveries };
-  return { ...holding, outcome: "violated", sentence, advice, mayMend: mayResolve, witness };
+  return { ...holding, outcome: "violated", sentence, advice, mayResolve, witness };
 }
 
 /** Creates an inconclusive finding with its reason. */
-export function doubt(property: Property, sentence: string): Finding {
+export function inconclusive(property: Property, sentence: string): Finding {
   return { ...finding(property, null), outcome: "inconclusive", sentence };
 }
 
 /** Returns the first violation, or null. */
-export function first(breaches: Iterable<Breach>): Breach | null {
-  for (const breach of breaches) return breach;
+export function first(violations: Iterable<Violation>): Violation | null {
+  for (const violation of violations) return violation;
   return null;
 }
 
-function observedAt({ askedAt: requestedAt, answeredAt }: Request): Millis {
+function observedAt({ requestedAt, answeredAt }: Request): Millis {
   return answeredAt < Infinity ? answeredAt : requestedAt;
 }
 

@@ -4,60 +4,60 @@
  */
 
 import { plural } from "../../core/protocol/plural.ts";
-import { briefText, sortedText } from "../../core/protocol/json_text.ts";
+import { briefJson, canonicalJson } from "../../core/protocol/json_text.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import {
-  faultsIn,
   type Finding,
+  injectedFaults,
+  type InterimVerdict,
   type Request,
-  type Standing,
-  type TrialRecord,
+  type RunRecord,
   type WorkloadName,
 } from "../history/trial_history.ts";
-import { whyForgotten } from "./circumstances.ts";
+import { explainRestart } from "./circumstances.ts";
 import { checkCounter } from "./counters.ts";
-import { isStillMoving } from "./eventual.ts";
-import { at, type Breach, doubt, finding, succeeded } from "./finding.ts";
+import { isStillConverging } from "./eventual.ts";
+import { at, finding, inconclusive, succeeded, type Violation } from "./finding.ts";
 import { checkIsolation } from "./isolation/isolation.ts";
 import type { IsolationLevel } from "./isolation/transactions.ts";
 import { checkLogs } from "./logs.ts";
 import { checkMulticast, type ClaimedOrder } from "./multicast.ts";
 import { checkRegisters } from "./registers.ts";
-import { checkSet, SET_WORDS } from "./sets.ts";
+import { checkSet, SET_SCHEMAS } from "./sets.ts";
 
-const ECHO = { property: "echo", meaning: "An answer echoes its request" };
-const UNIQUENESS = { property: "uniqueness", meaning: "No id is issued twice" };
+const ECHO = { property: "echo", description: "An answer echoes its request" };
+const UNIQUENESS = { property: "uniqueness", description: "No id is issued twice" };
 
-function checkEcho({ requests }: TrialRecord): Finding[] {
+function checkEcho({ requests }: RunRecord): Finding[] {
   const mismatch = succeeded(requests, "echo").find(({ body, answer }) =>
     answer!.echo !== body.echo
   );
-  const breach = mismatch && {
-    sentence: `n${mismatch.node} was asked to echo ${briefText(mismatch.body.echo)}, and answered ${
-      briefText(mismatch.answer!.echo)
+  const violation = mismatch && {
+    sentence: `n${mismatch.node} was asked to echo ${briefJson(mismatch.body.echo)}, and answered ${
+      briefJson(mismatch.answer!.echo)
     }`,
     requests: [mismatch],
   };
-  return [finding(ECHO, breach ?? null)];
+  return [finding(ECHO, violation ?? null)];
 }
 
-function checkUniqueIds(record: TrialRecord): Finding[] {
+function checkUniqueIds(record: RunRecord): Finding[] {
   return [finding(UNIQUENESS, findDuplicateId(record))];
 }
 
-function findDuplicateId(record: TrialRecord): Breach | null {
+function findDuplicateId(record: RunRecord): Violation | null {
   const issued = new Map<string, Request>();
   for (const request of succeeded(record.requests, "generate")) {
     const { id } = request.answer!;
-    const earlier = issued.getOrInsert(sortedText(id), request);
+    const earlier = issued.getOrInsert(canonicalJson(id), request);
     if (earlier === request) continue;
     const isSame = earlier.node === request.node;
     return {
       sentence:
-        `n${earlier.node} gave out the id ${briefText(id)} ${at(earlier.answeredAt)}, and ` +
+        `n${earlier.node} gave out the id ${briefJson(id)} ${at(earlier.answeredAt)}, and ` +
         `n${request.node} gave it out ${isSame ? "again" : "too"} ${at(request.answeredAt)}`,
       advice: isSame
-        ? whyForgotten(record, [request.node], earlier.answeredAt)
+        ? explainRestart(record, [request.node], earlier.answeredAt)
         : "Each node counts independently: is the node's name part of its ids?",
       requests: [earlier, request],
     };
@@ -83,7 +83,7 @@ export interface Claims {
 export type Verdict = "right" | "wrong" | "inconclusive";
 
 /** The verdict on a test run, with its findings. */
-export interface TrialJudgement {
+export interface CheckResult {
   readonly verdict: Verdict;
   readonly findings: readonly Finding[];
   /** The finding that decided the verdict; null if the program passed. */
@@ -92,7 +92,7 @@ export interface TrialJudgement {
 
 const PROTOCOL = {
   property: "protocol",
-  meaning: "Nodes keep running, print only messages, and give well-formed answers",
+  description: "Nodes keep running, print only messages, and give well-formed answers",
 };
 
 /**
@@ -107,8 +107,8 @@ const STILL_CONVERGING =
   "Nodes were still changing when that time was over: if they just need more time, raise --settle";
 
 /** Checks a finished test run. */
-export function judgeTrial(record: TrialRecord, claims: Claims): TrialJudgement {
-  const { trouble: nodeError, endedAt } = record;
+export function checkRun(record: RunRecord, claims: Claims): CheckResult {
+  const { nodeError, endedAt } = record;
   // After a node error, missing data may simply not have arrived yet, so check nothing else.
   const findings = nodeError === null
     ? [finding(PROTOCOL, null), checkAvailability(record, claims), ...checkWorkload(record, claims)]
@@ -116,7 +116,7 @@ export function judgeTrial(record: TrialRecord, claims: Claims): TrialJudgement 
   const promised = findings.filter(({ isPromised }) => isPromised);
   const violated = promised.filter(({ outcome }) => outcome === "violated");
   // A run ends at the first permanent violation, when the nodes may not have caught up yet.
-  const permanent = violated.find(({ mayMend: mayResolve }) => !mayResolve);
+  const permanent = violated.find(({ mayResolve }) => !mayResolve);
   const reason = permanent ?? violated[0] ?? promised.find(({ outcome }) => outcome !== "holds") ??
     null;
   return {
@@ -124,21 +124,21 @@ export function judgeTrial(record: TrialRecord, claims: Claims): TrialJudgement 
     findings: permanent === undefined
       ? findings
       : findings.map((each) =>
-        each.mayMend ? doubt(each, "the run ended before nodes had caught up") : each
+        each.mayResolve ? inconclusive(each, "the run ended before nodes had caught up") : each
       ),
-    reason: reason?.mayMend && isStillMoving(record)
+    reason: reason?.mayResolve && isStillConverging(record)
       ? { ...reason, advice: STILL_CONVERGING }
       : reason,
   };
 }
 
 /** Returns the verdict if the run ended now. */
-export function standingOf(record: TrialRecord, claims: Claims): Standing {
-  const { verdict, reason } = judgeTrial(record, claims);
-  return verdict !== "wrong" ? "right" : reason!.mayMend ? "unsettled" : "wrong";
+export function interimVerdict(record: RunRecord, claims: Claims): InterimVerdict {
+  const { verdict, reason } = checkRun(record, claims);
+  return verdict !== "wrong" ? "right" : reason!.mayResolve ? "unsettled" : "wrong";
 }
 
-function checkWorkload(record: TrialRecord, claims: Claims): Finding[] {
+function checkWorkload(record: RunRecord, claims: Claims): Finding[] {
   const { workload, order, uniform, isolation } = claims;
   switch (workload) {
     case "echo":
@@ -147,7 +147,7 @@ function checkWorkload(record: TrialRecord, claims: Claims): Finding[] {
       return checkUniqueIds(record);
     case "broadcast":
     case "g-set":
-      return checkSet(record, SET_WORDS[workload], uniform);
+      return checkSet(record, SET_SCHEMAS[workload], uniform);
     case "multicast":
       return checkMulticast(record, order, uniform);
     case "g-counter":
@@ -165,23 +165,23 @@ function checkWorkload(record: TrialRecord, claims: Claims): Finding[] {
 }
 
 /** A program that rejects every request never gives a wrong answer, but it must not pass. */
-function checkAvailability(record: TrialRecord, { availability, timeoutMs }: Claims): Finding {
+function checkAvailability(record: RunRecord, { availability, timeoutMs }: Claims): Finding {
   const share = `${Number((100 * availability).toFixed(3))}%`;
   const property = {
     property: "availability",
-    meaning: availability > 0
+    description: availability > 0
       ? `${share} of the requests to running nodes succeed in time`
       : "A tenth of the requests succeed, and some of each type",
   };
-  const down = faultsIn(record).filter(({ process }) => process !== null);
-  const asked = record.requests.filter(({ isFinal, node, askedAt: requestedAt, answeredAt }) =>
+  const down = injectedFaults(record).filter(({ process }) => process !== null);
+  const asked = record.requests.filter(({ isFinal, node, requestedAt, answeredAt }) =>
     !isFinal &&
     !down.some(({ process, at, end }) =>
       process === node && at <= Math.min(answeredAt, requestedAt + timeoutMs) &&
       requestedAt <= (end ?? Infinity)
     )
   );
-  const unsuccessful = asked.filter(({ outcome, askedAt: requestedAt, answeredAt }) =>
+  const unsuccessful = asked.filter(({ outcome, requestedAt, answeredAt }) =>
     outcome !== "ok" || answeredAt - requestedAt > timeoutMs
   );
   if (asked.length - unsuccessful.length < availability * asked.length - 1e-9) {
@@ -191,7 +191,7 @@ function checkAvailability(record: TrialRecord, { availability, timeoutMs }: Cla
     return finding(property, { sentence, requests: [unsuccessful[0]!] });
   }
   if (record.requests.every(({ isFinal }) => isFinal)) {
-    return doubt(property, "no request was sent");
+    return inconclusive(property, "no request was sent");
   }
   for (const [type, ofSameType] of Map.groupBy(record.requests, ({ body }) => body.type)) {
     if (ofSameType.some(({ outcome }) => outcome === "ok")) continue;
@@ -199,14 +199,14 @@ function checkAvailability(record: TrialRecord, { availability, timeoutMs }: Cla
       describeOutcome(ofSameType.at(-1)!)
     }`;
     const isRefused = ofSameType.every(({ answer }) => UNSUPPORTED_CODES.includes(answer?.code));
-    if (!isRefused) return doubt(property, sentence);
+    if (!isRefused) return inconclusive(property, sentence);
     const advice = "Is this the workload that the program was written for?";
     return finding(property, { sentence, advice, requests: [ofSameType.at(-1)!] });
   }
   const successes = asked.filter(({ outcome }) => outcome === "ok").length;
   if (successes < SUCCESS_MIN * asked.length) {
     const share = `only ${successes} of ${plural(asked.length, "request")} succeeded`;
-    return doubt(
+    return inconclusive(
       property,
       `${share}; the last that didn't: ${describeOutcome(unsuccessful.at(-1)!)}`,
     );
@@ -215,11 +215,11 @@ function checkAvailability(record: TrialRecord, { availability, timeoutMs }: Cla
 }
 
 function describeOutcome(
-  { node, body, answer, outcome, askedAt: requestedAt, answeredAt }: Request,
+  { node, body, answer, outcome, requestedAt, answeredAt }: Request,
 ): string {
-  const asked = `n${node} was asked ${briefText(body)} ${at(requestedAt)}`;
+  const asked = `n${node} was asked ${briefJson(body)} ${at(requestedAt)}`;
   if (answer === null) return `${asked}, and never answered`;
   if (outcome === "ok") return `${asked}, and answered only ${at(answeredAt)}`;
-  const text = answer.text === undefined ? "" : `: ${briefText(answer.text)}`;
+  const text = answer.text === undefined ? "" : `: ${briefJson(answer.text)}`;
   return `${asked}, and answered with error ${answer.code}${text}`;
 }

@@ -3,11 +3,11 @@
  * gaps, and a poll may be arbitrarily short and stale, but it must not skip messages.
  */
 
-import { briefText } from "../../core/protocol/json_text.ts";
-import type { Finding, Request, TrialRecord } from "../history/trial_history.ts";
-import { whyMissing, whyTwice } from "./circumstances.ts";
-import { finalAnswers, inTheEnd, owedIn } from "./eventual.ts";
-import { at, type Breach, finding, first, ofType, succeeded } from "./finding.ts";
+import { briefJson } from "../../core/protocol/json_text.ts";
+import type { Finding, Request, RunRecord } from "../history/trial_history.ts";
+import { explainDuplicate, explainMissing } from "./circumstances.ts";
+import { finalAnswers, formatRunEnd, requiredWrites } from "./eventual.ts";
+import { at, finding, first, ofType, succeeded, type Violation } from "./finding.ts";
 
 const PROPERTIES = {
   integrity: "A log contains only messages that were sent to it, and no duplicates",
@@ -31,22 +31,22 @@ interface Observation {
 /** By key: the first observation of each offset that must survive, in offset order. */
 type Logs = ReadonlyMap<string, readonly Observation[]>;
 
-export function checkLogs(record: TrialRecord, isUniform: boolean): Finding[] {
+export function checkLogs(record: RunRecord, isUniform: boolean): Finding[] {
   const { requests } = record;
   const observations = requests.flatMap(observationsIn);
-  const isRequired = owedIn(record, isUniform);
+  const isRequired = requiredWrites(record, isUniform);
   const required = observations.filter(({ request }) => isRequired(request));
   const logs = buildLogs(required);
-  const breaches: Record<keyof typeof PROPERTIES, Breach | null> = {
+  const violations: Record<keyof typeof PROPERTIES, Violation | null> = {
     integrity: first(findUnsent(record, observations)) ?? first(findDuplicates(record, required)),
     uniqueness: first(findOffsetConflicts(required)),
     order: first(findOutOfOrder(requests)),
     completeness: first(findGaps(requests.filter(isRequired), logs)),
     resumption: first(findSkipped(requests, logs)),
-    validity: finalAnswers(record, "poll").silence ?? first(findUnseen(record, logs)),
+    validity: finalAnswers(record, "poll").unanswered ?? first(findUnseen(record, logs)),
   };
   return Object.entries(PROPERTIES).map(([property, description]) =>
-    finding({ property, meaning: description }, breaches[property as keyof typeof PROPERTIES])
+    finding({ property, description }, violations[property as keyof typeof PROPERTIES])
   );
 }
 
@@ -85,11 +85,14 @@ function buildLogs(observations: readonly Observation[]): Logs {
 function describe(
   { key, offset, message, request: { node, body, answeredAt } }: Observation,
 ): string {
-  return `n${node} ${body.type === "send" ? "put" : "showed"} ${briefText(message)} at offset ` +
-    `${offset} of log ${briefText(key)} ${at(answeredAt)}`;
+  return `n${node} ${body.type === "send" ? "put" : "showed"} ${briefJson(message)} at offset ` +
+    `${offset} of log ${briefJson(key)} ${at(answeredAt)}`;
 }
 
-function* findUnsent(record: TrialRecord, observations: readonly Observation[]): Generator<Breach> {
+function* findUnsent(
+  record: RunRecord,
+  observations: readonly Observation[],
+): Generator<Violation> {
   const sends = new Map(ofType(record.requests, "send").map((send) => [send.body.msg, send]));
   for (const observation of observations) {
     const { key, message, request } = observation;
@@ -111,22 +114,22 @@ function* findUnsent(record: TrialRecord, observations: readonly Observation[]):
 }
 
 function* findDuplicates(
-  record: TrialRecord,
+  record: RunRecord,
   observations: readonly Observation[],
-): Generator<Breach> {
+): Generator<Violation> {
   const seen = new Map<unknown, Observation>();
   for (const observation of observations) {
     const earlier = seen.getOrInsert(observation.message, observation);
     if (earlier.offset === observation.offset) continue;
     yield {
       sentence: `one message has two offsets: ${describe(earlier)}, and ${describe(observation)}`,
-      advice: whyTwice(record),
+      advice: explainDuplicate(record),
       requests: [earlier.request, observation.request],
     };
   }
 }
 
-function* findOffsetConflicts(observations: readonly Observation[]): Generator<Breach> {
+function* findOffsetConflicts(observations: readonly Observation[]): Generator<Violation> {
   const seen = new Map<string, Observation>();
   for (const observation of observations) {
     const earlier = seen.getOrInsert(`${observation.offset} ${observation.key}`, observation);
@@ -139,7 +142,7 @@ function* findOffsetConflicts(observations: readonly Observation[]): Generator<B
   }
 }
 
-function* findOutOfOrder(requests: readonly Request[]): Generator<Breach> {
+function* findOutOfOrder(requests: readonly Request[]): Generator<Violation> {
   for (const poll of succeeded(requests, "poll")) {
     for (const [key, entries] of entriesIn(poll)) {
       const from = offsetsOf(poll.body)[key] ?? -Infinity;
@@ -160,7 +163,7 @@ function* findOutOfOrder(requests: readonly Request[]): Generator<Breach> {
     const { request } = send;
     const earlier = latest.get(`${request.client} ${send.key}`);
     latest.set(`${request.client} ${send.key}`, send);
-    if (earlier === undefined || earlier.request.answeredAt > request.askedAt) continue;
+    if (earlier === undefined || earlier.request.answeredAt > request.requestedAt) continue;
     if (earlier.offset <= send.offset) continue;
     yield {
       sentence: `${describe(earlier)}, but the same client's next message at ${send.offset}`,
@@ -169,7 +172,7 @@ function* findOutOfOrder(requests: readonly Request[]): Generator<Breach> {
   }
 }
 
-function* findGaps(requests: readonly Request[], logs: Logs): Generator<Breach> {
+function* findGaps(requests: readonly Request[], logs: Logs): Generator<Violation> {
   for (const poll of succeeded(requests, "poll")) {
     for (const [key, entries] of entriesIn(poll)) {
       const from = offsetsOf(poll.body)[key];
@@ -192,14 +195,14 @@ function* findGaps(requests: readonly Request[], logs: Logs): Generator<Breach> 
   }
 }
 
-function* findSkipped(requests: readonly Request[], logs: Logs): Generator<Breach> {
+function* findSkipped(requests: readonly Request[], logs: Logs): Generator<Violation> {
   const commits = ofType(requests, "commit_offsets").filter(({ outcome }) => outcome !== "failed");
   const lists = succeeded(requests, "list_committed_offsets")
     .sort((a, b) => a.answeredAt - b.answeredAt);
   const highest = new Map<string, number>();
   let next = 0;
   for (const list of lists) {
-    for (; next < commits.length && commits[next]!.askedAt <= list.answeredAt; next++) {
+    for (; next < commits.length && commits[next]!.requestedAt <= list.answeredAt; next++) {
       for (const [key, offset] of Object.entries(offsetsOf(commits[next]!.body))) {
         highest.set(key, Math.max(offset, highest.get(key) ?? offset));
       }
@@ -210,7 +213,7 @@ function* findSkipped(requests: readonly Request[], logs: Logs): Generator<Breac
       if (skipped === undefined) continue;
       yield {
         sentence:
-          `n${list.node} reported ${at(list.answeredAt)} that log ${briefText(key)} is committed ` +
+          `n${list.node} reported ${at(list.answeredAt)} that log ${briefJson(key)} is committed ` +
           `up to ${listed}, but no client had committed offset ${skipped.offset}`,
         requests: [skipped.request, list],
       };
@@ -218,7 +221,7 @@ function* findSkipped(requests: readonly Request[], logs: Logs): Generator<Breac
   }
 }
 
-function* findUnseen(record: TrialRecord, logs: Logs): Generator<Breach> {
+function* findUnseen(record: RunRecord, logs: Logs): Generator<Violation> {
   const finalPolls = succeeded(record.requests, "poll").filter(({ isFinal }) => isFinal);
   for (const [node, polls] of Map.groupBy(finalPolls, ({ node }) => node)) {
     const seen = new Set(polls.flatMap(observationsIn).map(({ message }) => message));
@@ -226,11 +229,11 @@ function* findUnseen(record: TrialRecord, logs: Logs): Generator<Breach> {
     if (unseen === undefined) continue;
     const { request } = unseen;
     yield {
-      sentence: `${describe(unseen)}, but no poll of n${node} has it ${inTheEnd(record)}`,
-      advice: whyMissing(record, request.node, node, request.askedAt),
+      sentence: `${describe(unseen)}, but no poll of n${node} has it ${formatRunEnd(record)}`,
+      advice: explainMissing(record, request.node, node, request.requestedAt),
       requests: [request, polls.at(-1)!],
       at: request.answeredAt,
-      mayMend: true,
+      mayResolve: true,
     };
   }
 }

@@ -11,23 +11,23 @@
 
 import { Journal } from "../../core/history/journal.ts";
 import type { Run } from "../../core/history/run.ts";
-import { briefText } from "../../core/protocol/json_text.ts";
+import { briefJson } from "../../core/protocol/json_text.ts";
 import { checkCausal } from "../../multicast/checkers/causal.ts";
 import { checkIntegrity } from "../../multicast/checkers/integrity.ts";
-import { judge, type Judgement } from "../../multicast/checkers/judge.ts";
-import { explainInLogWords } from "../../multicast/checkers/log_words.ts";
+import { type CheckResult, checkRun } from "../../multicast/checkers/judge.ts";
+import { verdictsWithLogNames } from "../../multicast/checkers/log_words.ts";
 import type { Witness } from "../../multicast/checkers/verdict.ts";
 import { MessageIndex } from "../../multicast/history/message_index.ts";
 import {
+  allNodes,
+  crashedNodes,
   type Delivery,
   type Finding,
-  goneIn,
-  nodesOf,
   type Request,
-  type TrialRecord,
+  type RunRecord,
 } from "../history/trial_history.ts";
-import { whyMissing, whyTwice } from "./circumstances.ts";
-import { at, type Breach, finding } from "./finding.ts";
+import { explainDuplicate, explainMissing } from "./circumstances.ts";
+import { at, finding, type Violation } from "./finding.ts";
 
 /** The orders that a program can claim. `reliable` means no order at all. */
 export const CLAIMED_ORDERS = ["reliable", "fifo", "causal", "total"] as const;
@@ -58,21 +58,21 @@ const ADVICE: Readonly<Partial<Record<Property, string>>> = {
 };
 
 /** The journals of a test run, and the checkers' verdicts on them. */
-export interface JudgedDeliveries {
+export interface CheckedDeliveries {
   readonly run: Run;
-  readonly judgement: Judgement;
+  readonly judgement: CheckResult;
 }
 
 /** Builds the journals and checks them. */
-export function judgeDeliveries(record: TrialRecord, isUniform: boolean): JudgedDeliveries {
-  const crashed = goneIn(record);
+export function checkDeliveries(record: RunRecord, isUniform: boolean): CheckedDeliveries {
+  const crashed = crashedNodes(record);
   const none = new Set<number>();
   const nonBinding = isUniform ? none : crashed;
   const run = buildJournals(record, none, none);
   const binding = nonBinding.size === 0 ? run : buildJournals(record, nonBinding, nonBinding);
   // All journals are complete, but only live nodes have to deliver everything.
-  const whole = judge(binding);
-  const judgement = crashed.size === 0 ? whole : judge({ ...binding, incomplete: crashed });
+  const whole = checkRun(binding);
+  const judgement = crashed.size === 0 ? whole : checkRun({ ...binding, incomplete: crashed });
   const { validity, agreement } = judgement.verdicts;
   const verdicts = { ...whole.verdicts, validity, agreement };
   if (binding !== run) {
@@ -83,25 +83,25 @@ export function judgeDeliveries(record: TrialRecord, isUniform: boolean): Judged
     );
     verdicts.integrity = checkIntegrity(new MessageIndex(run));
   }
-  const names = nodesOf(record).map((node) => `n${node}`);
+  const names = allNodes(record).map((node) => `n${node}`);
   return {
     run: { ...run, incomplete: crashed },
-    judgement: { ...judgement, verdicts: explainInLogWords(verdicts, names) },
+    judgement: { ...judgement, verdicts: verdictsWithLogNames(verdicts, names) },
   };
 }
 
 export function checkMulticast(
-  record: TrialRecord,
+  record: RunRecord,
   orders: readonly ClaimedOrder[],
   isUniform: boolean,
 ): Finding[] {
-  const { verdicts } = judgeDeliveries(record, isUniform).judgement;
+  const { verdicts } = checkDeliveries(record, isUniform).judgement;
   const promised = new Set<string>(["integrity", "validity", "agreement", ...orders]);
   if (promised.has("causal")) promised.add("fifo");
   return (Object.keys(DESCRIPTIONS) as Property[]).map((property) => {
     const { witness } = verdicts[property];
     return finding(
-      { property, meaning: DESCRIPTIONS[property], isPromised: promised.has(property) },
+      { property, description: DESCRIPTIONS[property], isPromised: promised.has(property) },
       (property === "integrity" ? findUnknownMessage(record) : null) ??
         (witness && toViolation(record, witness)) ??
         (property === "validity" ? findUnanswered(record) : null),
@@ -110,20 +110,20 @@ export function checkMulticast(
 }
 
 /** Returns the time until the last delivery, for each message that all live nodes delivered. */
-export function lastDeliveryTimes(record: TrialRecord): number[] {
-  const crashed = goneIn(record);
+export function lastDeliveryTimes(record: RunRecord): number[] {
+  const crashed = crashedNodes(record);
   const requests = requestsByMessage(record);
   const ofLiveNodes = record.deliveries.filter(({ node }) => !crashed.has(node));
   return [...Map.groupBy(ofLiveNodes, ({ message }) => requests.get(message))].flatMap((
     [request, deliveries],
   ) =>
     request && deliveries.length >= record.nodes - crashed.size
-      ? deliveries.at(-1)!.at - request.askedAt
+      ? deliveries.at(-1)!.at - request.requestedAt
       : []
   );
 }
 
-function requestsByMessage({ requests }: TrialRecord): ReadonlyMap<unknown, Request> {
+function requestsByMessage({ requests }: RunRecord): ReadonlyMap<unknown, Request> {
   return new Map(requests.map((request) => [request.body.message, request]));
 }
 
@@ -138,16 +138,16 @@ function seqOf({ body }: Request): number {
  * @param omitted The nodes whose deliveries are omitted.
  */
 function buildJournals(
-  record: TrialRecord,
+  record: RunRecord,
   nonBinding: ReadonlySet<number>,
   omitted: ReadonlySet<number>,
 ): Run {
-  const journals = new Map(nodesOf(record).map((node) => [node, new Journal(node)]));
+  const journals = new Map(allNodes(record).map((node) => [node, new Journal(node)]));
   const requests = requestsByMessage(record);
   const delivered = new Set(
     record.deliveries.filter(({ node }) => !nonBinding.has(node)).map(({ message }) => message),
   );
-  const crashed = goneIn(record);
+  const crashed = crashedNodes(record);
   let next = 0;
   const deliverUpTo = (end: number) => {
     for (; next < end; next++) {
@@ -158,7 +158,7 @@ function buildJournals(
     }
   };
   for (const request of record.requests) {
-    const { node, body, outcome, answer, askedAt: requestedAt, deliveriesBefore } = request;
+    const { node, body, outcome, answer, requestedAt, deliveriesBefore } = request;
     deliverUpTo(deliveriesBefore);
     // An error may mean that the message wasn't multicast. So may a missing answer, but only a
     // crash excuses that.
@@ -172,14 +172,14 @@ function buildJournals(
 }
 
 /** Finds a delivery of something that isn't the name of any message. */
-function findUnknownMessage(record: TrialRecord): Breach | null {
+function findUnknownMessage(record: RunRecord): Violation | null {
   const requests = requestsByMessage(record);
   const index = record.deliveries.findIndex(({ message }) => !requests.has(message));
   const delivery = record.deliveries[index];
   if (delivery === undefined) return null;
   const { node, message } = delivery;
   return {
-    sentence: `n${node} delivered ${briefText(message)} ${
+    sentence: `n${node} delivered ${briefJson(message)} ${
       at(delivery.at)
     }, which no node multicast`,
     advice: 'The "message" of a delivery must be that of the request, unchanged',
@@ -193,22 +193,22 @@ function findUnknownMessage(record: TrialRecord): Breach | null {
 /**
  * A node that doesn't answer gets no more requests, so without this check it would pass trivially.
  */
-function findUnanswered(record: TrialRecord): Breach | null {
-  const crashed = goneIn(record);
+function findUnanswered(record: RunRecord): Violation | null {
+  const crashed = crashedNodes(record);
   const request = record.requests.find(({ node, answer }) => answer === null && !crashed.has(node));
   if (request === undefined) return null;
-  const { node, body, askedAt: requestedAt } = request;
+  const { node, body, requestedAt } = request;
   return {
     sentence: `n${node} was asked to multicast ${body.message} ${
       at(requestedAt)
     }, and never answered`,
     advice: "Each multicast needs a multicast_ok: the node gets its next request only after that",
     requests: [request],
-    mayMend: true,
+    mayResolve: true,
   };
 }
 
-function toViolation(record: TrialRecord, witness: Witness): Breach {
+function toViolation(record: RunRecord, witness: Witness): Violation {
   const { property, processes, positions } = witness;
   const messages = witness.messages.map((name) => `n${name}`);
   const all = requestsByMessage(record);
@@ -225,22 +225,23 @@ function toViolation(record: TrialRecord, witness: Witness): Breach {
     advice: origin !== undefined
       ? explainUndelivered(record, origin, processes[missing]!)
       : isDuplicate
-      ? whyTwice(record)
+      ? explainDuplicate(record)
       : ADVICE[property as Property] ?? null,
     requests,
     deliveries,
-    mayMend: mayResolve,
+    mayResolve,
     nodes: processes,
-    at: record.deliveries[deliveries.at(-1) ?? -1]?.at ?? requests[0]?.askedAt ?? record.endedAt,
+    at: record.deliveries[deliveries.at(-1) ?? -1]?.at ?? requests[0]?.requestedAt ??
+      record.endedAt,
   };
 }
 
-function explainUndelivered(record: TrialRecord, origin: Request, node: number): string {
+function explainUndelivered(record: RunRecord, origin: Request, node: number): string {
   if (record.deliveries.length === 0) {
     return 'A node must report each delivery, including its own messages: {"src": "n0", "dest": ' +
       '"app", "body": {"type": "deliver", "message": "n0:1"}}';
   }
-  if (origin.node !== node) return whyMissing(record, origin.node, node, origin.askedAt);
+  if (origin.node !== node) return explainMissing(record, origin.node, node, origin.requestedAt);
   const { traffic: { lost, cut }, plan: { crashes } } = record;
   return lost + cut + crashes.length === 0
     ? "Does a node deliver its own messages too, and the last ones, which no others follow?"

@@ -1,29 +1,29 @@
 /** Checks `lin-kv` with the linearizability checker of `mpcomm judge`. */
 
-import { judgeLinearizability } from "../../multicast/checkers/linearizability.ts";
+import { checkLinearizability } from "../../multicast/checkers/linearizability.ts";
 import type { Operation } from "../../multicast/history/operation.ts";
-import type { Finding, Request, TrialRecord } from "../history/trial_history.ts";
-import { whyForgotten } from "./circumstances.ts";
-import { doubt, finding } from "./finding.ts";
+import type { Finding, Request, RunRecord } from "../history/trial_history.ts";
+import { explainRestart } from "./circumstances.ts";
+import { finding, inconclusive } from "./finding.ts";
 
 const LINEARIZABILITY = {
   property: "linearizability",
-  meaning:
+  description:
     "Each request appears to take effect at one instant before its answer, as on a single copy",
 };
 
 const KEY_DOES_NOT_EXIST = 20;
 
-export function checkRegisters(record: TrialRecord): Finding[] {
+export function checkRegisters(record: RunRecord): Finding[] {
   const requests = new Map(record.requests.map((request) => [toOperation(request), request]));
-  const { outcome, violations: [violation], undecidedKeys } = judgeLinearizability(requests.keys());
+  const { outcome, violations: [violation], undecidedKeys } = checkLinearizability(requests.keys());
   if (outcome === "inconclusive") {
     const reason = `the requests for ${undecidedKeys[0]} allow too many orders to try them all`;
-    return [doubt(LINEARIZABILITY, reason)];
+    return [inconclusive(LINEARIZABILITY, reason)];
   }
   if (violation === undefined) return [finding(LINEARIZABILITY, null)];
   const involved = violation.operations.map((operation) => requests.get(operation)!);
-  const since = Math.min(...involved.map(({ askedAt: requestedAt }) => requestedAt));
+  const since = Math.min(...involved.map(({ requestedAt }) => requestedAt));
   const refused = involved.find(({ outcome }) => outcome === "failed");
   const nodes = involved.map(({ node }) => node);
   return [finding(LINEARIZABILITY, {
@@ -31,7 +31,7 @@ export function checkRegisters(record: TrialRecord): Finding[] {
     advice: refused !== undefined
       ? `n${refused.node} answered with error ${refused.answer!.code}, which means that the ` +
         "request had no effect: where that isn't certain, use 13"
-      : whyForgotten(record, nodes, since) ??
+      : explainRestart(record, nodes, since) ??
         "Can a node answer from a stale copy, or before enough other nodes have a write?",
     requests: involved,
   })];
@@ -42,7 +42,7 @@ export function checkRegisters(record: TrialRecord): Finding[] {
  * stricter.
  */
 function toOperation(request: Request): Operation {
-  const { client, node, body, answer, outcome, askedAt: requestedAt, answeredAt } = request;
+  const { client, node, body, answer, outcome, requestedAt, answeredAt } = request;
   const common = {
     client: `${client}@n${node}`,
     key: `key:${body.key}`,

@@ -5,15 +5,15 @@
  */
 
 import { plural } from "../../core/protocol/plural.ts";
-import { briefText } from "../../core/protocol/json_text.ts";
+import { briefJson } from "../../core/protocol/json_text.ts";
 import type { Millis } from "../../core/protocol/process.ts";
-import type { Finding, Request, TrialRecord } from "../history/trial_history.ts";
-import { whyMissing, whyTwice } from "./circumstances.ts";
-import { finalAnswers, inTheEnd, owedIn } from "./eventual.ts";
-import { at, type Breach, finding, first, ofType, succeeded } from "./finding.ts";
+import type { Finding, Request, RunRecord } from "../history/trial_history.ts";
+import { explainDuplicate, explainMissing } from "./circumstances.ts";
+import { finalAnswers, formatRunEnd, requiredWrites } from "./eventual.ts";
+import { at, finding, first, ofType, succeeded, type Violation } from "./finding.ts";
 
 /** The request types and field names of a set workload. */
-export interface SetWords {
+export interface SetSchema {
   /** The type of the request that adds, and its field. */
   readonly add: string;
   readonly element: string;
@@ -21,24 +21,27 @@ export interface SetWords {
   readonly elements: string;
 }
 
-export const SET_WORDS = {
+export const SET_SCHEMAS = {
   "broadcast": { add: "broadcast", element: "message", elements: "messages" },
   "g-set": { add: "add", element: "element", elements: "value" },
-} as const satisfies Record<string, SetWords>;
+} as const satisfies Record<string, SetSchema>;
 
-const INTEGRITY = { property: "integrity", meaning: "Nodes have only elements that clients added" };
+const INTEGRITY = {
+  property: "integrity",
+  description: "Nodes have only elements that clients added",
+};
 const VALIDITY = {
   property: "validity",
-  meaning: "Eventually, all nodes have every acknowledged element",
+  description: "Eventually, all nodes have every acknowledged element",
 };
 const AGREEMENT = {
   property: "agreement",
-  meaning: "Eventually, all nodes have every element that any node returned",
+  description: "Eventually, all nodes have every element that any node returned",
 };
 /** Not promised, because Maelstrom allows duplicates and programs written for it return them. */
 const UNIQUENESS = {
   property: "uniqueness",
-  meaning: "No read contains duplicates",
+  description: "No read contains duplicates",
   isPromised: false,
 };
 
@@ -46,23 +49,23 @@ const UNIQUENESS = {
 class ObservedSet {
   readonly adds: ReadonlyMap<unknown, Request>;
   readonly reads: readonly Request[];
-  readonly words: SetWords;
+  readonly schema: SetSchema;
 
-  constructor({ requests }: TrialRecord, schema: SetWords) {
+  constructor({ requests }: RunRecord, schema: SetSchema) {
     this.adds = new Map(ofType(requests, schema.add).map((add) => [add.body[schema.element], add]));
     this.reads = succeeded(requests, "read");
-    this.words = schema;
+    this.schema = schema;
   }
 
   elementsOf({ answer }: Request): readonly unknown[] {
-    return answer![this.words.elements] as readonly unknown[] | null ?? [];
+    return answer![this.schema.elements] as readonly unknown[] | null ?? [];
   }
 }
 
-export function checkSet(record: TrialRecord, schema: SetWords, isUniform: boolean): Finding[] {
+export function checkSet(record: RunRecord, schema: SetSchema, isUniform: boolean): Finding[] {
   const set = new ObservedSet(record, schema);
-  const isRequired = owedIn(record, isUniform);
-  const { latest, silence: unanswered } = finalAnswers(record, "read");
+  const isRequired = requiredWrites(record, isUniform);
+  const { latest, unanswered } = finalAnswers(record, "read");
   const acknowledged = new Map([...set.adds].filter(([, add]) => isRequired(add)));
   const shown = new Map<unknown, Request>();
   for (const read of set.reads.filter(isRequired)) {
@@ -80,12 +83,14 @@ export function checkSet(record: TrialRecord, schema: SetWords, isUniform: boole
   ];
 }
 
-function* findUnadded(set: ObservedSet): Generator<Breach> {
+function* findUnadded(set: ObservedSet): Generator<Violation> {
   for (const read of set.reads) {
     for (const element of set.elementsOf(read)) {
       const add = set.adds.get(element);
-      if (add !== undefined && add.outcome !== "failed" && add.askedAt <= read.answeredAt) continue;
-      const showed = `n${read.node} showed ${briefText(element)} ${at(read.answeredAt)}`;
+      if (add !== undefined && add.outcome !== "failed" && add.requestedAt <= read.answeredAt) {
+        continue;
+      }
+      const showed = `n${read.node} showed ${briefJson(element)} ${at(read.answeredAt)}`;
       yield add?.outcome === "failed"
         ? {
           sentence: `${showed}, although n${add.node} had refused it with error ${
@@ -107,12 +112,12 @@ function* findUnadded(set: ObservedSet): Generator<Breach> {
 }
 
 function* findMissing(
-  record: TrialRecord,
+  record: RunRecord,
   set: ObservedSet,
   finalReads: readonly Request[],
   required: ReadonlyMap<unknown, Request>,
   verb: string,
-): Generator<Breach> {
+): Generator<Violation> {
   for (const read of finalReads) {
     const has = new Set(set.elementsOf(read));
     const missing = [...required].filter(([element]) => !has.has(element));
@@ -122,23 +127,23 @@ function* findMissing(
     const origin = set.adds.get(element)!;
     yield {
       sentence:
-        `n${node} ${verb} ${briefText(element)} ${at(answeredAt)}, but n${read.node} is missing ` +
-        `it${others} ${inTheEnd(record)}`,
-      advice: whyMissing(record, origin.node, read.node, origin.askedAt),
+        `n${node} ${verb} ${briefJson(element)} ${at(answeredAt)}, but n${read.node} is missing ` +
+        `it${others} ${formatRunEnd(record)}`,
+      advice: explainMissing(record, origin.node, read.node, origin.requestedAt),
       requests: [missing[0]![1], read],
       at: answeredAt,
-      mayMend: true,
+      mayResolve: true,
     };
   }
 }
 
-function* findDuplicates(record: TrialRecord, set: ObservedSet): Generator<Breach> {
+function* findDuplicates(record: RunRecord, set: ObservedSet): Generator<Violation> {
   for (const read of set.reads) {
     const seen = new Set<unknown>();
     for (const element of set.elementsOf(read)) {
       if (seen.size === seen.add(element).size) {
-        const sentence = `n${read.node} showed ${briefText(element)} twice ${at(read.answeredAt)}`;
-        yield { sentence, advice: whyTwice(record), requests: [read] };
+        const sentence = `n${read.node} showed ${briefJson(element)} twice ${at(read.answeredAt)}`;
+        yield { sentence, advice: explainDuplicate(record), requests: [read] };
       }
     }
   }
@@ -149,7 +154,7 @@ function* findDuplicates(record: TrialRecord, set: ObservedSet): Generator<Breac
  * missed it started. Maelstrom calls this the stable latency. Final reads don't count, because they
  * come in rounds.
  */
-export function staleTimes(record: TrialRecord, schema: SetWords): Millis[] {
+export function staleTimes(record: RunRecord, schema: SetSchema): Millis[] {
   const set = new ObservedSet(record, schema);
   const adds = [...set.adds].filter(([, add]) => add.outcome === "ok");
   const stale = new Map<unknown, Millis>();
@@ -158,8 +163,8 @@ export function staleTimes(record: TrialRecord, schema: SetWords): Millis[] {
   for (const read of set.reads.filter(({ isFinal }) => !isFinal).reverse()) {
     const has = new Set(set.elementsOf(read));
     remaining = remaining.filter(([element, { answeredAt }]) => {
-      if (answeredAt >= read.askedAt) return false;
-      if (!has.has(element)) stale.set(element, read.askedAt - answeredAt);
+      if (answeredAt >= read.requestedAt) return false;
+      if (!has.has(element)) stale.set(element, read.requestedAt - answeredAt);
       return has.has(element);
     });
   }

@@ -18,25 +18,25 @@ import { UsageError } from "../../core/cli/exit_codes.ts";
 import { outputOptions } from "../../core/cli/options.ts";
 import { parseOptions } from "../../core/cli/parse_options.ts";
 import { quote } from "../../core/cli/quote.ts";
-import { describeTrailing } from "../../core/cli/typed_files/comments.ts";
-import { type Entry, FileKind } from "../../core/cli/typed_files/file_kind.ts";
+import { describeTrailingSeparator } from "../../core/cli/typed_files/comments.ts";
+import { type Entry, FileSchema } from "../../core/cli/typed_files/file_kind.ts";
 import { readEntries, type Warn } from "../../core/cli/typed_files/typed_file.ts";
-import { parseWord } from "../../core/cli/values/words.ts";
+import { parseKeyword } from "../../core/cli/values/words.ts";
 import { inContext, readTextFile } from "../../core/host/files.ts";
-import { commandLine, shellWords } from "../../core/host/shell_quote.ts";
+import { commandLine, shellSplit } from "../../core/host/shell_quote.ts";
 import { type WorkloadName, WORKLOADS } from "../protocol/messages.ts";
 import {
-  type Choices,
-  choiceWords,
   claimOptions,
   faultOptions,
   FOREIGN_OPTIONS,
+  formatFlags,
   isGiven,
   loadOptions,
   runOptions,
-  type Test,
+  type TestFlags,
+  type TestSpec,
 } from "./test_options.ts";
-import { checkTest, idleChoices } from "./test_settings.ts";
+import { checkTest, inapplicableFlags } from "./test_settings.ts";
 
 /** One program with one workload: a cell of the results table. */
 export interface Assignment {
@@ -45,7 +45,7 @@ export interface Assignment {
   readonly column: string;
   /** The command's working folder. */
   readonly folder: string;
-  readonly test: Test;
+  readonly test: TestSpec;
   readonly line: number;
 }
 
@@ -54,8 +54,8 @@ const ASSIGNMENTS_MAX = 10_000;
 
 type Field = "name" | "workload" | "options" | "folder" | "command" | "email";
 
-function classKind(columns: readonly Field[]): FileKind<Field> {
-  return new FileKind({
+function classKind(columns: readonly Field[]): FileSchema<Field> {
+  return new FileSchema({
     fields: {
       name: ["student", "team", "group", "author", "who", "id"],
       workload: ["workloads", "test", "task", "exercise"],
@@ -94,7 +94,7 @@ const ROW_COMMAND = {
 export async function loadClass(
   path: string,
   workload: WorkloadName | undefined,
-  common: Choices,
+  common: TestFlags,
   warn: Warn,
 ): Promise<Assignment[]> {
   const text = await readTextFile(path, LONGEST_FILE_BYTES);
@@ -106,7 +106,7 @@ export async function parseClass(
   text: string,
   path: string,
   workload: WorkloadName | undefined,
-  common: Choices,
+  common: TestFlags,
   warn: Warn = () => {},
 ): Promise<Assignment[]> {
   const kind = classKind(workload ? ["name", "command"] : ["name", "workload", "command"]);
@@ -116,7 +116,7 @@ export async function parseClass(
   for (const entry of await readEntries(text, path, kind, { check: read, warn })) {
     inContext(`${path}:${entry.line}`, () => {
       const command = entry.find("command") ?? "";
-      if (/[^\\][,;]$/.test(command)) warn(describeTrailing(command, entry.line, path));
+      if (/[^\\][,;]$/.test(command)) warn(describeTrailingSeparator(command, entry.line, path));
       firstLines.getOrInsert(nameIn(entry), entry.line);
       for (const cell of read(entry)) {
         const earlier = cells.getOrInsert(`${cell.name}\n${cell.column}`, cell);
@@ -159,12 +159,12 @@ function assignmentsIn(
   entry: Entry<Field>,
   base: string,
   given: WorkloadName | undefined,
-  common: Choices,
+  common: TestFlags,
 ): Assignment[] {
   const name = nameIn(entry);
   const listed = given === undefined ? entry.get("workload") : entry.find("workload") ?? given;
   const workloads = listed.toLowerCase().split(/[\s,;]+/).filter(Boolean)
-    .map((word) => parseWord(word, { noun: "workload", known: WORKLOADS }));
+    .map((word) => parseKeyword(word, { noun: "workload", known: WORKLOADS }));
   if (workloads.length === 0) throw new SyntaxError(`expected a workload, found ${quote(listed)}`);
   // An empty spreadsheet cell means that the student has submitted nothing.
   const isEmpty = entry.find("command") === undefined && /[;\t|]|,(?:,|$)/.test(entry.text);
@@ -191,8 +191,8 @@ function assignmentsIn(
   );
   const folder = resolve(base, entry.find("folder") ?? ".");
   return workloads.filter((workload) => workload === (given ?? workload)).map((workload) => {
-    const inapplicable = idleChoices(common, workload).map((field) => [field, undefined]);
-    const test: Test = {
+    const inapplicable = inapplicableFlags(common, workload).map((field) => [field, undefined]);
+    const test: TestSpec = {
       ...common,
       ...Object.fromEntries(inapplicable),
       ...Object.fromEntries(Object.entries(lineOptions).filter(([, value]) => isGiven(value))),
@@ -200,14 +200,14 @@ function assignmentsIn(
       command: [program, ...args],
     };
     asSyntaxError(() => checkTest(test));
-    const column = commandLine([workload, ...choiceWords(lineOptions)]);
+    const column = commandLine([workload, ...formatFlags(lineOptions)]);
     return { name, column, folder, test, line: entry.line };
   });
 }
 
 /** Splits a command, first undoing the smart quotes and dashes of word processors. */
 function splitCommand(text: string): string[] {
-  return shellWords(
+  return shellSplit(
     text.replace(/[“”„]/g, '"').replace(/[‘’‚]/g, "'").replace(/(?<!\S)[–—]/g, "--"),
   );
 }

@@ -3,8 +3,8 @@
 import type {
   FaultPlan,
   PlannedCut,
+  PlannedInterval,
   PlannedMoment,
-  PlannedSpell,
 } from "../../core/protocol/fault_plan.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
@@ -29,7 +29,7 @@ export function drawFaults(
 ): FaultPlan {
   const crashes: PlannedMoment[] = [];
   const restarts: PlannedMoment[] = [];
-  const stops: PlannedSpell[] = [];
+  const stops: PlannedInterval[] = [];
   const cuts: PlannedCut[] = [];
   const scaleMs = Math.min(timeMs, SCALE_MAX_MS);
   const stepMs = scaleMs >= 500 ? 10 : 1;

@@ -1,27 +1,27 @@
 /** Runs and checks a test, and runs many tests in parallel. */
 
 import type { Topology } from "../../core/host/links/topology.ts";
-import { judgeTrial, type TrialJudgement } from "../checkers/judge_trial.ts";
-import { runTrial, type TrialRun, type TrialWatch } from "../host/run_trial.ts";
+import { type CheckResult, checkRun } from "../checkers/judge_trial.ts";
+import { executeRun, type RunHooks, type RunResult } from "../host/run_trial.ts";
 import { DEFAULTS } from "./test_options.ts";
-import { claimsOf, type SeededTest, settingsOf } from "./test_settings.ts";
+import { runSettings, type SeededTest, testClaims } from "./test_settings.ts";
 
 /** A run with its verdict. */
-export interface JudgedRun extends TrialRun, TrialJudgement {
+export interface CheckedRun extends RunResult, CheckResult {
   readonly test: SeededTest;
 }
 
 /** Runs and checks a test. Returns null if it is stopped. */
-export type Runner = (test: SeededTest, stop: AbortSignal) => Promise<JudgedRun | null>;
+export type Runner = (test: SeededTest, stop: AbortSignal) => Promise<CheckedRun | null>;
 
 /** Creates the runner for all runs of one test. */
-export function runnerFor(topology: Topology | null, hooks: Omit<TrialWatch, "stop">): Runner {
+export function createRunner(topology: Topology | null, hooks: Omit<RunHooks, "stop">): Runner {
   return async (test, stop) => {
     const { command, memoryBytes = DEFAULTS.memoryBytes } = test;
     // Shrinking may have removed the topology.
-    const settings = settingsOf(test, test.topology === undefined ? null : topology);
-    const run = await runTrial(settings, { command, memoryBytes }, { ...hooks, stop });
-    return run && { ...run, ...judgeTrial(run.record, claimsOf(test)), test };
+    const settings = runSettings(test, test.topology === undefined ? null : topology);
+    const run = await executeRun(settings, { command, memoryBytes }, { ...hooks, stop });
+    return run && { ...run, ...checkRun(run.record, testClaims(test)), test };
   };
 }
 

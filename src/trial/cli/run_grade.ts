@@ -15,18 +15,18 @@ import { LAB_VARIABLE } from "../../core/cli/terminal/standard_input.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { fileReason } from "../../core/host/files.ts";
 import { BUILT_IN_TOPOLOGIES } from "../../core/host/links/topologies.ts";
-import { makeOutputFolder, refuseUnwritableFile } from "../../report/cli/write_report.ts";
+import { checkOutputFile, makeOutputFolder } from "../../report/cli/write_report.ts";
 import { formatTable } from "../../report/table.ts";
 import type { Verdict } from "../checkers/judge_trial.ts";
 import { type Assignment, loadClass } from "./class_file.ts";
 import { findInParallel } from "./judged_run.ts";
 import { EXIT_CODES, newSeed } from "./run_seeds.ts";
-import { type TestOptions, testWords } from "./test_options.ts";
-import { verdictWord } from "./test_output.ts";
-import { topologyOf } from "./test_settings.ts";
-import { startCopy } from "../../core/host/self_command.ts";
+import { testArgs, type TestOptions } from "./test_options.ts";
+import { styleVerdict } from "./test_output.ts";
+import { loadTestTopology } from "./test_settings.ts";
+import { spawnSelf } from "../../core/host/self_command.ts";
 import { isTransient } from "../../core/host/transient_error.ts";
-import { refuseOneTimeTopology } from "../../core/cli/topology_file.ts";
+import { checkTopologyRereadable } from "../../core/cli/topology_file.ts";
 
 /** The default time limit for one program with one workload. */
 const MAX_TIME_MS = 600_000;
@@ -58,14 +58,14 @@ export async function runGrade(
   const assignments = await loadClass(file, options.workload, common, warn)
     .catch((error) => Promise.reject(inputError(error)));
   for (const topology of new Set(assignments.map(({ test }) => test.topology))) {
-    if (topology !== undefined) await refuseOneTimeTopology(topology);
-    await topologyOf({ topology }, warn);
+    if (topology !== undefined) await checkTopologyRereadable(topology);
+    await loadTestTopology({ topology }, warn);
   }
   if (options.report !== undefined) await makeOutputFolder(options.report, "--report", terminal);
   const pages = assignPages(assignments, options.report);
-  for (const page of pages.values()) await refuseUnwritableFile(page);
+  for (const page of pages.values()) await checkOutputFile(page);
   using signals = catchSignals({ terminal });
-  terminal.say(
+  terminal.print(
     `Grading ${plural(assignments.length, "test")}, ${jobs} at a time, all from seed ${seed}.`,
   );
   const grades = new Map<Assignment, Grade>();
@@ -86,7 +86,7 @@ export async function runGrade(
   const unwritten = [...pages].filter(([assignment]) => isReportMissing(grades.get(assignment)));
   for (const [, page] of unwritten) terminal.error(`--report: Cannot write ${page}`);
   if (unwritten.length > 0) return signals.exitCode(EXIT_FAILURE);
-  if (options.report !== undefined) terminal.say(`Reports: ${options.report}`);
+  if (options.report !== undefined) terminal.print(`Reports: ${options.report}`);
   const verdicts = new Set(grades.values().map(({ verdict }) => verdict));
   const worst = (["wrong", "inconclusive"] as const).find((verdict) => verdicts.has(verdict));
   return signals.exitCode(EXIT_CODES[worst ?? "right"]);
@@ -154,7 +154,7 @@ async function gradeOne(
   }
   // The test runs in another folder, so a topology file needs an absolute path.
   const isFile = test.topology !== undefined && !BUILT_IN_TOPOLOGIES.has(test.topology);
-  const args = testWords(
+  const args = testArgs(
     { ...test, topology: isFile ? resolve(test.topology!) : test.topology },
     "--jobs",
     "1",
@@ -164,7 +164,7 @@ async function gradeOne(
     "--no-color",
     ...page === null ? [] : ["--report", resolve(page)],
   );
-  const child = startCopy(args, {
+  const child = spawnSelf(args, {
     cwd: folder,
     signal: stop,
     // Like the processes of a lab, the child exits when this process does, for whatever reason.
@@ -216,7 +216,7 @@ function formatGrades(
     const right = [...verdicts.values()].filter((verdict) => verdict === "right").length;
     const cells = columns.map((column) => {
       const verdict = verdicts.get(column);
-      if (verdict !== undefined) return verdictWord(verdict, terminal);
+      if (verdict !== undefined) return styleVerdict(verdict, terminal);
       return verdicts.has(column) ? "not graded" : "-";
     });
     return [printable(name), ...cells, `${right} of ${ofStudent.length}`];

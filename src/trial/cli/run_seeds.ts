@@ -16,24 +16,24 @@ import { findCommand } from "../../core/host/find_command.ts";
 import { formatDuration } from "../../core/host/parse_quantity.ts";
 import { pause } from "../../core/host/pause.ts";
 import { commandLine } from "../../core/host/shell_quote.ts";
-import { refuseUnwritableFile, writeReport } from "../../report/cli/write_report.ts";
-import { capital } from "../../report/model/formats.ts";
+import { checkOutputFile, writeReport } from "../../report/cli/write_report.ts";
+import { capitalize } from "../../report/model/formats.ts";
 import type { Verdict } from "../checkers/judge_trial.ts";
-import type { Phase, TrialRecord } from "../host/run_trial.ts";
-import { findInParallel, type JudgedRun, type Runner, runnerFor } from "./judged_run.ts";
-import { shrink, type Shrunk } from "./shrink.ts";
-import type { Test, TestOptions } from "./test_options.ts";
+import type { Phase, RunRecord } from "../host/run_trial.ts";
+import { type CheckedRun, createRunner, findInParallel, type Runner } from "./judged_run.ts";
+import { shrink, type ShrinkResult } from "./shrink.ts";
+import type { TestOptions, TestSpec } from "./test_options.ts";
 import {
-  commandOf,
   describeSize,
-  explanationOf,
+  explainFailure,
   printTables,
   reasonFields,
+  styleVerdict,
+  testCommandLine,
+  testRunEvent,
   tracer,
-  trialEvent,
-  verdictWord,
 } from "./test_output.ts";
-import { checkTest, claimsOf, seeded, topologyOf } from "./test_settings.ts";
+import { checkTest, loadTestTopology, testClaims, withSeed } from "./test_settings.ts";
 
 /** The exit code of each verdict. */
 export const EXIT_CODES: Readonly<Record<Verdict, number>> = {
@@ -49,7 +49,7 @@ interface Tally {
    * The run to show: the first wrong one, or else the first right one, or else the first
    * inconclusive one.
    */
-  shown: JudgedRun | null;
+  shown: CheckedRun | null;
 }
 
 /** Returns a random seed that is short enough to type. */
@@ -65,9 +65,9 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
   const test = { ...options, workload: options.workload!, command, seed };
   checkTest(test);
   await checkCommandExists(test.command[0]);
-  if (report !== undefined) await refuseUnwritableFile(report);
+  if (report !== undefined) await checkOutputFile(report);
   let isSingleRun = runs === 1;
-  const run = runnerFor(await topologyOf(test, (text) => terminal.warn(text)), {
+  const run = createRunner(await loadTestTopology(test, (text) => terminal.warn(text)), {
     isTranscribed: report !== undefined,
     listen: options.trace ? (timeOf) => tracer(terminal, timeOf) : undefined,
     onProgress: (phase, record) => isSingleRun && terminal.progress(describePhase(phase, record)),
@@ -77,7 +77,7 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
   using limit = timeLimit(test.maxTimeMs);
   const stop = AbortSignal.any([signals.stop, limit.signal]);
   const seeds = runs === 1 ? `seed ${seed}` : `up to ${runs} seeds from ${seed} on`;
-  terminal.say(
+  terminal.print(
     `Testing ${printable(commandLine(test.command))} with ${describeClaim(test)}: ` +
       `${describeSize(test)}, ${seeds}.`,
   );
@@ -91,11 +91,11 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
     : describeVerdict(shown!, counts);
   if (shown !== null) printTables(shown, terminal);
   terminal.result(
-    [`${verdictWord(verdict, terminal, capital(verdict))}: ${first}`, ...more].join("\n"),
+    [`${styleVerdict(verdict, terminal, capitalize(verdict))}: ${first}`, ...more].join("\n"),
   );
   if (!isCutShort && verdict !== "right") terminal.result(repeatLines(shown!.test));
 
-  let shrunk: Shrunk | null = null;
+  let shrunk: ShrinkResult | null = null;
   if (verdict === "wrong" && options.runs !== undefined && !options.noShrink) {
     isSingleRun = false;
     shrunk = await shrinkAndPrint(shown!, run, jobs, stop, terminal);
@@ -109,10 +109,10 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
     ...reasonFields(isCutShort ? null : shown),
     ...isCutShort && { sentence: first!.slice(0, -1) },
     seed: shown?.test.seed ?? seed,
-    command: commandOf(shown?.test ?? test),
+    command: testCommandLine(shown?.test ?? test),
     smallest: shrunk && {
       ...reasonFields(shrunk.smallest),
-      command: commandOf(shrunk.smallest.test),
+      command: testCommandLine(shrunk.smallest.test),
       repeats: shrunk.repeats,
       failures: shrunk.failures,
     },
@@ -120,7 +120,7 @@ export async function runTest(options: TestOptions, terminal: Terminal): Promise
   const reported = shrunk?.smallest ?? shown;
   if (report !== undefined && reported !== null) {
     const { testReport } = await import("./test_report.ts");
-    const summary = `${capital(reported.verdict)}: ${describeVerdict(reported, counts)[0]}`;
+    const summary = `${capitalize(reported.verdict)}: ${describeVerdict(reported, counts)[0]}`;
     await writeReport(report, await testReport(reported, [summary], report), terminal);
   }
   return signals.exitCode(EXIT_CODES[verdict]);
@@ -148,7 +148,7 @@ function timeLimit(ms: number | undefined): Disposable & { readonly signal: Abor
 }
 
 async function trySeeds(
-  test: Test & { readonly seed: number },
+  test: TestSpec & { readonly seed: number },
   run: Runner,
   jobs: number,
   stop: AbortSignal,
@@ -163,9 +163,9 @@ async function trySeeds(
   };
   showProgress();
   await findInParallel(Array(runs).keys(), jobs, stop, async (number, stop) => {
-    const checked = await run(seeded(test, (test.seed + number) % 2 ** 32), stop);
+    const checked = await run(withSeed(test, (test.seed + number) % 2 ** 32), stop);
     if (checked === null) return null;
-    if (terminal.json) terminal.event(trialEvent(checked));
+    if (terminal.json) terminal.event(testRunEvent(checked));
     tally.counts[checked.verdict]++;
     if (ranks.indexOf(checked.verdict) > ranks.indexOf(tally.shown?.verdict)) tally.shown = checked;
     showProgress();
@@ -174,7 +174,7 @@ async function trySeeds(
   terminal.progress("");
   if (runs > 1 && tally.shown !== null) {
     const done = sum(Object.values(tally.counts));
-    terminal.say(
+    terminal.print(
       `After ${plural(done, "run")}, this is the one of seed ${tally.shown.test.seed}:`,
     );
   }
@@ -182,8 +182,8 @@ async function trySeeds(
 }
 
 /** Formats the workload with its claims: "multicast (total)". */
-function describeClaim(test: Test): string {
-  const { workload, order, isolation, uniform } = claimsOf(test);
+function describeClaim(test: TestSpec): string {
+  const { workload, order, isolation, uniform } = testClaims(test);
   const claim = workload === "multicast"
     ? order.join(", ")
     : workload.startsWith("txn") && isolation;
@@ -191,7 +191,7 @@ function describeClaim(test: Test): string {
   return claims.length === 0 ? workload : `${workload} (${claims.join(", ")})`;
 }
 
-function describePhase(phase: Phase, { requests, endedAt, healedAt }: TrialRecord): string {
+function describePhase(phase: Phase, { requests, endedAt, healedAt }: RunRecord): string {
   const seconds = (ms: number) => `${Math.floor(ms / 1000)} s`;
   if (phase === "load") return `${seconds(endedAt)}: ${plural(requests.length, "request")}`;
   if (phase === "drain") return "Waiting for the last answers";
@@ -202,7 +202,7 @@ function describePhase(phase: Phase, { requests, endedAt, healedAt }: TrialRecor
 }
 
 function describeInterruption(
-  { runs = 1, maxTimeMs }: Test,
+  { runs = 1, maxTimeMs }: TestSpec,
   done: number,
   isTimedOut: boolean,
 ): string {
@@ -213,8 +213,8 @@ function describeInterruption(
 }
 
 /** Returns the lines that follow the verdict word. */
-function describeVerdict(shown: JudgedRun, { right, inconclusive }: Tally["counts"]): string[] {
-  if (shown.verdict !== "right") return explanationOf(shown);
+function describeVerdict(shown: CheckedRun, { right, inconclusive }: Tally["counts"]): string[] {
+  if (shown.verdict !== "right") return explainFailure(shown);
   const held = shown.findings.filter(({ isPromised }) => isPromised).map(({ property }) => property)
     .filter((property) => property !== "protocol" && property !== "availability");
   const runs = right + inconclusive === 1 ? "this run" : plural(right, "run");
@@ -224,20 +224,20 @@ function describeVerdict(shown: JudgedRun, { right, inconclusive }: Tally["count
   return [`${nameList(held)} held in ${runs}${others}.`];
 }
 
-function repeatLines(test: Test): string {
-  return `To repeat it, as closely as real processes allow:\n  ${printable(commandOf(test))}`;
+function repeatLines(test: TestSpec): string {
+  return `To repeat it, as closely as real processes allow:\n  ${printable(testCommandLine(test))}`;
 }
 
 async function shrinkAndPrint(
-  failed: JudgedRun,
+  failed: CheckedRun,
   run: Runner,
   jobs: number,
   stop: AbortSignal,
   terminal: Terminal,
-): Promise<Shrunk | null> {
+): Promise<ShrinkResult | null> {
   // A failure before the first request can't be shrunk.
   if (failed.record.requests.length === 0) return null;
-  terminal.say("\nLooking for a smaller run that also fails; Ctrl-C stops the search.");
+  terminal.print("\nLooking for a smaller run that also fails; Ctrl-C stops the search.");
   const shrunk = await shrink(failed, {
     run,
     jobs,
@@ -247,12 +247,12 @@ async function shrinkAndPrint(
   });
   terminal.progress("");
   if (shrunk === null) {
-    terminal.say(stop.aborted ? "None was found so far." : "None was found.");
+    terminal.print(stop.aborted ? "None was found so far." : "None was found.");
     return null;
   }
   const { smallest, runs, repeats, failures } = shrunk;
   const requestCount = smallest.record.requests.filter(({ isFinal }) => !isFinal).length;
-  const [first, ...more] = explanationOf(smallest);
+  const [first, ...more] = explainFailure(smallest);
   terminal.result([
     `The smallest of ${plural(runs, "run")} has ${plural(smallest.record.nodes, "node")} and ` +
     `${plural(requestCount, "request")}: ${first}`,
@@ -260,7 +260,7 @@ async function shrinkAndPrint(
     repeats === 0
       ? "It may not fail each time:"
       : `It failed again in ${failures} of ${repeats} repeats:`,
-    `  ${printable(commandOf(smallest.test))}`,
+    `  ${printable(testCommandLine(smallest.test))}`,
   ].join("\n"));
   return shrunk;
 }

@@ -6,12 +6,12 @@
  */
 
 import { pause } from "../../core/host/pause.ts";
-import { findInParallel, type JudgedRun, type Runner } from "./judged_run.ts";
+import { type CheckedRun, findInParallel, type Runner } from "./judged_run.ts";
 import { smallerTests } from "./smaller_tests.ts";
-import { DEFAULTS, testWords } from "./test_options.ts";
+import { DEFAULTS, testArgs } from "./test_options.ts";
 import type { SeededTest } from "./test_settings.ts";
 
-export interface Shrinking {
+export interface ShrinkOptions {
   readonly run: Runner;
   readonly jobs: number;
   /** Ends the search early, with the results confirmed so far. */
@@ -21,8 +21,8 @@ export interface Shrinking {
 }
 
 /** The smallest failing run that was found. */
-export interface Shrunk {
-  readonly smallest: JudgedRun;
+export interface ShrinkResult {
+  readonly smallest: CheckedRun;
   /** The number of runs that the search took. */
   readonly runs: number;
   /**
@@ -49,17 +49,20 @@ const CANDIDATES_MAX = 3;
 const QUICK_SETTLE_MS = 1000;
 
 /** Shrinks a run. Returns null if no smaller one fails. */
-export async function shrink(failed: JudgedRun, options: Shrinking): Promise<Shrunk | null> {
+export async function shrink(
+  failed: CheckedRun,
+  options: ShrinkOptions,
+): Promise<ShrinkResult | null> {
   const { jobs, stop, onProgress } = options;
   const { settleMs } = failed.test;
   let runs = 0;
-  let found: JudgedRun[] = [];
+  let found: CheckedRun[] = [];
   const fails: Runner = async (test, stop) => {
     const run = await options.run(test, stop);
     if (run !== null) onProgress((found.at(-1) ?? failed).test, ++runs);
     return run !== null && failureSignature(run) === failureSignature(failed) ? run : null;
   };
-  const isSlow = failed.reason!.mayMend && (settleMs ?? DEFAULTS.settleMs) > QUICK_SETTLE_MS;
+  const isSlow = failed.reason!.mayResolve && (settleMs ?? DEFAULTS.settleMs) > QUICK_SETTLE_MS;
   for (const searchSettleMs of isSlow ? [QUICK_SETTLE_MS, settleMs] : [settleMs]) {
     const start = { ...failed, test: { ...failed.test, settleMs: searchSettleMs } };
     found = [];
@@ -85,8 +88,8 @@ async function repeat(
   fails: Runner,
   jobs: number,
   stop: AbortSignal,
-): Promise<JudgedRun[]> {
-  const failures: JudgedRun[] = [];
+): Promise<CheckedRun[]> {
+  const failures: CheckedRun[] = [];
   await findInParallel(Array(REPEATS).keys(), jobs, stop, async (_, stop) => {
     const run = await fails(test, stop);
     if (run !== null) failures.push(run);
@@ -96,17 +99,17 @@ async function repeat(
 }
 
 /** Identifies the failure that shrinking must preserve. */
-function failureSignature({ verdict, reason, record }: JudgedRun): string {
-  return `${verdict} ${reason?.property} ${record.trouble?.kind}`;
+function failureSignature({ verdict, reason, record }: CheckedRun): string {
+  return `${verdict} ${reason?.property} ${record.nodeError?.kind}`;
 }
 
 /** Yields ever smaller runs that fail. */
 async function* search(
-  start: JudgedRun,
+  start: CheckedRun,
   fails: Runner,
   jobs: number,
   stop: AbortSignal,
-): AsyncGenerator<JudgedRun> {
+): AsyncGenerator<CheckedRun> {
   const done = new AbortController();
   void pause(SEARCH_MS, AbortSignal.any([stop, done.signal])).then(() => done.abort());
   /**
@@ -115,9 +118,9 @@ async function* search(
    */
   const passed = new Set<string>();
   const fruitless = new Set<string>();
-  const keyOf = (test: SeededTest) => testWords(test).join(" ");
+  const keyOf = (test: SeededTest) => testArgs(test).join(" ");
   try {
-    for (let run: JudgedRun | null = start;;) {
+    for (let run: CheckedRun | null = start;;) {
       const tests: [string, SeededTest][] = [...smallerTests(run.test, run.reason!.witness!)]
         .filter(([, test]) => !passed.has(keyOf(test)))
         .sort(([a], [b]) => Number(fruitless.has(a)) - Number(fruitless.has(b)));

@@ -3,11 +3,11 @@
 import { UsageError } from "../../core/cli/exit_codes.ts";
 import { type FaultPlan, NO_PLAN, restartAfter } from "../../core/protocol/fault_plan.ts";
 import type { Millis } from "../../core/protocol/process.ts";
-import { firstPlanned } from "../../multicast/cli/fault_options.ts";
-import { checkTest, type SeededTest, sizeOf } from "./test_settings.ts";
+import { firstFaultOption } from "../../multicast/cli/fault_options.ts";
+import { checkTest, type SeededTest, testSize } from "./test_settings.ts";
 
 /** Where and when a run failed. */
-export interface Sighted {
+export interface FailureLocation {
   readonly nodes: readonly number[];
   readonly at: Millis;
 }
@@ -21,8 +21,8 @@ const FEW_NODES = 5;
 /**
  * Returns smaller tests, keyed by the name of their change, with the most aggressive changes first.
  */
-export function smallerTests(run: SeededTest, failure: Sighted): Map<string, SeededTest> {
-  const { nodes, rate, timeMs } = sizeOf(run);
+export function smallerTests(run: SeededTest, failure: FailureLocation): Map<string, SeededTest> {
+  const { nodes, rate, timeMs } = testSize(run);
   const test = { ...run, timeMs };
   const tests = new Map<string, SeededTest>();
   const offer = (name: string, isSmaller: boolean, change: Partial<SeededTest>) => {
@@ -30,7 +30,7 @@ export function smallerTests(run: SeededTest, failure: Sighted): Map<string, See
   };
   const untilMs = Math.max(TIME_MIN_MS, Math.ceil(1.1 * failure.at / 10) * 10 + 10);
   offer("end sooner", failure.at >= 0 && untilMs < 0.8 * timeMs, truncate(test, untilMs));
-  offer("no faults", firstPlanned(test) !== null, NO_PLAN);
+  offer("no faults", firstFaultOption(test) !== null, NO_PLAN);
   offer("steady links", Object.keys(test.link ?? {}).some((knob) => knob !== "delayMs"), {
     link: test.link?.delayMs ? { delayMs: test.link.delayMs } : undefined,
   });

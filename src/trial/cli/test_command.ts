@@ -5,7 +5,7 @@ import { UsageError } from "../../core/cli/exit_codes.ts";
 import { WORKLOADS } from "../protocol/messages.ts";
 import { FOREIGN_OPTIONS, type TestOptions, testParser } from "./test_options.ts";
 import { quote } from "../../core/cli/quote.ts";
-import { refuseLostVariables, wordBeforeSeparator } from "../../core/cli/user_command.ts";
+import { checkEnvironmentIsInheritable, findStrayArgument } from "../../core/cli/user_command.ts";
 import { refuseOnWindows } from "../../core/cli/windows.ts";
 
 const USAGE = "test WORKLOAD [OPTIONS] -- COMMAND [ARG...]";
@@ -43,7 +43,7 @@ export const command: Command<TestOptions> = {
     "test --grade class.txt --runs 5 --report pages": "grade all programs of a class",
   },
   check({ workload, command, grade, trace, runs = 1 }, args) {
-    const stray = wordBeforeSeparator(command, args);
+    const stray = findStrayArgument(command, args);
     if (stray !== undefined) {
       throw new UsageError(`unexpected ${quote(stray)} before --: the whole command goes after it`);
     }
@@ -58,7 +58,7 @@ export const command: Command<TestOptions> = {
   },
   async run(options, terminal) {
     refuseOnWindows("test");
-    refuseLostVariables();
+    checkEnvironmentIsInheritable();
     const { grade } = options;
     return grade === undefined
       ? await (await import("./run_seeds.ts")).runTest(options, terminal)

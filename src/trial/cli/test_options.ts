@@ -14,17 +14,17 @@ import type { OptionName } from "@optique/core/usage";
 import type { ValueParser } from "@optique/core/valueparser";
 import { maybe, maybeArgument, outputOptions, toggle } from "../../core/cli/options.ts";
 import { quote } from "../../core/cli/quote.ts";
-import { plannedCuts, plannedMoments, plannedSpells } from "../../core/cli/values/fault_plan.ts";
+import { plannedCuts, plannedIntervals, plannedMoments } from "../../core/cli/values/fault_plan.ts";
 import { link, linkOption } from "../../core/cli/values/link.ts";
 import { parseSeconds, wholeNumber } from "../../core/cli/values/numbers.ts";
 import { file } from "../../core/cli/values/path.ts";
 import { byteSize, duration, percentage } from "../../core/cli/values/quantities.ts";
 import { topology } from "../../core/cli/values/topology.ts";
 import { anyText, valueParser } from "../../core/cli/values/value_parser.ts";
-import { word, wordList } from "../../core/cli/values/words.ts";
+import { keywordList, word } from "../../core/cli/values/words.ts";
 import { formatLinkOverride } from "../../core/host/links/link_spec.ts";
 import { formatDuration } from "../../core/host/parse_quantity.ts";
-import { several } from "../../multicast/cli/fault_options.ts";
+import { faultListOption } from "../../multicast/cli/fault_options.ts";
 import { ISOLATION_LEVELS } from "../checkers/isolation/transactions.ts";
 import { CLAIMED_ORDERS } from "../checkers/multicast.ts";
 import {
@@ -66,7 +66,7 @@ const VALUES = {
     "--neighbours",
     word({ metavar: "SHAPE", noun: "shape of neighbours", known: NEIGHBOURHOODS }),
   ],
-  order: ["--order", wordList({ metavar: "ORDER", noun: "order", known: CLAIMED_ORDERS })],
+  order: ["--order", keywordList({ metavar: "ORDER", noun: "order", known: CLAIMED_ORDERS })],
   isolation: [
     "--isolation",
     word({ metavar: "LEVEL", noun: "isolation level", known: ISOLATION_LEVELS }),
@@ -79,11 +79,11 @@ const VALUES = {
   cuts: ["--cut", withNodeNames(plannedCuts())],
   crashes: ["--crash", withNodeNames(plannedMoments())],
   restarts: ["--restart", withNodeNames(plannedMoments())],
-  stops: ["--stop", withNodeNames(plannedSpells())],
+  stops: ["--stop", withNodeNames(plannedIntervals())],
   faults: [
     "--faults",
     withSynonym(
-      wordList({ metavar: "FAULT", noun: "kind of fault", known: FAULT_KINDS }),
+      keywordList({ metavar: "FAULT", noun: "kind of fault", known: FAULT_KINDS }),
       "partition",
       "cut",
     ),
@@ -157,17 +157,17 @@ export const faultOptions = object("Faults", {
     "Assign the nodes to regions in turn: aws-2020, lan or a file",
   ),
   link: linkOption("Delay, loss and other faults of the links between nodes"),
-  cuts: several(
+  cuts: faultListOption(
     ...VALUES.cuts,
     "Cut nodes off from each other: with 0,1/2,3,4@2s-4s, n0 and n1 reach none of the others. " +
       "This and the next three may be lists, or be given several times",
   ),
-  crashes: several(...VALUES.crashes, "Kill a node, as by kill -9, such as 2@3s"),
-  restarts: several(
+  crashes: faultListOption(...VALUES.crashes, "Kill a node, as by kill -9, such as 2@3s"),
+  restarts: faultListOption(
     ...VALUES.restarts,
     "Restart a killed node, such as 2@4s. It keeps its files in the folder $MPCOMM_DATA",
   ),
-  stops: several(...VALUES.stops, "Pause a node, as by SIGSTOP, such as 2@1s-3s"),
+  stops: faultListOption(...VALUES.stops, "Pause a node, as by SIGSTOP, such as 2@1s-3s"),
   faults: declare(
     VALUES.faults,
     "Generate random faults of these kinds from each seed: cut, stop, crash (of a minority, " +
@@ -262,14 +262,14 @@ export const FOREIGN_OPTIONS: Readonly<Record<string, string>> = {
 };
 
 /** The options that define a test. */
-export type Choices =
+export type TestFlags =
   & InferValue<typeof loadOptions>
   & InferValue<typeof claimOptions>
   & InferValue<typeof faultOptions>
   & InferValue<typeof runOptions>;
 
 /** A program, and how to test it. */
-export interface Test extends Choices {
+export interface TestSpec extends TestFlags {
   readonly workload: WorkloadName;
   readonly command: readonly [string, ...string[]];
 }
@@ -280,12 +280,12 @@ export function isGiven(value: unknown): boolean {
 }
 
 /** Returns the command-line name of an option. */
-export function optionOf(field: keyof Choices): string {
+export function optionName(field: keyof TestFlags): string {
   return field === "uniform" ? "--uniform" : VALUES[field][0];
 }
 
 /** Formats options as command-line arguments. */
-export function choiceWords(flags: Partial<Choices>): string[] {
+export function formatFlags(flags: Partial<TestFlags>): string[] {
   const args = Object.entries(VALUES).flatMap(([field, [name, kind]]) => {
     const value = flags[field as keyof typeof VALUES];
     return isGiven(value) ? [name, kind.format(value as never)] : [];
@@ -294,8 +294,8 @@ export function choiceWords(flags: Partial<Choices>): string[] {
 }
 
 /** Returns the arguments after `mpcomm` that run a test, with extra options. */
-export function testWords(test: Test, ...extra: readonly string[]): string[] {
-  return ["test", test.workload, ...choiceWords(test), ...extra, "--", ...test.command];
+export function testArgs(test: TestSpec, ...extra: readonly string[]): string[] {
+  return ["test", test.workload, ...formatFlags(test), ...extra, "--", ...test.command];
 }
 
 /** Also accepts n2 for 2. */

@@ -9,66 +9,66 @@ import { printable } from "../../core/cli/quote.ts";
 import type { Terminal } from "../../core/cli/terminal/terminal.ts";
 import { formatDuration } from "../../core/host/parse_quantity.ts";
 import { commandLine } from "../../core/host/shell_quote.ts";
-import { briefText, shortened } from "../../core/protocol/json_text.ts";
+import { briefJson, truncate } from "../../core/protocol/json_text.ts";
 import { formatTable } from "../../report/table.ts";
 import type { Verdict } from "../checkers/judge_trial.ts";
 import { lastDeliveryTimes } from "../checkers/multicast.ts";
-import { SET_WORDS, staleTimes } from "../checkers/sets.ts";
+import { SET_SCHEMAS, staleTimes } from "../checkers/sets.ts";
 import type { Finding, TranscriptListener } from "../host/run_trial.ts";
 import { nodeName } from "../protocol/messages.ts";
 import {
+  describeSummary,
   requestTable,
+  type RunSummary,
   summarize,
-  tellSummary,
-  type TrialSummary,
 } from "../report/trial_summary.ts";
-import type { JudgedRun } from "./judged_run.ts";
-import { type Test, testWords } from "./test_options.ts";
-import { sizeOf } from "./test_settings.ts";
+import type { CheckedRun } from "./judged_run.ts";
+import { testArgs, type TestSpec } from "./test_options.ts";
+import { testSize } from "./test_settings.ts";
 
 /** How much of a message `--trace` prints. */
 const TRACED_LENGTH = 400;
 
 /** Returns the command line that runs a test. */
-export function commandOf(test: Test, ...extra: readonly string[]): string {
-  return commandLine(["mpcomm", ...testWords(test, ...extra)]);
+export function testCommandLine(test: TestSpec, ...extra: readonly string[]): string {
+  return commandLine(["mpcomm", ...testArgs(test, ...extra)]);
 }
 
 /** Formats a size such as "5 nodes, 100 requests a second for 5s". */
-export function describeSize(test: Test): string {
-  const { nodes, rate, timeMs } = sizeOf(test);
+export function describeSize(test: TestSpec): string {
+  const { nodes, rate, timeMs } = testSize(test);
   return `${plural(nodes, "node")}, ${plural(rate, "request")} a second for ${
     formatDuration(timeMs)
   }`;
 }
 
 /** Computes the statistics of a run. */
-export function summaryOf({ test: { workload }, record }: JudgedRun): TrialSummary {
+export function summarizeRun({ test: { workload }, record }: CheckedRun): RunSummary {
   if (workload === "multicast") return summarize(record, { delivered: lastDeliveryTimes(record) });
   if (workload !== "broadcast" && workload !== "g-set") return summarize(record);
-  return summarize(record, { stale: staleTimes(record, SET_WORDS[workload]) });
+  return summarize(record, { stale: staleTimes(record, SET_SCHEMAS[workload]) });
 }
 
 /** Builds the `trial` JSON event for a run. */
-export function trialEvent(run: JudgedRun): Readonly<Record<string, unknown>> {
+export function testRunEvent(run: CheckedRun): Readonly<Record<string, unknown>> {
   const { test, verdict, findings } = run;
   return {
     event: "trial",
     workload: test.workload,
     seed: test.seed,
-    nodes: sizeOf(test).nodes,
+    nodes: testSize(test).nodes,
     verdict,
     ...reasonFields(run),
     properties: findings.map(({ property, isPromised, outcome, sentence }) => (
       { property, promised: isPromised, outcome, sentence }
     )),
-    ...summaryOf(run),
-    command: commandOf(test),
+    ...summarizeRun(run),
+    command: testCommandLine(test),
   };
 }
 
 /** Returns the event fields that explain why a run didn't pass. They are null if it did. */
-export function reasonFields(run: JudgedRun | null) {
+export function reasonFields(run: CheckedRun | null) {
   const { property = null, sentence = null, advice = null, witness = null } = run?.reason ?? {};
   return {
     property,
@@ -78,7 +78,7 @@ export function reasonFields(run: JudgedRun | null) {
       nodes: witness.nodes.map(nodeName),
       atMs: Math.round(witness.at),
       requests: witness.requests.map((
-        { client, node, body, answer, askedAt: requestedAt, answeredAt },
+        { client, node, body, answer, requestedAt, answeredAt },
       ) => ({
         client,
         node: nodeName(node),
@@ -87,15 +87,15 @@ export function reasonFields(run: JudgedRun | null) {
         askedAtMs: requestedAt,
         answeredAtMs: answer && answeredAt,
       })),
-      stderr: run!.lastWords?.lines ?? [],
+      stderr: run!.stderrExcerpt?.lines ?? [],
     },
   };
 }
 
 /** Prints the tables of a run, unless a node error aborted it. */
-export function printTables(run: JudgedRun, terminal: Terminal): void {
-  if (run.record.trouble !== null) return;
-  const summary = summaryOf(run);
+export function printTables(run: CheckedRun, terminal: Terminal): void {
+  if (run.record.nodeError !== null) return;
+  const summary = summarizeRun(run);
   const style = { styleHeader: terminal.bold, maxWidth: terminal.tableWidth };
   const [header, rows] = requestTable(summary);
   const verdicts = run.findings.map(({ property, outcome, isPromised, sentence }) => [
@@ -105,19 +105,19 @@ export function printTables(run: JudgedRun, terminal: Terminal): void {
       : outcome === "inconclusive"
       ? property === run.reason?.property
         ? outcome
-        : printable(`${outcome}: ${shortened(sentence!, 60)}`)
+        : printable(`${outcome}: ${truncate(sentence!, 60)}`)
       : terminal[outcome === "holds" ? "green" : "red"](outcome),
   ]);
   const blocks = [
     rows.length > 0 && formatTable(header, rows, { ...style, alignRight: [1, 2, 3, 4, 5, 6, 7] }),
-    tellSummary(summary, run.record.isFull).join("\n"),
+    describeSummary(summary, run.record.isFull).join("\n"),
     formatTable(["property", "verdict"], verdicts, style),
   ];
-  terminal.say(`\n${blocks.filter(Boolean).join("\n\n")}\n`);
+  terminal.print(`\n${blocks.filter(Boolean).join("\n\n")}\n`);
 }
 
 /** Colours a verdict. */
-export function verdictWord(verdict: Verdict, terminal: Terminal, word: string = verdict): string {
+export function styleVerdict(verdict: Verdict, terminal: Terminal, word: string = verdict): string {
   return terminal[verdict === "right" ? "green" : verdict === "wrong" ? "red" : "bold"](word);
 }
 
@@ -128,7 +128,7 @@ function describeFinding({ property, outcome, sentence }: Finding): string {
 }
 
 /** Returns the lines that explain a failure and give advice. */
-export function explanationOf(run: JudgedRun): string[] {
+export function explainFailure(run: CheckedRun): string[] {
   const { advice } = run.reason!;
   return [
     describeFinding(run.reason!),
@@ -139,7 +139,7 @@ export function explanationOf(run: JudgedRun): string[] {
 }
 
 /** Returns the stderr lines that may explain a failure, with a heading. */
-export function stderrLines({ lastWords: stderrExcerpt, reason }: JudgedRun): string[] {
+export function stderrLines({ stderrExcerpt, reason }: CheckedRun): string[] {
   if (stderrExcerpt === null || reason === null) return [];
   const name = nodeName(stderrExcerpt.node);
   return [
@@ -169,9 +169,9 @@ export function tracer(
     onFlight({ from, to, body, endedAt, fate, isDuplicate }) {
       const remark = fate !== "arrived" ? ` (${fate})` : isDuplicate ? " (again)" : "";
       const event = { event: "message", from, to, body, fate, duplicate: isDuplicate };
-      print(endedAt, `${from} -> ${to}${remark} ${briefText(body, TRACED_LENGTH)}`, event);
+      print(endedAt, `${from} -> ${to}${remark} ${briefJson(body, TRACED_LENGTH)}`, event);
     },
-    onRemark({ node, at, text }) {
+    onStderrLine({ node, at, text }) {
       const name = nodeName(node);
       print(at, `${name} stderr: ${text}`, { event: "stderr", node: name, text });
     },

@@ -6,46 +6,46 @@ import { runEvent } from "../../multicast/cli/judge_run.ts";
 import { reportRun } from "../../multicast/cli/multicast_report.ts";
 import { type OrderReport, REPORT_FORMAT, type ReportData } from "../../report/report_data.ts";
 import { REPORTED_PROPERTIES } from "../../report/run_event.ts";
-import { judgeDeliveries } from "../checkers/multicast.ts";
+import { checkDeliveries } from "../checkers/multicast.ts";
 import { nodeName } from "../protocol/messages.ts";
-import { trialReport } from "../report/trial_report.ts";
-import { tellSummary } from "../report/trial_summary.ts";
-import type { JudgedRun } from "./judged_run.ts";
-import { commandOf, describeSize, stderrLines, summaryOf } from "./test_output.ts";
+import { testRunReport } from "../report/trial_report.ts";
+import { describeSummary } from "../report/trial_summary.ts";
+import type { CheckedRun } from "./judged_run.ts";
+import { describeSize, stderrLines, summarizeRun, testCommandLine } from "./test_output.ts";
 
 /** @param verdictText The verdict, in sentences. */
 export async function testReport(
-  run: JudgedRun,
+  run: CheckedRun,
   verdictText: readonly string[],
   file: string,
 ): Promise<ReportData> {
   const { test, record } = run;
-  const summary = summaryOf(run);
-  const hasDeliveries = record.trouble === null && record.deliveries.length > 0;
+  const summary = summarizeRun(run);
+  const hasDeliveries = record.nodeError === null && record.deliveries.length > 0;
   return {
     format: REPORT_FORMAT,
     title: `${test.workload}: ${commandLine(test.command)}`,
-    made: {
+    provenance: {
       version: BUILD,
-      command: commandOf(test, "--report", file),
+      command: testCommandLine(test, "--report", file),
       facts: [["Run", describeSize(test)], ["Seed", String(test.seed)]],
     },
-    story: verdictText,
+    summary: verdictText,
     orders: hasDeliveries ? [await deliveryReport(run)] : [],
     ring: null,
     gossip: null,
     persistent: null,
-    trial: trialReport({
+    testRun: testRunReport({
       ...run,
-      lastWords: stderrLines(run),
+      stderrExcerpt: stderrLines(run),
       summary,
-      numbers: tellSummary(summary, record.isFull),
+      statsText: describeSummary(summary, record.isFull),
     }),
   };
 }
 
-async function deliveryReport({ test, record, findings }: JudgedRun): Promise<OrderReport> {
-  const { run, judgement } = judgeDeliveries(record, test.uniform);
+async function deliveryReport({ test, record, findings }: CheckedRun): Promise<OrderReport> {
+  const { run, judgement } = checkDeliveries(record, test.uniform);
   const names = Array.from({ length: record.nodes }, (_, node) => nodeName(node));
   const demanded = REPORTED_PROPERTIES.filter((name) =>
     findings.some(({ property, isPromised }) => property === name && isPromised)

@@ -4,29 +4,29 @@ import { inputError, UsageError } from "../../core/cli/exit_codes.ts";
 import { loadTopology } from "../../core/cli/topology_file.ts";
 import type { Warn } from "../../core/cli/typed_files/typed_file.ts";
 import { checkPlan } from "../../core/cli/values/fault_plan.ts";
-import { LinkFate } from "../../core/host/links/link_fate.ts";
+import { LinkModel } from "../../core/host/links/link_fate.ts";
 import { combineLinks, holdBackMs, PERFECT_LINK } from "../../core/host/links/link_spec.ts";
 import { regionOf, type Topology } from "../../core/host/links/topology.ts";
 import { formatDuration } from "../../core/host/parse_quantity.ts";
 import type { FaultPlan } from "../../core/protocol/fault_plan.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { Random } from "../../core/protocol/random.ts";
-import { firstPlanned, planOf } from "../../multicast/cli/fault_options.ts";
-import { type Claims, standingOf } from "../checkers/judge_trial.ts";
-import type { TrialSettings } from "../host/run_trial.ts";
+import { firstFaultOption, pickPlan } from "../../multicast/cli/fault_options.ts";
+import { type Claims, interimVerdict } from "../checkers/judge_trial.ts";
+import type { TestRunSettings } from "../host/run_trial.ts";
 import { NEIGHBOURHOODS, REQUESTS_MAX, type WorkloadName } from "../protocol/messages.ts";
 import { drawFaults } from "./draw_faults.ts";
 import {
-  type Choices,
   DEFAULTS,
   ECHO_DEFAULTS,
   isGiven,
-  optionOf,
-  type Test,
+  optionName,
+  type TestFlags,
+  type TestSpec,
 } from "./test_options.ts";
 
 /** A test with all random choices fixed, which defines one run. */
-export interface SeededTest extends Test {
+export interface SeededTest extends TestSpec {
   readonly seed: number;
 }
 
@@ -46,7 +46,7 @@ const EVENTUAL: readonly WorkloadName[] = [
 ];
 
 /** The options that apply only to some workloads. */
-const ONLY_FOR: Readonly<Partial<Record<keyof Choices, readonly WorkloadName[]>>> = {
+const ONLY_FOR: Readonly<Partial<Record<keyof TestFlags, readonly WorkloadName[]>>> = {
   order: ["multicast"],
   neighbours: ["broadcast"],
   isolation: ["txn-rw-register", "txn-list-append"],
@@ -54,14 +54,14 @@ const ONLY_FOR: Readonly<Partial<Record<keyof Choices, readonly WorkloadName[]>>
 };
 
 /** Returns the given options that don't apply to a workload. */
-export function idleChoices(flags: Choices, workload: WorkloadName): (keyof Choices)[] {
-  return (Object.keys(ONLY_FOR) as (keyof Choices)[])
+export function inapplicableFlags(flags: TestFlags, workload: WorkloadName): (keyof TestFlags)[] {
+  return (Object.keys(ONLY_FOR) as (keyof TestFlags)[])
     .filter((field) => isGiven(flags[field]) && !ONLY_FOR[field]!.includes(workload));
 }
 
 /** Returns the size of a test, with defaults filled in. */
-export function sizeOf(
-  test: Test,
+export function testSize(
+  test: TestSpec,
 ): { nodes: number; clients: number; rate: number; timeMs: Millis } {
   const defaults = test.workload === "echo" ? ECHO_DEFAULTS : DEFAULTS;
   const { nodes = defaults.nodes, clients = DEFAULTS.clientsPerNode * nodes } = test;
@@ -77,14 +77,14 @@ function planEnd({ crashes, restarts, stops, cuts }: FaultPlan): Millis {
 }
 
 /** @throws {UsageError} If the test can't be run. The message names the option. */
-export function checkTest(test: Test): void {
+export function checkTest(test: TestSpec): void {
   const { workload, faults } = test;
-  const { nodes, clients, rate, timeMs } = sizeOf(test);
+  const { nodes, clients, rate, timeMs } = testSize(test);
   const refuse = (text: string) => {
     throw new UsageError(text);
   };
-  for (const field of idleChoices(test, workload)) {
-    refuse(`${optionOf(field)}: is for ${ONLY_FOR[field]!.join(", ")}, not for ${workload}`);
+  for (const field of inapplicableFlags(test, workload)) {
+    refuse(`${optionName(field)}: is for ${ONLY_FOR[field]!.join(", ")}, not for ${workload}`);
   }
   if (NEIGHBOURHOODS.some((shape) => shape === test.topology)) {
     refuse(
@@ -102,8 +102,8 @@ export function checkTest(test: Test): void {
     const needed = formatDuration(planEnd(test));
     refuse(`--time: after ${actual} the run is over, but faults are planned until ${needed}`);
   }
-  if (faults !== undefined && firstPlanned(test) !== null) {
-    refuse(`--faults: can't be used with ${firstPlanned(test)}`);
+  if (faults !== undefined && firstFaultOption(test) !== null) {
+    refuse(`--faults: can't be used with ${firstFaultOption(test)}`);
   }
   if (workload === "multicast" && (test.restarts.length > 0 || faults?.includes("restart"))) {
     refuse(`${faults ? "--faults" : "--restart"}: in multicast, a node that crashes stays dead`);
@@ -120,8 +120,8 @@ export function checkTest(test: Test): void {
 }
 
 /** @throws {UsageError} If the test names a topology that doesn't exist. */
-export async function topologyOf(
-  { topology }: Pick<Test, "topology">,
+export async function loadTestTopology(
+  { topology }: Pick<TestSpec, "topology">,
   warn: Warn,
 ): Promise<Topology | null> {
   try {
@@ -132,16 +132,16 @@ export async function topologyOf(
 }
 
 /** Returns the run of a test for one seed. */
-export function seeded(test: Test, seed: number): SeededTest {
+export function withSeed(test: TestSpec, seed: number): SeededTest {
   const run = { ...test, seed, runs: undefined, maxTimeMs: undefined, faults: undefined };
   if (test.faults === undefined) return run;
-  const { nodes, timeMs } = sizeOf(test);
+  const { nodes, timeMs } = testSize(test);
   const plan = drawFaults(test.faults, nodes, timeMs, new Random([seed, Stream.faults]));
   return { ...run, ...plan, timeMs };
 }
 
 /** Returns the guarantees that the program is checked against. */
-export function claimsOf(test: Test): Claims {
+export function testClaims(test: TestSpec): Claims {
   const { workload, uniform, order = DEFAULTS.order, isolation = DEFAULTS.isolation } = test;
   const { availability = workload === "echo" ? ECHO_DEFAULTS.availability : 0 } = test;
   const { timeoutMs = DEFAULTS.timeoutMs } = test;
@@ -149,10 +149,10 @@ export function claimsOf(test: Test): Claims {
 }
 
 /** Returns the settings of a run. Services are in the region of the first node. */
-export function settingsOf(test: SeededTest, topology: Topology | null): TrialSettings {
+export function runSettings(test: SeededTest, topology: Topology | null): TestRunSettings {
   const { workload, seed, neighbours = DEFAULTS.neighbours, settleMs = DEFAULTS.settleMs } = test;
-  const size = sizeOf(test);
-  const claims = claimsOf(test);
+  const size = testSize(test);
+  const claims = testClaims(test);
   const linkSpec = (from: number, to: number) => {
     const [a, b] = [from, to].map((each) =>
       topology && regionOf(topology, each < size.nodes ? each : 0)
@@ -174,14 +174,14 @@ export function settingsOf(test: SeededTest, topology: Topology | null): TrialSe
     settleMs,
     delayMs,
     ...size,
-    plan: planOf(test),
+    plan: pickPlan(test),
     timeoutMs: claims.timeoutMs,
     awaitsAll: claims.availability > 0,
     linkOf(from, to) {
       const spec = linkSpec(from, to);
-      const fate = new LinkFate(spec, new Random([seed, Stream.links, from, to]));
+      const fate = new LinkModel(spec, new Random([seed, Stream.links, from, to]));
       return { delayMs: spec.delayMs, next: () => fate.next() };
     },
-    standingOf: (record) => standingOf(record, claims),
+    interimVerdict: (record) => interimVerdict(record, claims),
   };
 }

@@ -4,14 +4,14 @@ import type { FaultSpan } from "../../core/history/network_trace.ts";
 import { restartAfter } from "../../core/protocol/fault_plan.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { linksBetween } from "../../multicast/history/fault_trace.ts";
-import type { Flight, Request, TrialRecord } from "../protocol/trial_record.ts";
+import type { Flight, Request, RunRecord } from "../protocol/trial_record.ts";
 
 export type { Body, WorkloadName } from "../protocol/messages.ts";
-export type { Standing } from "../protocol/settling.ts";
+export type { InterimVerdict } from "../protocol/settling.ts";
 export type * from "../protocol/trial_record.ts";
 
 /** A line that a node wrote to stderr. */
-export interface Remark {
+export interface StderrLine {
   readonly node: number;
   /** When the line was read. */
   readonly at: Millis;
@@ -22,19 +22,19 @@ export interface Remark {
  * The messages and stderr that were kept for the report. Times have the same origin as in the
  * record.
  */
-export interface Transcribed {
+export interface TranscriptData {
   /** In the order in which they arrived or were dropped. */
   readonly flights: readonly Flight[];
-  readonly remarks: readonly Remark[];
+  readonly stderrLines: readonly StderrLine[];
   /** Whether everything fitted within the limits. */
-  readonly isWhole: boolean;
+  readonly isComplete: boolean;
 }
 
 /** The verdict on one property. */
 export interface Finding {
   readonly property: string;
   /** Like the next two texts, a sentence without a full stop. */
-  readonly meaning: string;
+  readonly description: string;
   /** Whether a violation fails the test. */
   readonly isPromised: boolean;
   readonly outcome: "holds" | "violated" | "inconclusive";
@@ -43,7 +43,7 @@ export interface Finding {
   /** The likely cause, or what to do. */
   readonly advice: string | null;
   /** Whether the violation would disappear once the nodes catch up. */
-  readonly mayMend: boolean;
+  readonly mayResolve: boolean;
   /** Non-null if and only if the property is violated. */
   readonly witness: Witness | null;
 }
@@ -57,12 +57,14 @@ export interface Witness {
   readonly deliveries: readonly number[];
 }
 
-export function nodesOf({ nodes }: Pick<TrialRecord, "nodes">): number[] {
+export function allNodes({ nodes }: Pick<RunRecord, "nodes">): number[] {
   return Array.from({ length: nodes }, (_, node) => node);
 }
 
 /** Returns the nodes that crashed and weren't restarted. */
-export function goneIn({ plan: { crashes, restarts }, endedAt }: TrialRecord): ReadonlySet<number> {
+export function crashedNodes(
+  { plan: { crashes, restarts }, endedAt }: RunRecord,
+): ReadonlySet<number> {
   return new Set(
     crashes.filter((crash) => crash.atMs <= endedAt && !restartAfter(restarts, crash))
       .map(({ process }) => process),
@@ -70,7 +72,7 @@ export function goneIn({ plan: { crashes, restarts }, endedAt }: TrialRecord): R
 }
 
 /** Returns the faults that started before the run ended, in time order. */
-export function faultsIn(record: TrialRecord): FaultSpan[] {
+export function injectedFaults(record: RunRecord): FaultSpan[] {
   const { plan: { crashes, restarts, stops, cuts }, requests, endedAt } = record;
   const span = (kind: FaultSpan["kind"], process: number | null, at: Millis, end = Infinity) => (
     { kind, process, links: [], at, end: end <= endedAt ? end : null }
@@ -86,6 +88,6 @@ export function faultsIn(record: TrialRecord): FaultSpan[] {
     })),
   ];
   // Without any request, the run may never have reached its faults.
-  if (requests.length === 0 && record.trouble !== null) return [];
+  if (requests.length === 0 && record.nodeError !== null) return [];
   return faults.filter(({ at }) => at <= endedAt).sort((a, b) => a.at - b.at);
 }

@@ -4,11 +4,11 @@ import type { Buffer } from "node:buffer";
 import { waitAtMost } from "../../core/host/pause.ts";
 import { signalGroup } from "../../core/host/process_groups.ts";
 import type { Millis } from "../../core/protocol/process.ts";
-import type { Complaint } from "../protocol/answers.ts";
+import type { Diagnostic } from "../protocol/answers.ts";
 import { DATA_VARIABLE, type Message, nodeName } from "../protocol/messages.ts";
-import type { Trouble } from "../protocol/trial_record.ts";
-import { LineSplitter, parseLine, shown } from "../wire/node_lines.ts";
-import { type Family, MARK_VARIABLE, type Warden } from "./warden.ts";
+import type { NodeError } from "../protocol/trial_record.ts";
+import { LineSplitter, parseLine, truncateLine } from "../wire/node_lines.ts";
+import { type ProcessTree, type Reaper, TAG_VARIABLE } from "./warden.ts";
 import { type NodeChild, spawnNode } from "./node_child.ts";
 
 /** The program under test. */
@@ -23,7 +23,7 @@ export interface NodeListener {
   /** Receives the messages that were read together. */
   onMessages(node: number, messages: readonly Message[]): void;
   onStderr(node: number, bytes: Buffer): void;
-  onTrouble(error: Trouble): void;
+  onNodeError(error: NodeError): void;
   /** Reports an error that isn't the program's fault. */
   onFailure(error: Error): void;
 }
@@ -47,9 +47,9 @@ export class NodeProcess {
   readonly #node: number;
   readonly #program: Program;
   readonly #listener: NodeListener;
-  readonly #reaper: Warden;
+  readonly #reaper: Reaper;
   readonly #child: NodeChild;
-  readonly #tree: Family | null;
+  readonly #tree: ProcessTree | null;
   readonly #closed = Promise.withResolvers<void>();
   readonly #lines = new LineSplitter();
   #unwritten = "";
@@ -60,16 +60,16 @@ export class NodeProcess {
   #unterminated = { lines: -1, length: 0, since: 0 };
 
   /** Spawns the process. */
-  constructor(node: number, program: Program, reaper: Warden, listener: NodeListener) {
+  constructor(node: number, program: Program, reaper: Reaper, listener: NodeListener) {
     this.#node = node;
     this.#program = program;
     this.#listener = listener;
     this.#reaper = reaper;
     const folder = `${reaper.folder}/${nodeName(node)}`;
     Deno.mkdirSync(folder, { recursive: true });
-    const tag = reaper.newMark();
+    const tag = reaper.newTag();
     const [command, ...args] = program.command;
-    const env = { [DATA_VARIABLE]: folder, [MARK_VARIABLE]: tag };
+    const env = { [DATA_VARIABLE]: folder, [TAG_VARIABLE]: tag };
     const child = this.#child = spawnNode(command, args, env);
     this.#tree = child.pid === undefined ? null : reaper.adopt(child.pid, tag);
     child.on("error", (error: Error & { readonly code?: string }) => {
@@ -166,7 +166,7 @@ export class NodeProcess {
    * Diagnoses a silent node by closing its input: a program that then exits flushes its buffered
    * output. Returns null if that reveals nothing.
    */
-  async explainSilence({ sentence }: Trouble): Promise<Complaint | null> {
+  async explainSilence({ sentence }: NodeError): Promise<Diagnostic | null> {
     this.#isDone = true;
     if (isCompleteMessage(this.#lines.rest)) {
       const { sentence: problem, advice } = this.#missingLineBreak();
@@ -179,17 +179,19 @@ export class NodeProcess {
     const line = (this.#lines.rest + late).split("\n").find((each) => each.includes("_ok"));
     if (line === undefined) return null;
     return {
-      sentence: `${sentence}; only after its input was closed did it print ${shown(line)}`,
+      sentence: `${sentence}; only after its input was closed did it print ${truncateLine(line)}`,
       advice:
         `${FLUSH_ADVICE}. Read stdin line by line, not up to its end. If it does both, it is slow: ` +
         "allow more with --timeout",
     };
   }
 
-  #missingLineBreak(): Complaint {
+  #missingLineBreak(): Diagnostic {
     return {
       sentence:
-        `printed a message without a line break after it: ${shown(this.#lines.rest)} (line ` +
+        `printed a message without a line break after it: ${
+          truncateLine(this.#lines.rest)
+        } (line ` +
         `${this.#lines.lines + 1} of its output)`,
       advice: "End each message with a newline",
     };
@@ -198,7 +200,7 @@ export class NodeProcess {
   #read(text: string): void {
     if (this.#isDone) return;
     const messages: Message[] = [];
-    let diagnostic: Complaint | null = null;
+    let diagnostic: Diagnostic | null = null;
     this.#lines.push(text, (line) => {
       const read = parseLine(line);
       if (read === null) return true;
@@ -236,11 +238,11 @@ export class NodeProcess {
     for (const group of this.#tree?.groups ?? []) signalGroup(group, signal);
   }
 
-  #fail(kind: Trouble["kind"], { sentence, advice }: Complaint): void {
+  #fail(kind: NodeError["kind"], { sentence, advice }: Diagnostic): void {
     if (this.#isDone) return;
     this.#isDone = true;
     const node = this.#node;
-    this.#listener.onTrouble({ kind, node, sentence: `${nodeName(node)} ${sentence}`, advice });
+    this.#listener.onNodeError({ kind, node, sentence: `${nodeName(node)} ${sentence}`, advice });
   }
 }
 
@@ -251,7 +253,10 @@ function isCompleteMessage(text: string): boolean {
   return /\}\s*(?:\\n|\/n)?\{"/.test(trimmed) || "body" in parseLine(trimmed)!;
 }
 
-function diagnoseSpawnError(command: string, error: Error & { readonly code?: string }): Complaint {
+function diagnoseSpawnError(
+  command: string,
+  error: Error & { readonly code?: string },
+): Diagnostic {
   return {
     sentence: `can't be started: ${
       error.code === "ENOENT" ? "its interpreter is missing" : error.message

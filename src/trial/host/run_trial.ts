@@ -2,47 +2,47 @@
 
 import { WakeUpTimer } from "../../core/host/wake_up_timer.ts";
 import type { Millis } from "../../core/protocol/process.ts";
-import type { Transcribed } from "../history/trial_history.ts";
-import { type Phase, Trial, type TrialSettings } from "../protocol/trial.ts";
-import type { TrialRecord, Trouble } from "../protocol/trial_record.ts";
+import type { TranscriptData } from "../history/trial_history.ts";
+import { type Phase, TestRun, type TestRunSettings } from "../protocol/trial.ts";
+import type { NodeError, RunRecord } from "../protocol/trial_record.ts";
 import { type NodeListener, NodeProcess, type Program } from "./node_process.ts";
-import { type LastWords, Transcript, type TranscriptListener } from "./transcript.ts";
-import { Warden } from "./warden.ts";
+import { type StderrExcerpt, Transcript, type TranscriptListener } from "./transcript.ts";
+import { Reaper } from "./warden.ts";
 
-export type { Phase, Program, TranscriptListener, TrialSettings };
-export type { Finding, Flight, Remark, TrialRecord } from "../history/trial_history.ts";
+export type { Phase, Program, TestRunSettings, TranscriptListener };
+export type { Finding, Flight, RunRecord, StderrLine } from "../history/trial_history.ts";
 
 /** Controls and observes a test run. */
-export interface TrialWatch {
+export interface RunHooks {
   /** Ends the run early. */
   readonly stop: AbortSignal;
   /** Whether messages and stderr are kept. */
   readonly isTranscribed: boolean;
   /**
-   * Creates a listener for messages and stderr as they occur. `timeOf` converts their times to the
+   * Creates a listener for messages and stderr as they occur. `headTime` converts their times to the
    * run's own, and returns null before the load phase.
    */
   readonly listen?: ((timeOf: (at: Millis) => Millis | null) => TranscriptListener) | undefined;
   /** Called four times a second. */
-  readonly onProgress?: ((phase: Phase, record: TrialRecord) => void) | undefined;
+  readonly onProgress?: ((phase: Phase, record: RunRecord) => void) | undefined;
 }
 
 /** A finished test run. */
-export interface TrialRun {
-  readonly record: TrialRecord;
-  readonly transcript: Transcribed;
-  readonly lastWords: LastWords | null;
+export interface RunResult {
+  readonly record: RunRecord;
+  readonly transcript: TranscriptData;
+  readonly stderrExcerpt: StderrExcerpt | null;
 }
 
 /** How often memory use is checked. */
 const INSPECTION_MS = 250;
 
 /** Executes a test run, and leaves no process behind. Returns null if it was stopped. */
-export async function runTrial(
-  settings: TrialSettings,
+export async function executeRun(
+  settings: TestRunSettings,
   program: Program,
-  hooks: TrialWatch,
-): Promise<TrialRun | null> {
+  hooks: RunHooks,
+): Promise<RunResult | null> {
   if (hooks.stop.aborted) return null;
   return await new TestRunHost(settings, program, hooks).run();
 }
@@ -64,7 +64,7 @@ class RunClock {
   }
 
   /** Runs `work` with the clock paused. */
-  without<T>(work: () => T): T {
+  whilePaused<T>(work: () => T): T {
     const start = performance.now();
     const result = work();
     this.#origin += performance.now() - start;
@@ -74,11 +74,11 @@ class RunClock {
 
 class TestRunHost {
   readonly #program: Program;
-  readonly #hooks: TrialWatch;
+  readonly #hooks: RunHooks;
   readonly #clock = new RunClock();
-  readonly #testRun: Trial;
+  readonly #testRun: TestRun;
   readonly #transcript: Transcript;
-  readonly #reaper = new Warden(() => this.#inspect());
+  readonly #reaper = new Reaper(() => this.#inspect());
   readonly #timer = new WakeUpTimer(() => this.#step());
   /** The current process of each node, and all processes that were ever started. */
   readonly #nodes: NodeProcess[] = [];
@@ -87,15 +87,15 @@ class TestRunHost {
   #unflushed: NodeProcess[] = [];
   readonly #finished = Promise.withResolvers<void>();
 
-  constructor(settings: TrialSettings, program: Program, hooks: TrialWatch) {
+  constructor(settings: TestRunSettings, program: Program, hooks: RunHooks) {
     this.#program = program;
     this.#hooks = hooks;
     const timeOf = (at: Millis) =>
-      this.#testRun.beganAt === null ? null : at - this.#testRun.beganAt;
+      this.#testRun.loadStartedAt === null ? null : at - this.#testRun.loadStartedAt;
     this.#transcript = new Transcript(hooks.isTranscribed, hooks.listen?.(timeOf) ?? null);
-    const interimVerdict = (record: TrialRecord) =>
-      this.#clock.without(() => settings.standingOf(record));
-    this.#testRun = new Trial({ ...settings, standingOf: interimVerdict }, {
+    const interimVerdict = (record: RunRecord) =>
+      this.#clock.whilePaused(() => settings.interimVerdict(record));
+    this.#testRun = new TestRun({ ...settings, interimVerdict }, {
       observe: this.#transcript.observe,
       write: (node, line) => {
         const process = this.#nodes[node]!;
@@ -109,7 +109,7 @@ class TestRunHost {
     });
   }
 
-  async run(): Promise<TrialRun | null> {
+  async run(): Promise<RunResult | null> {
     const { stop } = this.#hooks;
     const onAbort = () => this.#finished.resolve();
     const inspections = setInterval(() => {
@@ -117,7 +117,7 @@ class TestRunHost {
       this.#reaper.list();
     }, INSPECTION_MS);
     stop.addEventListener("abort", onAbort);
-    let record: TrialRecord | null = null;
+    let record: RunRecord | null = null;
     try {
       this.#testRun.start();
       this.#step();
@@ -135,8 +135,8 @@ class TestRunHost {
     this.#transcript.close(this.#now());
     return record && {
       record,
-      transcript: this.#transcript.since(this.#testRun.beganAt ?? 0),
-      lastWords: this.#transcript.lastWords(record.trouble?.node ?? null),
+      transcript: this.#transcript.since(this.#testRun.loadStartedAt ?? 0),
+      stderrExcerpt: this.#transcript.stderrExcerpt(record.nodeError?.node ?? null),
     };
   }
 
@@ -152,11 +152,11 @@ class TestRunHost {
   readonly #listener: NodeListener = {
     onMessages: (node, messages) => {
       const now = this.#now();
-      for (const message of messages) this.#testRun.take(node, message, now);
+      for (const message of messages) this.#testRun.handleMessage(node, message, now);
       this.#step();
     },
     onStderr: (node, bytes) => this.#transcript.addStderr(node, bytes, this.#now()),
-    onTrouble: (nodeError: Trouble) => {
+    onNodeError: (nodeError: NodeError) => {
       this.#testRun.end(nodeError, this.#now());
       this.#finished.resolve();
     },
@@ -180,10 +180,10 @@ class TestRunHost {
     this.#hooks.onProgress?.(this.#testRun.phase, this.#testRun.record);
   }
 
-  async #diagnose(record: TrialRecord): Promise<TrialRecord> {
-    const { trouble: nodeError } = record;
+  async #diagnose(record: RunRecord): Promise<RunRecord> {
+    const { nodeError } = record;
     if (nodeError?.kind !== "silence") return record;
     const explanation = await this.#nodes[nodeError.node]!.explainSilence(nodeError);
-    return { ...record, trouble: { ...nodeError, ...explanation } };
+    return { ...record, nodeError: { ...nodeError, ...explanation } };
   }
 }

@@ -4,16 +4,16 @@
  */
 
 import { Buffer } from "node:buffer";
-import { shortened } from "../../core/protocol/json_text.ts";
+import { truncate } from "../../core/protocol/json_text.ts";
 import type { Millis } from "../../core/protocol/process.ts";
-import type { Remark, Transcribed } from "../history/trial_history.ts";
+import type { StderrLine, TranscriptData } from "../history/trial_history.ts";
 import type { Flight } from "../protocol/trial_record.ts";
 import { LineSplitter } from "../wire/node_lines.ts";
 
 /** Receives entries as they occur. Times are on the host's clock. */
 export interface TranscriptListener {
   onFlight(flight: Flight): void;
-  onRemark(entry: Remark): void;
+  onStderrLine(entry: StderrLine): void;
 }
 
 const FLIGHTS_MAX = 300_000;
@@ -36,7 +36,7 @@ const EXCEPTIONS = [
 ];
 
 /** Lines of a node's stderr that may explain a failure. */
-export interface LastWords {
+export interface StderrExcerpt {
   readonly node: number;
   /** Whether the lines are the first exception, rather than the tail. */
   readonly isException: boolean;
@@ -58,7 +58,7 @@ export class Transcript {
   readonly #isKept: boolean;
   readonly #listener: TranscriptListener | null;
   readonly #flights: Flight[] = [];
-  readonly #stderrLines: Remark[] = [];
+  readonly #stderrLines: StderrLine[] = [];
   readonly #stderrs = new Map<number, Stderr>();
   /** The first exception of any node, with the output that followed it. */
   #exception: { readonly node: number; text: string } | null = null;
@@ -83,8 +83,8 @@ export class Transcript {
     this.#isComplete &&= hasRoom;
     if (!hasRoom && this.#listener === null) return;
     stderr.lines.push(stderr.decoder.decode(bytes, { stream: true }), (line) => {
-      const entry = { node, at, text: shortened(line.trimEnd(), STDERR_LINE_LENGTH_MAX) };
-      this.#listener?.onRemark(entry);
+      const entry = { node, at, text: truncate(line.trimEnd(), STDERR_LINE_LENGTH_MAX) };
+      this.#listener?.onStderrLine(entry);
       if (this.#isKept && hasRoom) this.#stderrLines.push(entry);
       return true;
     });
@@ -102,7 +102,7 @@ export class Transcript {
    * Returns the stderr tail of the failed node or, if no node failed, the first exception of any.
    * Returns null if there is nothing to show.
    */
-  lastWords(failedNode: number | null): LastWords | null {
+  stderrExcerpt(failedNode: number | null): StderrExcerpt | null {
     const exception = this.#exception;
     if (failedNode === null) {
       const lines = nonEmptyLines(exception?.text ?? "").slice(0, EXCERPT_LINES_MAX);
@@ -114,13 +114,13 @@ export class Transcript {
   }
 
   /** Returns everything that was kept, with times relative to `origin` on the host's clock. */
-  since(origin: Millis): Transcribed {
+  since(origin: Millis): TranscriptData {
     return {
       flights: this.#flights.map((flight) => (
         { ...flight, sentAt: flight.sentAt - origin, endedAt: flight.endedAt - origin }
       )),
-      remarks: this.#stderrLines.map((entry) => ({ ...entry, at: entry.at - origin })),
-      isWhole: this.#isComplete,
+      stderrLines: this.#stderrLines.map((entry) => ({ ...entry, at: entry.at - origin })),
+      isComplete: this.#isComplete,
     };
   }
 

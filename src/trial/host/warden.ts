@@ -22,14 +22,14 @@ import {
 import { startNodeChild } from "../../core/host/subprocess.ts";
 
 /** The environment variable that identifies all descendants of a node. */
-export const MARK_VARIABLE = "MPCOMM_NODE";
+export const TAG_VARIABLE = "MPCOMM_NODE";
 
 const SCRIPT = `
 trap '' HUP INT PIPE TERM USR1
 page=$(getconf PAGESIZE) || page=4096
 sweep() {
   for _ in 1 2 3 4 5; do
-    left=$(grep -lsF "${MARK_VARIABLE}=$1" /proc/[0-9]*/environ | cut -d/ -f3)
+    left=$(grep -lsF "${TAG_VARIABLE}=$1" /proc/[0-9]*/environ | cut -d/ -f3)
     [ -n "$left" ] || break
     kill -s KILL $left
   done
@@ -47,20 +47,20 @@ rm -rf "$1"
 `;
 
 /** A node's process and all its descendants. */
-export interface Family {
-  readonly mark: string;
+export interface ProcessTree {
+  readonly tag: string;
   /** Process groups. */
   readonly groups: Set<number>;
   residentBytes: number;
 }
 
-export class Warden implements AsyncDisposable {
+export class Reaper implements AsyncDisposable {
   /** A temporary folder that the reaper removes when it exits. */
   readonly folder: string;
   readonly #shell: ChildProcessByStdio<Writable, Readable, null>;
   readonly #exited: Promise<unknown>;
   /** Keyed by the process group of each live node. */
-  readonly #trees = new Map<number, Family>();
+  readonly #trees = new Map<number, ProcessTree>();
   readonly #id = crypto.randomUUID();
   #nextTag = 0;
   #listing = "";
@@ -86,13 +86,13 @@ export class Warden implements AsyncDisposable {
   }
 
   /** Returns a new tag. No tag is a prefix of another. */
-  newMark(): string {
+  newTag(): string {
     return `${this.#id}-${this.#nextTag++}.`;
   }
 
   /** Starts tracking a process group and its descendants. */
-  adopt(group: number, tag: string): Family {
-    const tree = { mark: tag, groups: new Set([group]), residentBytes: 0 };
+  adopt(group: number, tag: string): ProcessTree {
+    const tree = { tag, groups: new Set([group]), residentBytes: 0 };
     this.#trees.set(group, tree);
     this.#sendGroups();
     return tree;
@@ -104,7 +104,7 @@ export class Warden implements AsyncDisposable {
   }
 
   /** Asynchronously kills the daemons of one tree. All daemons are killed on exit anyway. */
-  sweep({ mark: tag }: Family): void {
+  sweep({ tag }: ProcessTree): void {
     this.#shell.stdin.write(`sweep ${tag}\n`);
   }
 
@@ -121,7 +121,7 @@ export class Warden implements AsyncDisposable {
   }
 
   #update(table: ProcessTable): void {
-    const owners = new Map<number, Family>();
+    const owners = new Map<number, ProcessTree>();
     for (const [rootGroup, tree] of this.#trees) {
       for (const group of tree.groups) owners.set(group, tree);
       tree.groups.clear();
@@ -129,7 +129,7 @@ export class Warden implements AsyncDisposable {
       tree.residentBytes = 0;
     }
     for (const row of table.values()) {
-      let tree: Family | undefined;
+      let tree: ProcessTree | undefined;
       // A table read while processes were starting and exiting might contain cycles.
       for (
         let ancestor = row, steps = 0;

@@ -1,18 +1,22 @@
 /** Classifies and validates the answers that clients receive. */
 
-import { briefText } from "../../core/protocol/json_text.ts";
+import { briefJson } from "../../core/protocol/json_text.ts";
 import { type Body, DEFINITE_CODES } from "./messages.ts";
-import type { RequestOutcome, Trouble } from "./trial_record.ts";
-import type { Question, Workload } from "./workloads/workload.ts";
+import type { NodeError, RequestOutcome } from "./trial_record.ts";
+import type { RequestBody, Workload } from "./workloads/workload.ts";
 
 /**
  * An error in a node's output, as the rest of a sentence that starts with the node's name, plus
  * advice.
  */
-export type Complaint = Pick<Trouble, "sentence" | "advice">;
+export type Diagnostic = Pick<NodeError, "sentence" | "advice">;
 
 /** Returns the outcome that a well-formed answer implies. */
-export function outcomeOf(request: Question, answer: Body, workload: Workload): RequestOutcome {
+export function classifyAnswer(
+  request: RequestBody,
+  answer: Body,
+  workload: Workload,
+): RequestOutcome {
   if (answer.type !== "error") return "ok";
   if (workload.results?.[request.type]?.includes(answer.code as number)) return "ok";
   return DEFINITE_CODES.has(answer.code) ? "failed" : "unknown";
@@ -23,15 +27,15 @@ export function outcomeOf(request: Question, answer: Body, workload: Workload): 
  *
  * @param mayFail Whether an error is an acceptable answer.
  */
-export function complaintAbout(
-  request: Question,
+export function validateAnswer(
+  request: RequestBody,
   answer: Body,
   workload: Workload,
   mayFail: boolean,
-): Complaint | null {
+): Diagnostic | null {
   const expectedType = `${request.type}_ok`;
   const invalid = (advice: string) => ({
-    sentence: `answered ${briefText(request)} with ${briefText(answer, 160)}`,
+    sentence: `answered ${briefJson(request)} with ${briefJson(answer, 160)}`,
     advice,
   });
   if (answer.type === "error" && mayFail) {
@@ -42,6 +46,6 @@ export function complaintAbout(
   const field = workload.fields[request.type];
   if (field === undefined) return null;
   const value = answer[field.name];
-  if (value !== undefined && field.fits(value, request)) return null;
+  if (value !== undefined && field.isValid(value, request)) return null;
   return invalid(`"${expectedType}" needs a field "${field.name}" with ${field.kind}`);
 }

@@ -7,12 +7,17 @@
  */
 
 import { DueQueue } from "../../core/protocol/due_queue.ts";
-import { briefText } from "../../core/protocol/json_text.ts";
+import { briefJson } from "../../core/protocol/json_text.ts";
 import type { Millis } from "../../core/protocol/process.ts";
-import { type Complaint, complaintAbout, outcomeOf } from "./answers.ts";
+import { classifyAnswer, type Diagnostic, validateAnswer } from "./answers.ts";
 import type { Body } from "./messages.ts";
 import type { Delivery, Request } from "./trial_record.ts";
-import type { Errand, Question, Steps, Workload } from "./workloads/workload.ts";
+import type {
+  ClientOperation,
+  OperationSteps,
+  RequestBody,
+  Workload,
+} from "./workloads/workload.ts";
 
 /** `set-up` requests aren't checked and must succeed. `final` requests read the converged state. */
 export type Purpose = "set-up" | "load" | "final";
@@ -21,24 +26,24 @@ export type Purpose = "set-up" | "load" | "final";
 const BACKLOG_MAX = 16;
 
 interface Task {
-  readonly steps: Steps;
+  readonly steps: OperationSteps;
   readonly purpose: Purpose;
-  readonly patienceMs: Millis;
+  readonly timeoutMs: Millis;
 }
 
 interface Client {
   readonly name: string;
   readonly node: number;
   /** Unanswered requests, by `msg_id`. */
-  readonly open: Map<number, { readonly request: Request; readonly purpose: Purpose }>;
+  readonly pending: Map<number, { readonly request: Request; readonly purpose: Purpose }>;
   /** The `msg_id` of the latest request, which the current task is waiting for. */
-  asked: number;
+  lastId: number;
   /** Answers up to this `msg_id` are no longer expected, but still count if they arrive. */
-  abandoned: number;
+  abandonedUpTo: number;
   task: Task | null;
 }
 
-export interface ClientSurroundings {
+export interface ClientContext {
   readonly workload: Workload;
   readonly deliveries: readonly Delivery[];
   send(client: string, node: number, body: Body): void;
@@ -49,24 +54,24 @@ export class Clients {
   readonly requests: Request[] = [];
   /** The number of operations dropped because no client was free. */
   skipped = 0;
-  readonly #context: ClientSurroundings;
+  readonly #context: ClientContext;
   readonly #byName = new Map<string, Client>();
   readonly #byNode: Client[][];
-  readonly #backlogs: { readonly errand: Errand; readonly patienceMs: Millis }[][];
+  readonly #backlogs: { readonly operation: ClientOperation; readonly timeoutMs: Millis }[][];
   /** The clients' timeouts, each with the `msg_id` that it applies to. */
   readonly #timeouts = new DueQueue<readonly [Client, number]>();
   readonly #answeredTypes = new Set<string>();
   #busy = 0;
 
   /** Requires at least as many clients as nodes. */
-  constructor(nodes: number, clients: number, context: ClientSurroundings) {
+  constructor(nodes: number, clients: number, context: ClientContext) {
     this.#context = context;
     this.#byNode = Array.from({ length: nodes }, () => []);
     this.#backlogs = Array.from({ length: nodes }, () => []);
     for (let number = 0; number < clients; number++) {
       const name = `c${number}`;
       const node = number % nodes;
-      const client = { name, node, open: new Map(), asked: 0, abandoned: 0, task: null };
+      const client = { name, node, pending: new Map(), lastId: 0, abandonedUpTo: 0, task: null };
       this.#byName.set(name, client);
       this.#byNode[node]!.push(client);
     }
@@ -83,7 +88,7 @@ export class Clients {
   }
 
   /** Whether any expected answer is outstanding. */
-  get areOwed(): boolean {
+  get hasOutstanding(): boolean {
     return !this.#outstanding().next().done;
   }
 
@@ -97,25 +102,25 @@ export class Clients {
   }
 
   /** Sends a set-up request, which the node must answer. */
-  setUp(node: number, body: Question, now: Millis): void {
+  setUp(node: number, body: RequestBody, now: Millis): void {
     this.#sendRequest(this.#byNode[node]![0]!, body, "set-up", now);
   }
 
   /** Assigns an operation to one of a node's clients, or queues it until one is free. */
-  add(node: number, operation: Errand, timeoutMs: Millis, now: Millis): void {
+  add(node: number, operation: ClientOperation, timeoutMs: Millis, now: Millis): void {
     const clients = this.#byNode[node]!;
-    const free = this.#context.workload.isInTurn
+    const free = this.#context.workload.isSequential
       ? clients[0]!.task === null ? clients[0] : undefined
       : clients.find(({ task }) => task === null);
     const backlog = this.#backlogs[node]!;
     if (free !== undefined) this.#startOperation(free, operation, "load", timeoutMs, now);
     else if (backlog.length < BACKLOG_MAX) {
-      backlog.push({ errand: operation, patienceMs: timeoutMs });
+      backlog.push({ operation, timeoutMs });
     } else this.skipped++;
   }
 
   /** Starts a final operation on a node's first client. */
-  addFinal(node: number, operation: Errand, timeoutMs: Millis, now: Millis): void {
+  addFinal(node: number, operation: ClientOperation, timeoutMs: Millis, now: Millis): void {
     this.#startOperation(this.#byNode[node]![0]!, operation, "final", timeoutMs, now);
   }
 
@@ -129,8 +134,10 @@ export class Clients {
     this.#backlogs[node] = [];
     for (const client of this.#byNode[node]!) {
       this.#finish(client);
-      client.abandoned = client.asked;
-      for (const [id, { purpose }] of client.open) if (purpose === "set-up") client.open.delete(id);
+      client.abandonedUpTo = client.lastId;
+      for (const [id, { purpose }] of client.pending) {
+        if (purpose === "set-up") client.pending.delete(id);
+      }
     }
   }
 
@@ -140,22 +147,22 @@ export class Clients {
    * @returns The request if this is its first answer, a diagnostic if the answer is malformed, or
    * null if the message answers nothing.
    */
-  answer(name: string, handleAnswer: Body, now: Millis): Request | Complaint | null {
+  handleAnswer(name: string, handleAnswer: Body, now: Millis): Request | Diagnostic | null {
     const client = this.#byName.get(name);
     if (client === undefined) return null;
     const id = handleAnswer.in_reply_to as number;
-    const pending = client.open.get(id);
+    const pending = client.pending.get(id);
     if (pending === undefined) return checkUnmatchedAnswer(client, handleAnswer);
     const { request, purpose } = pending;
     const { workload } = this.#context;
-    const diagnostic = complaintAbout(request.body, handleAnswer, workload, purpose !== "set-up");
+    const diagnostic = validateAnswer(request.body, handleAnswer, workload, purpose !== "set-up");
     if (diagnostic !== null) return diagnostic;
-    client.open.delete(id);
+    client.pending.delete(id);
     this.#answeredTypes.add(request.body.type);
-    request.outcome = outcomeOf(request.body, handleAnswer, workload);
+    request.outcome = classifyAnswer(request.body, handleAnswer, workload);
     request.answer = handleAnswer;
     request.answeredAt = now;
-    if (client.asked === id) {
+    if (client.lastId === id) {
       this.#advance(client, handleAnswer.type === "error" ? null : handleAnswer, now);
     }
     return request;
@@ -165,25 +172,25 @@ export class Clients {
   tick(now: Millis): void {
     while (this.#timeouts.nextDue <= now) {
       const [client, id] = this.#timeouts.pop()!;
-      if (client.asked === id) this.#advance(client, null, now);
+      if (client.lastId === id) this.#advance(client, null, now);
     }
   }
 
   *#outstanding(): Generator<Request> {
-    for (const { open: pending, abandoned: abandonedUpTo } of this.#byName.values()) {
+    for (const { pending, abandonedUpTo } of this.#byName.values()) {
       for (const [id, { request }] of pending) if (id > abandonedUpTo) yield request;
     }
   }
 
   #startOperation(
     client: Client,
-    operation: Errand,
+    operation: ClientOperation,
     purpose: Purpose,
     timeoutMs: Millis,
     now: Millis,
   ): void {
     if (client.task === null) this.#busy++;
-    client.task = { steps: operation(client.name, client.node), purpose, patienceMs: timeoutMs };
+    client.task = { steps: operation(client.name, client.node), purpose, timeoutMs };
     this.#advance(client, null, now);
   }
 
@@ -193,12 +200,14 @@ export class Clients {
     const step = task.steps.next(handleAnswer);
     if (!step.done) {
       this.requests.push(this.#sendRequest(client, step.value, task.purpose, now));
-      this.#timeouts.push(now + task.patienceMs, [client, client.asked]);
+      this.#timeouts.push(now + task.timeoutMs, [client, client.lastId]);
       return;
     }
     this.#finish(client);
     const next = this.#backlogs[client.node]!.shift();
-    if (next !== undefined) this.#startOperation(client, next.errand, "load", next.patienceMs, now);
+    if (next !== undefined) {
+      this.#startOperation(client, next.operation, "load", next.timeoutMs, now);
+    }
   }
 
   #finish(client: Client): void {
@@ -206,22 +215,22 @@ export class Clients {
     client.task = null;
   }
 
-  #sendRequest(client: Client, body: Question, purpose: Purpose, now: Millis): Request {
+  #sendRequest(client: Client, body: RequestBody, purpose: Purpose, now: Millis): Request {
     const { name, node } = client;
-    const id = ++client.asked;
+    const id = ++client.lastId;
     const request: Request = {
       client: name,
       node,
       id,
       body,
-      askedAt: now,
+      requestedAt: now,
       isFinal: purpose === "final",
       deliveriesBefore: this.#context.deliveries.length,
       outcome: "unknown",
       answer: null,
       answeredAt: Infinity,
     };
-    client.open.set(id, { request, purpose });
+    client.pending.set(id, { request, purpose });
     this.#context.send(name, node, { ...body, msg_id: id });
     return request;
   }
@@ -233,15 +242,15 @@ export class Clients {
  * request.
  */
 function checkUnmatchedAnswer(
-  { open: pending, asked: lastId }: Client,
+  { pending, lastId }: Client,
   answer: Body,
-): Complaint | null {
+): Diagnostic | null {
   const type = pending.get(lastId)?.request.body.type;
   const id = answer.in_reply_to;
   const isKnown = typeof id === "number" && id >= 1 && id <= lastId;
   if (type === undefined || answer.type !== `${type}_ok` || isKnown) return null;
   return {
-    sentence: `answered ${type} with ${briefText(answer, 160)}, which names no request`,
+    sentence: `answered ${type} with ${briefJson(answer, 160)}, which names no request`,
     advice: `The body of an answer needs "in_reply_to" with the "msg_id" of its request: ${lastId}`,
   };
 }

@@ -7,7 +7,7 @@
 
 import { DueQueue } from "../../core/protocol/due_queue.ts";
 import { type PlannedCut, separates } from "../../core/protocol/fault_plan.ts";
-import { shortened } from "../../core/protocol/json_text.ts";
+import { truncate } from "../../core/protocol/json_text.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Message } from "./messages.ts";
 import type { Fate, Traffic } from "./trial_record.ts";
@@ -21,7 +21,7 @@ export interface Link {
 }
 
 /** A copy of a message in flight. Nodes are numbered first, then services. */
-export interface Parcel {
+export interface Packet {
   readonly from: number;
   readonly to: number;
   readonly message: Message;
@@ -31,7 +31,7 @@ export interface Parcel {
 }
 
 /** Receives packets when they arrive or are dropped. It may send other packets synchronously. */
-export type ParcelSink = (packet: Parcel, fate: Fate, now: Millis) => void;
+export type PacketSink = (packet: Packet, fate: Fate, now: Millis) => void;
 
 /** The limit on data in flight, in characters. Each message counts `OVERHEAD` extra. */
 const IN_FLIGHT_MAX = 2 ** 28;
@@ -62,15 +62,15 @@ export class Network {
   readonly #nodes: number;
   readonly #linkOf: (from: number, to: number) => Link;
   readonly #links = new Map<number, Link>();
-  readonly #sink: ParcelSink;
-  readonly #queue = new DueQueue<Parcel>();
+  readonly #sink: PacketSink;
+  readonly #queue = new DueQueue<Packet>();
   /** The end time of each cut, kept while a message sent before then may still be in flight. */
   readonly #cuts = new Map<PlannedCut, Millis>();
   #longestMs = 0;
   #inFlight = 0;
 
   /** @param linkOf Called once for each pair that is used. */
-  constructor(nodes: number, linkOf: (from: number, to: number) => Link, sink: ParcelSink) {
+  constructor(nodes: number, linkOf: (from: number, to: number) => Link, sink: PacketSink) {
     this.#nodes = nodes;
     this.#linkOf = linkOf;
     this.#sink = sink;
@@ -92,7 +92,7 @@ export class Network {
   }
 
   /** Ends a partition. */
-  mend(cut: PlannedCut, now: Millis): void {
+  heal(cut: PlannedCut, now: Millis): void {
     for (const [old, endedAt] of this.#cuts) {
       if (endedAt + this.#longestMs < now) this.#cuts.delete(old);
     }
@@ -100,7 +100,7 @@ export class Network {
   }
 
   /** Sends a packet. One without delay arrives at the next `tick`. */
-  send(packet: Parcel): void {
+  send(packet: Packet): void {
     const { from, to, message, sentAt: now } = packet;
     this.#count(message);
     // Draw the delays first, so that a cut doesn't change the fates of later messages.
@@ -136,26 +136,26 @@ export class Network {
     return this.isFaulty && Math.max(from, to) < this.#nodes ? link.next() : [link.delayMs];
   }
 
-  #isCut({ from, to, sentAt }: Parcel): boolean {
+  #isCut({ from, to, sentAt }: Packet): boolean {
     for (const [cut, endedAt] of this.#cuts) {
       if (sentAt < endedAt && separates(cut, from, to)) return true;
     }
     return false;
   }
 
-  #enqueue(packet: Parcel, due: Millis): void {
+  #enqueue(packet: Packet, due: Millis): void {
     this.#inFlight += packet.message.line.length + OVERHEAD;
     this.#longestMs = Math.max(this.#longestMs, due - packet.sentAt);
     this.#queue.push(due, packet);
   }
 
-  #dequeue(): Parcel {
+  #dequeue(): Packet {
     const packet = this.#queue.pop()!;
     this.#inFlight -= packet.message.line.length + OVERHEAD;
     return packet;
   }
 
-  #drop(packet: Parcel, fate: "lost" | "cut", now: Millis): void {
+  #drop(packet: Packet, fate: "lost" | "cut", now: Millis): void {
     this.traffic[fate]++;
     this.#sink(packet, fate, now);
   }
@@ -164,7 +164,7 @@ export class Network {
     const { traffic, traffic: { types } } = this;
     traffic.messages++;
     traffic.characters += line.length;
-    const typeName = typeof type === "string" ? shortened(type, TYPE_LENGTH_MAX) : "(no type)";
+    const typeName = typeof type === "string" ? truncate(type, TYPE_LENGTH_MAX) : "(no type)";
     const name = types.size < TYPES_MAX || types.has(typeName) ? typeName : "(others)";
     types.set(name, (types.get(name) ?? 0) + 1);
   }

@@ -9,18 +9,18 @@
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Clients } from "./clients.ts";
 import { nodeName } from "./messages.ts";
-import type { Post } from "./post.ts";
-import type { Question } from "./workloads/workload.ts";
+import type { Router } from "./post.ts";
+import type { RequestBody } from "./workloads/workload.ts";
 
 /** The actions that a host can perform on a node's process. */
 export type NodeAction = "start" | "kill" | "stop" | "continue";
 
-export interface NodeSurroundings {
+export interface NodeContext {
   readonly nodes: number;
   readonly timeoutMs: Millis;
   /** The request that each node receives after `init`. */
-  readonly setUp: Question | undefined;
-  readonly post: Post;
+  readonly setUp: RequestBody | undefined;
+  readonly router: Router;
   readonly clients: Clients;
   control(node: number, action: NodeAction): void;
   /** The run's clock, and the host's. */
@@ -29,7 +29,7 @@ export interface NodeSurroundings {
 }
 
 /** A set-up request that timed out. */
-export interface Silence {
+export interface SetUpTimeout {
   readonly node: number;
   readonly type: string;
   readonly waitedMs: Millis;
@@ -38,8 +38,8 @@ export interface Silence {
 /** This many nodes must start within twice the timeout; more get proportionally longer. */
 const NODES_PER_TIMEOUT = 5;
 
-export class NodeLives {
-  readonly #context: NodeSurroundings;
+export class NodeLifecycle {
+  readonly #context: NodeContext;
   /** The number of active pauses, by node. */
   readonly #stops: number[];
   /** By node: the type of the request that it must answer before it is ready. */
@@ -52,7 +52,7 @@ export class NodeLives {
    */
   #progressAt: Millis = 0;
 
-  constructor(context: NodeSurroundings) {
+  constructor(context: NodeContext) {
     this.#context = context;
     this.#stops = new Array(context.nodes).fill(0);
   }
@@ -68,7 +68,7 @@ export class NodeLives {
   }
 
   /** The node that has timed out, or null. */
-  get silence(): Silence | null {
+  get timedOut(): SetUpTimeout | null {
     if (this.#context.now() < this.deadline) return null;
     const node = this.#awaited()!;
     return { node, type: this.#awaitedTypes.get(node)!, waitedMs: this.#setUpTimeoutMs };
@@ -80,11 +80,11 @@ export class NodeLives {
 
   /** Whether a node is alive and set up. */
   isReady(node: number): boolean {
-    return !this.#context.post.dead.has(node) && !this.#awaitedTypes.has(node);
+    return !this.#context.router.dead.has(node) && !this.#awaitedTypes.has(node);
   }
 
   start(node: number): void {
-    const { post: router, control, hostNow } = this.#context;
+    const { router, control, hostNow } = this.#context;
     router.setAlive(node, true, hostNow());
     control(node, "start");
     const names = this.all.map(nodeName);
@@ -92,7 +92,7 @@ export class NodeLives {
   }
 
   crash(node: number): void {
-    const { post: router, clients, control, hostNow } = this.#context;
+    const { router, clients, control, hostNow } = this.#context;
     this.#stops[node] = 0;
     this.#awaitedTypes.delete(node);
     router.setAlive(node, false, hostNow());
@@ -110,16 +110,16 @@ export class NodeLives {
   }
 
   /** Handles an answer. Only answers to set-up requests matter here. */
-  noteAnswer(node: number, type: string): void {
+  handleAnswer(node: number, type: string): void {
     if (this.#awaitedTypes.get(node) !== type) return;
-    const { setUp, post: router, now, hostNow } = this.#context;
+    const { setUp, router, now, hostNow } = this.#context;
     this.#awaitedTypes.delete(node);
     this.#progressAt = now();
     const needsSetUp = type === "init" && setUp !== undefined;
     // The other nodes are already running, so keep holding their messages until the set-up is
     // complete.
     if (needsSetUp && !this.#isStarting) return this.#sendSetUp(node, setUp);
-    router.open(node, hostNow());
+    router.releaseHeld(node, hostNow());
     if (!this.#isStarting || !this.areReady) return;
     this.#isStarting = false;
     if (needsSetUp) { for (const each of this.all) this.#sendSetUp(each, setUp); }
@@ -136,7 +136,7 @@ export class NodeLives {
       : this.#awaitedTypes.keys().find((node) => this.#stops[node] === 0);
   }
 
-  #sendSetUp(node: number, request: Question): void {
+  #sendSetUp(node: number, request: RequestBody): void {
     this.#awaitedTypes.set(node, request.type);
     this.#progressAt = this.#context.now();
     this.#context.clients.setUp(node, request, this.#progressAt);

@@ -2,37 +2,37 @@
  * Routes the messages of a test run to nodes, services and clients. Times are on the host's clock.
  */
 
-import { briefText } from "../../core/protocol/json_text.ts";
+import { briefJson } from "../../core/protocol/json_text.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import type { Random } from "../../core/protocol/random.ts";
-import type { Complaint } from "./answers.ts";
+import type { Diagnostic } from "./answers.ts";
 import { APPLICATION, type Body, type Message, nodeName, SERVICES } from "./messages.ts";
-import { type Link, Network, type Parcel } from "./network.ts";
+import { type Link, Network, type Packet } from "./network.ts";
 import { createServices, type Service } from "./services.ts";
 import type { Fate, Flight } from "./trial_record.ts";
 
-export interface PostOutbox {
+export interface RouterOutbox {
   /** Writes a line to a node. The line has no newline yet. */
   write(node: number, line: string): void;
   /** Called for each message when it arrives or is dropped; null if messages aren't recorded. */
   readonly observe: ((flight: Flight) => void) | null;
 }
 
-export interface PostSurroundings {
+export interface RouterContext {
   readonly nodes: number;
   /** For the services. */
   readonly random: Random;
-  readonly outbox: PostOutbox;
+  readonly outbox: RouterOutbox;
   linkOf(from: number, to: number): Link;
   isClient(name: string): boolean;
   /** Receives a node's message to a client or to the application. */
-  hear(node: number, message: Message): void;
+  onClientMessage(node: number, message: Message): void;
 }
 
 /** How many messages may be held for a node that is starting. */
 const HELD_MAX = 10_000;
 
-export class Post {
+export class Router {
   readonly network: Network;
   /** The nodes that currently have no process. */
   readonly dead = new Set<number>();
@@ -40,8 +40,8 @@ export class Post {
    * The messages held for nodes that aren't set up yet. A program with a thread for each message
    * would otherwise answer a peer before it has learned its own name.
    */
-  readonly #held = new Map<number, Parcel[]>();
-  readonly #context: PostSurroundings;
+  readonly #held = new Map<number, Packet[]>();
+  readonly #context: RouterContext;
   /** The names of the nodes, followed by those of the services. */
   readonly #names: readonly string[];
   readonly #numbers: ReadonlyMap<string, number>;
@@ -49,7 +49,7 @@ export class Post {
   #nextId = 0;
   #nextRank = 0;
 
-  constructor(context: PostSurroundings) {
+  constructor(context: RouterContext) {
     const { nodes, linkOf, random } = context;
     const services = createServices(random);
     this.network = new Network(nodes, linkOf, this.#arrive);
@@ -60,17 +60,17 @@ export class Post {
   }
 
   /** Returns a diagnostic if a message's source or destination doesn't exist. */
-  misaddressed({ src, dest, body }: Message): Complaint | null {
+  validateAddresses({ src, dest, body }: Message): Diagnostic | null {
     const { isClient } = this.#context;
     if (!this.#numbers.has(src) && !isClient(src)) {
       return {
-        sentence: `sent ${briefText(body)} with "src": ${briefText(src)}`,
+        sentence: `sent ${briefJson(body)} with "src": ${briefJson(src)}`,
         advice: `"src" is the node's own name: keep the "node_id" that came with init`,
       };
     }
     if (this.#numbers.has(dest) || isClient(dest) || dest === APPLICATION) return null;
     return {
-      sentence: `sent ${briefText(body)} to ${briefText(dest)}, which is not a known name`,
+      sentence: `sent ${briefJson(body)} to ${briefJson(dest)}, which is not a known name`,
       advice: `"dest" is one of the "node_ids" that came with init, the "src" of a request, ` +
         `${APPLICATION} for a delivery, or a service: ${SERVICES.join(", ")}`,
     };
@@ -80,11 +80,11 @@ export class Post {
   setAlive(node: number, isAlive: boolean, now: Millis): void {
     this.dead[isAlive ? "delete" : "add"](node);
     if (isAlive) this.#held.set(node, []);
-    else this.open(node, now);
+    else this.releaseHeld(node, now);
   }
 
   /** Writes a client's request to its node. */
-  ask(client: string, node: number, body: Body, now: Millis): void {
+  sendRequest(client: string, node: number, body: Body, now: Millis): void {
     const dest = this.#names[node]!;
     const line = JSON.stringify({ id: this.#nextId++, src: client, dest, body });
     this.#context.outbox.write(node, line);
@@ -96,12 +96,12 @@ export class Post {
     const to = this.#numbers.get(message.dest);
     if (to === undefined) return this.#sendToClient(node, message, now);
     // The node may need an answer to finish its set-up.
-    if (this.#held.size > 0) this.open(node, now);
+    if (this.#held.size > 0) this.releaseHeld(node, now);
     this.#transmit(node, to, message, now);
   }
 
   /** Releases the messages held for a node. */
-  open(node: number, now: Millis): void {
+  releaseHeld(node: number, now: Millis): void {
     const packets = this.#held.get(node) ?? [];
     this.#held.delete(node);
     for (const packet of packets) this.#arrive(packet, "arrived", now);
@@ -120,7 +120,7 @@ export class Post {
 
   #sendToClient(node: number, message: Message, now: Millis): void {
     this.#observeLocal(this.#names[node]!, message, now);
-    this.#context.hear(node, message);
+    this.#context.onClientMessage(node, message);
   }
 
   #observeLocal(from: string, message: Omit<Message, "src" | "hasId">, now: Millis): void {
@@ -138,7 +138,7 @@ export class Post {
     });
   }
 
-  readonly #arrive = (packet: Parcel, networkFate: Fate, now: Millis): void => {
+  readonly #arrive = (packet: Packet, networkFate: Fate, now: Millis): void => {
     const { from, to, message, sentAt, sentRank, isDuplicate } = packet;
     const held = networkFate === "arrived" ? this.#held.get(to) : undefined;
     if (held !== undefined && held.length < HELD_MAX) return void held.push(packet);
@@ -167,7 +167,7 @@ export class Post {
   /**
    * The answer returns along the request's route, and continues to its `src` if that is a client.
    */
-  #serve({ from, to, message: request }: Parcel, now: Millis): void {
+  #serve({ from, to, message: request }: Packet, now: Millis): void {
     const { nodes, isClient } = this.#context;
     const src = this.#names[to]!;
     const dest = isClient(request.src) ? request.src : this.#names[from]!;

@@ -3,7 +3,7 @@
  * timestamp oracle.
  */
 
-import { briefText, sortedText } from "../../core/protocol/json_text.ts";
+import { briefJson, canonicalJson } from "../../core/protocol/json_text.ts";
 import type { Random } from "../../core/protocol/random.ts";
 import { type Body, ErrorCode, type ServiceName } from "./messages.ts";
 
@@ -41,8 +41,8 @@ function apply(request: Body, value: unknown): Effect {
     case "cas":
       if (value === undefined) {
         if (request.create_if_not_exists !== true) return missing();
-      } else if (sortedText(value) !== sortedText(request.from)) {
-        const text = `current value ${briefText(value)} is not ${briefText(request.from ?? null)}`;
+      } else if (canonicalJson(value) !== canonicalJson(request.from)) {
+        const text = `current value ${briefJson(value)} is not ${briefJson(request.from ?? null)}`;
         return failure(ErrorCode.preconditionFailed, text);
       }
       return { answer: { type: "cas_ok" }, written: request.to ?? null };
@@ -56,14 +56,14 @@ function failure(code: number, text: string): Effect {
 }
 
 function unsupported({ type }: Body, known: string): Effect {
-  return failure(ErrorCode.notSupported, `this service knows ${known}, not ${briefText(type)}`);
+  return failure(ErrorCode.notSupported, `this service knows ${known}, not ${briefJson(type)}`);
 }
 
 /** A single copy. */
 function linearizable(): Service {
   const values = new Map<string, unknown>();
   return (request) => {
-    const key = sortedText(request.key);
+    const key = canonicalJson(request.key);
     const { answer, written } = apply(request, values.get(key));
     if (written !== undefined) values.set(key, written);
     return answer;
@@ -83,12 +83,13 @@ function sequential(random: Random): Service {
   const seen = new Map<string, number>();
   let writes = 0;
   return (request, from) => {
-    const key = sortedText(request.key);
+    const key = canonicalJson(request.key);
     const behind = random.below(Math.min(undo.length, writes - (seen.get(from) ?? 0)) + 1);
     const later = undo.slice(undo.length - behind).find((write) => write.key === key);
     const past = later === undefined ? values.get(key) : later.before;
     const pastEffect = apply(request, past);
-    const isSame = (value: unknown) => past !== undefined && sortedText(value) === sortedText(past);
+    const isSame = (value: unknown) =>
+      past !== undefined && canonicalJson(value) === canonicalJson(past);
     if (pastEffect.written === undefined || isSame(pastEffect.written)) {
       seen.set(from, writes - behind);
       return pastEffect.answer;
@@ -116,7 +117,7 @@ function lastWriteWins(random: Random): Service {
   const randomReplica = () => replicas[random.below(REPLICAS)]!;
   let time = 0;
   return (request) => {
-    const key = sortedText(request.key);
+    const key = canonicalJson(request.key);
     const gossiped = randomReplica().get(key);
     const learner = randomReplica();
     if (gossiped !== undefined && gossiped.time > (learner.get(key)?.time ?? 0)) {

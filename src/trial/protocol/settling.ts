@@ -12,19 +12,19 @@ import { Backoff } from "../../core/protocol/backoff.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 
 /** `unsettled` means that there is a violation that may still resolve. */
-export type Standing = "right" | "unsettled" | "wrong";
+export type InterimVerdict = "right" | "unsettled" | "wrong";
 
-export interface SettlingParts {
+export interface ConvergenceOptions {
   /** A round that starts at or after this time is the last. */
   readonly endsAt: Millis;
   /** The longest delay of a link. */
   readonly delayMs: Millis;
   /** Whether no message is in flight. */
   isQuiet(): boolean;
-  ask(): void;
+  startRound(): void;
   /** Whether the round is complete. */
   hasAnswers(): boolean;
-  standing(): Standing;
+  interimVerdict(): InterimVerdict;
 }
 
 /** The pause between rounds doubles from the minimum to the maximum. */
@@ -37,16 +37,16 @@ const PAUSE_MAX_MS = 500;
  */
 const FIRST_WAIT_DELAYS = 10;
 
-export class Settling {
-  readonly #options: SettlingParts;
+export class ConvergencePoller {
+  readonly #options: ConvergenceOptions;
   readonly #backoff = new Backoff(PAUSE_MIN_MS, PAUSE_MAX_MS);
   /** When the next round starts; Infinity during a round. */
   #nextAt: Millis;
   #isFirst = true;
   #isLast = false;
-  #lastVerdict: Standing = "unsettled";
+  #lastVerdict: InterimVerdict = "unsettled";
 
-  constructor(options: SettlingParts, now: Millis) {
+  constructor(options: ConvergenceOptions, now: Millis) {
     this.#options = options;
     this.#nextAt = Math.min(options.endsAt, now + FIRST_WAIT_DELAYS * options.delayMs);
   }
@@ -57,8 +57,7 @@ export class Settling {
 
   /** Runs the work that is due. Returns whether the test run is over. */
   tick(now: Millis): boolean {
-    const { endsAt, delayMs, isQuiet, ask: startRound, hasAnswers, standing: interimVerdict } =
-      this.#options;
+    const { endsAt, delayMs, isQuiet, startRound, hasAnswers, interimVerdict } = this.#options;
     if (now >= this.#nextAt || this.#isFirst && isQuiet()) {
       this.#isFirst = false;
       this.#nextAt = Infinity;

@@ -15,21 +15,21 @@
 
 import { DueQueue } from "../../core/protocol/due_queue.ts";
 import type { FaultPlan } from "../../core/protocol/fault_plan.ts";
-import { briefText, sortedText } from "../../core/protocol/json_text.ts";
+import { briefJson, canonicalJson } from "../../core/protocol/json_text.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { Random } from "../../core/protocol/random.ts";
-import type { Complaint } from "./answers.ts";
+import type { Diagnostic } from "./answers.ts";
 import { Clients } from "./clients.ts";
 import { APPLICATION, type Message, nodeName } from "./messages.ts";
 import type { Link } from "./network.ts";
-import { type NodeAction, NodeLives, type Silence } from "./node_lives.ts";
-import { Post, type PostOutbox } from "./post.ts";
-import { Settling, type Standing } from "./settling.ts";
-import type { Delivery, TrialRecord, Trouble } from "./trial_record.ts";
-import type { Errand, Workload } from "./workloads/workload.ts";
+import { type NodeAction, NodeLifecycle, type SetUpTimeout } from "./node_lives.ts";
+import { Router, type RouterOutbox } from "./post.ts";
+import { ConvergencePoller, type InterimVerdict } from "./settling.ts";
+import type { Delivery, NodeError, RunRecord } from "./trial_record.ts";
+import type { ClientOperation, Workload } from "./workloads/workload.ts";
 import { createWorkload, type WorkloadSettings } from "./workloads/workloads.ts";
 
-export interface TrialSettings extends WorkloadSettings {
+export interface TestRunSettings extends WorkloadSettings {
   readonly seed: number;
   /** At least one for each node. */
   readonly clients: number;
@@ -49,11 +49,11 @@ export interface TrialSettings extends WorkloadSettings {
   /** Nodes are numbered first, then services. */
   linkOf(from: number, to: number): Link;
   /** Returns the verdict if the run ended now. */
-  standingOf(record: TrialRecord): Standing;
+  interimVerdict(record: RunRecord): InterimVerdict;
 }
 
 /** The effects that a test run needs from its host. The host must not call back into the run. */
-export interface TrialOutbox extends PostOutbox {
+export interface TestRunOutbox extends RouterOutbox {
   /** Starts, kills, pauses or resumes a node's process. */
   control(node: number, action: NodeAction): void;
 }
@@ -61,7 +61,7 @@ export interface TrialOutbox extends PostOutbox {
 export type Phase = "start" | "load" | "drain" | "settle" | "over";
 
 /** Random stream ids. */
-const Stream = { moments: 0, errands: 1, services: 2 } as const;
+const Stream = { arrivals: 0, operations: 1, services: 2 } as const;
 
 /** A client times out after this long plus `CLIENT_TIMEOUT_DELAYS` link delays. */
 const CLIENT_TIMEOUT_MS = 1000;
@@ -74,17 +74,17 @@ const UNSOLICITED_MAX = 100_000;
 /** No message that clients multicast is nearly this long. */
 const DELIVERED_LENGTH_MAX = 200;
 
-const NETWORK_FLOOD: Complaint = {
+const NETWORK_FLOOD: Diagnostic = {
   sentence: "floods the network: hundreds of thousands of messages, or 256 MiB, are in flight",
   advice: "Forward a message only when it is new, and wait before retransmitting it",
 };
 
-export class Trial {
-  readonly #settings: TrialSettings;
+export class TestRun {
+  readonly #settings: TestRunSettings;
   readonly #workload: Workload;
-  readonly #router: Post;
+  readonly #router: Router;
   readonly #clients: Clients;
-  readonly #nodes: NodeLives;
+  readonly #nodes: NodeLifecycle;
   readonly #deliveries: Delivery[] = [];
   readonly #arrivals: Random;
   /** The planned faults, and the end of the load phase. */
@@ -100,34 +100,34 @@ export class Trial {
   /** Until when the drain phase waits for answers to requests that have already timed out. */
   #drainEndsAt: Millis = Infinity;
   #healedAt: Millis;
-  #poller: Settling | null = null;
+  #poller: ConvergencePoller | null = null;
   #answerCharacters = 0;
   #unsolicited = 0;
-  #nodeError: Trouble | null = null;
+  #nodeError: NodeError | null = null;
 
-  constructor(settings: TrialSettings, outbox: TrialOutbox) {
+  constructor(settings: TestRunSettings, outbox: TestRunOutbox) {
     const { nodes, seed, timeoutMs, linkOf } = settings;
     this.#settings = settings;
-    this.#workload = createWorkload(settings, new Random([seed, Stream.errands]));
-    this.#arrivals = new Random([seed, Stream.moments]);
-    this.#router = new Post({
+    this.#workload = createWorkload(settings, new Random([seed, Stream.operations]));
+    this.#arrivals = new Random([seed, Stream.arrivals]);
+    this.#router = new Router({
       nodes,
       linkOf,
       outbox,
       random: new Random([seed, Stream.services]),
       isClient: (name) => this.#clients.has(name),
-      hear: (node, message) => this.#handleClientMessage(node, message),
+      onClientMessage: (node, message) => this.#handleClientMessage(node, message),
     });
     this.#clients = new Clients(nodes, settings.clients, {
       workload: this.#workload,
       deliveries: this.#deliveries,
-      send: (client, node, body) => this.#router.ask(client, node, body, this.#hostNow),
+      send: (client, node, body) => this.#router.sendRequest(client, node, body, this.#hostNow),
     });
-    this.#nodes = new NodeLives({
+    this.#nodes = new NodeLifecycle({
       nodes,
       timeoutMs,
       setUp: this.#workload.setUp,
-      post: this.#router,
+      router: this.#router,
       clients: this.#clients,
       control: (node, action) => outbox.control(node, action),
       now: () => this.#now,
@@ -145,7 +145,7 @@ export class Trial {
   }
 
   /** When the load phase started, on the host's clock; null if it hasn't. */
-  get beganAt(): Millis | null {
+  get loadStartedAt(): Millis | null {
     return this.#loadStartedAt;
   }
 
@@ -163,7 +163,7 @@ export class Trial {
   }
 
   /** The history so far. */
-  get record(): TrialRecord {
+  get record(): RunRecord {
     const { nodes, plan } = this.#settings;
     const { requests, skipped } = this.#clients;
     return {
@@ -176,7 +176,7 @@ export class Trial {
       healedAt: this.#healedAt,
       endedAt: this.#now,
       isFull: this.#answerCharacters > ANSWERS_MAX,
-      trouble: this.#nodeError,
+      nodeError: this.#nodeError,
     };
   }
 
@@ -186,10 +186,10 @@ export class Trial {
   }
 
   /** Handles a message that a node printed. */
-  take(node: number, message: Message, hostNow: Millis): void {
+  handleMessage(node: number, message: Message, hostNow: Millis): void {
     if (this.isOver) return;
     this.#setTime(hostNow);
-    const diagnostic = this.#router.misaddressed(message);
+    const diagnostic = this.#router.validateAddresses(message);
     if (diagnostic !== null) return this.#fail(node, "output", diagnostic);
     this.#router.send(node, message, hostNow);
     if (this.#router.network.isFlooded) this.#fail(node, "excess", NETWORK_FLOOD);
@@ -207,14 +207,14 @@ export class Trial {
     }
     this.#router.network.tick(hostNow);
     this.#clients.tick(this.#now);
-    const { silence: timedOut } = this.#nodes;
+    const { timedOut } = this.#nodes;
     if (timedOut !== null) this.#failOnTimeout(timedOut);
     if (this.#phase === "drain") this.#drain();
     if (this.#phase === "settle" && this.#poller!.tick(this.#now)) this.end(null, hostNow);
   }
 
   /** Ends the run, normally or because of a node error. */
-  end(nodeError: Trouble | null, hostNow: Millis): void {
+  end(nodeError: NodeError | null, hostNow: Millis): void {
     if (this.isOver) return;
     this.#setTime(hostNow);
     this.#phase = "over";
@@ -230,11 +230,11 @@ export class Trial {
     this.#now = hostNow - (this.#loadStartedAt ?? 0);
   }
 
-  #fail(node: number, kind: Trouble["kind"], { sentence, advice }: Complaint): void {
+  #fail(node: number, kind: NodeError["kind"], { sentence, advice }: Diagnostic): void {
     this.end({ kind, node, sentence: `${nodeName(node)} ${sentence}`, advice }, this.#hostNow);
   }
 
-  #failOnTimeout({ node, type, waitedMs }: Silence): void {
+  #failOnTimeout({ node, type, waitedMs }: SetUpTimeout): void {
     this.#fail(node, "silence", {
       sentence: `didn't answer ${type} within ${waitedMs / 1000} s`,
       advice:
@@ -250,19 +250,19 @@ export class Trial {
     if (isDelivery && this.#settings.workload === "multicast") {
       return this.#handleDelivery(node, message);
     }
-    const answered = this.#clients.answer(dest, body, this.#now);
+    const answered = this.#clients.handleAnswer(dest, body, this.#now);
     if (answered === null) return this.#countUnsolicited(node, message);
     if ("advice" in answered) return this.#fail(node, "output", answered);
     this.#answerCharacters += line.length;
-    this.#nodes.noteAnswer(answered.node, answered.body.type);
+    this.#nodes.handleAnswer(answered.node, answered.body.type);
   }
 
   #handleDelivery(node: number, message: Message): void {
     const { body } = message;
     const isMalformed = body.type !== "deliver" || body.message === undefined;
-    if (isMalformed || sortedText(body.message).length > DELIVERED_LENGTH_MAX) {
+    if (isMalformed || canonicalJson(body.message).length > DELIVERED_LENGTH_MAX) {
       return this.#fail(node, "output", {
-        sentence: `reported a delivery with ${briefText(body)}`,
+        sentence: `reported a delivery with ${briefJson(body)}`,
         advice: 'A delivery needs "type": "deliver", and "message" with the multicast message, ' +
           "unchanged",
       });
@@ -275,7 +275,7 @@ export class Trial {
     const expected = this.#clients.requests.length * this.#settings.nodes;
     if (++this.#unsolicited <= UNSOLICITED_MAX + expected) return;
     this.#fail(node, "excess", {
-      sentence: `floods ${dest} with unsolicited messages, such as ${briefText(body)}`,
+      sentence: `floods ${dest} with unsolicited messages, such as ${briefJson(body)}`,
       advice: "Look for a loop that prints",
     });
   }
@@ -297,7 +297,7 @@ export class Trial {
     for (const { process, atMs } of restarts) schedule.push(atMs, () => nodes.start(process));
     for (const cut of cuts) {
       schedule.push(cut.fromMs, () => network.cut(cut));
-      schedule.push(cut.untilMs, () => network.mend(cut, this.#hostNow));
+      schedule.push(cut.untilMs, () => network.heal(cut, this.#hostNow));
     }
     schedule.push(timeMs, () => this.#heal());
     // Start the first operation immediately, so that even the shortest run has one.
@@ -310,7 +310,7 @@ export class Trial {
     const operation = this.#workload.draw();
     this.#nextOperationAt += this.#arrivals.exponential(1000 / rate);
     if (this.#answerCharacters > ANSWERS_MAX || !this.#nodes.isReady(node)) return;
-    const clientTimeoutMs = this.#workload.isInTurn
+    const clientTimeoutMs = this.#workload.isSequential
       ? Infinity
       : Math.min(timeoutMs, CLIENT_TIMEOUT_MS + CLIENT_TIMEOUT_DELAYS * delayMs);
     this.#clients.add(node, operation, clientTimeoutMs, this.#now);
@@ -335,7 +335,7 @@ export class Trial {
     const { awaitsAll, plan, timeoutMs } = this.#settings;
     const isLate = this.#now >= this.#drainEndsAt;
     if (!isLate && !this.#clients.areIdle) return;
-    const { ignored, areOwed: hasOutstanding } = this.#clients;
+    const { ignored, hasOutstanding } = this.#clients;
     if (!isLate && (ignored !== null || awaitsAll && hasOutstanding)) return;
     this.#drainEndsAt = Infinity;
     // If messages were lost, a correct program may still be waiting for them.
@@ -348,18 +348,19 @@ export class Trial {
     else this.#settle(final);
   }
 
-  #settle(final: Errand): void {
-    const { settleMs, delayMs, timeoutMs, standingOf: interimVerdict } = this.#settings;
+  #settle(final: ClientOperation): void {
+    const { settleMs, delayMs, timeoutMs, interimVerdict } = this.#settings;
     const live = this.#nodes.all.filter((node) => this.#nodes.isReady(node));
     this.#phase = "settle";
     for (const node of live) this.#clients.abandon(node);
-    this.#poller = new Settling({
+    this.#poller = new ConvergencePoller({
       endsAt: this.#healedAt + settleMs,
       delayMs,
-      ask: () => live.forEach((node) => this.#clients.addFinal(node, final, timeoutMs, this.#now)),
+      startRound: () =>
+        live.forEach((node) => this.#clients.addFinal(node, final, timeoutMs, this.#now)),
       isQuiet: () => this.#router.network.deadline === Infinity,
       hasAnswers: () => this.#clients.areIdle,
-      standing: () => interimVerdict(this.record),
+      interimVerdict: () => interimVerdict(this.record),
     }, this.#now);
   }
 }

@@ -20,7 +20,7 @@ export interface Request {
   /** The `msg_id`, which isn't part of `body`. */
   readonly id: number;
   readonly body: Body & { readonly type: string };
-  readonly askedAt: Millis;
+  readonly requestedAt: Millis;
   /** Whether the request was sent after the faults had ended, to read the converged state. */
   readonly isFinal: boolean;
   /** The total number of deliveries, by all nodes, before the request was sent. */
@@ -79,7 +79,7 @@ export interface Traffic {
 }
 
 /** An error of a node that ends the test run. */
-export interface Trouble {
+export interface NodeError {
   /**
    * `output`: it printed something invalid. `silence`: it didn't answer. `end`: it exited.
    * `excess`: it exceeded a resource limit.
@@ -92,7 +92,7 @@ export interface Trouble {
 }
 
 /** Everything that the checkers need about a test run. */
-export interface TrialRecord {
+export interface RunRecord {
   readonly nodes: number;
   /** In the order in which they were sent. */
   readonly requests: readonly Request[];
@@ -108,5 +108,5 @@ export interface TrialRecord {
   readonly skipped: number;
   /** Whether requests ended early because the answers reached their size limit. */
   readonly isFull: boolean;
-  readonly trouble: Trouble | null;
+  readonly nodeError: NodeError | null;
 }

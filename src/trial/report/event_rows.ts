@@ -3,7 +3,7 @@
  * use the DOM.
  */
 
-import type { EventKind, TrialDiagram, TrialEvent } from "./trial_events.ts";
+import type { DiagramEvent, EventKind, RunDiagram } from "./trial_events.ts";
 
 /** The groups of events that can be hidden. */
 export const EVENT_GROUPS = {
@@ -32,7 +32,7 @@ const FATES = {
 /**
  * Returns the indices of the events that pass the filter. Both ends of a message pass, or neither.
  */
-export function rowsOf({ events }: TrialDiagram, { hidden, lane, search }: RowFilter): number[] {
+export function filterRows({ events }: RunDiagram, { hidden, lane, search }: RowFilter): number[] {
   const wanted = search.trim().replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
   const pattern = new RegExp(
     `${/^\d/.test(wanted) ? "(?<!\\d)" : ""}${wanted}${/\d$/.test(wanted) ? "(?!\\d)" : ""}`,
@@ -42,17 +42,17 @@ export function rowsOf({ events }: TrialDiagram, { hidden, lane, search }: RowFi
     const event = events[index]!;
     if (event.lane < 0) return true;
     const isOnLane = lane === null || event.lane === lane || event.other === lane;
-    return isOnLane && !hidden.has(event.kind) && pattern.test(textOf(events, event));
+    return isOnLane && !hidden.has(event.kind) && pattern.test(eventText(events, event));
   });
 }
 
 /** Returns a message's body, a line of stderr, or a sentence. */
-export function textOf(events: readonly TrialEvent[], { text, twin }: TrialEvent): string {
+export function eventText(events: readonly DiagramEvent[], { text, twin }: DiagramEvent): string {
   return text ?? events[twin!]!.text!;
 }
 
 /** Returns the text that precedes it, such as "n0 sends to n1 (lost)". */
-export function headOf(lanes: readonly string[], event: TrialEvent): string {
+export function eventHeading(lanes: readonly string[], event: DiagramEvent): string {
   const { kind, lane, other, fate = "arrived", isDuplicate } = event;
   const name = lanes[lane];
   const peer = typeof other === "number" ? lanes[other] : other;

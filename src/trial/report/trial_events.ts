@@ -1,19 +1,19 @@
 /** The events of a test run in one sequence, for its space-time diagram. */
 
 import type { FaultSpan } from "../../core/history/network_trace.ts";
-import { briefText } from "../../core/protocol/json_text.ts";
+import { briefJson } from "../../core/protocol/json_text.ts";
 import type { Millis } from "../../core/protocol/process.ts";
 import { describeLinks } from "../../report/model/lanes/fault_bars.ts";
 import { faultSteps } from "../../report/model/steps/fault_steps.ts";
-import { inMicros } from "../../report/simulated_run.ts";
-import { firstHeld } from "../../report/judged_properties.ts";
+import { roundToMicros } from "../../report/simulated_run.ts";
+import { excerptStart } from "../../report/judged_properties.ts";
 import {
+  allNodes,
   type Fate,
   type Finding,
   type Flight,
-  nodesOf,
-  type Transcribed,
-  type TrialRecord,
+  type RunRecord,
+  type TranscriptData,
 } from "../history/trial_history.ts";
 
 /**
@@ -24,7 +24,7 @@ export type EventKind =
   | ("request" | "answer" | "delivery" | "send" | "arrival")
   | ("stderr" | "fault" | "violation" | "gap");
 
-export interface TrialEvent {
+export interface DiagramEvent {
   readonly at: Millis;
   readonly kind: EventKind;
   /** -1 for an event that concerns all lanes. */
@@ -47,10 +47,10 @@ export interface TrialEvent {
   readonly isWitness?: true;
 }
 
-export interface TrialDiagram {
+export interface RunDiagram {
   /** The nodes, and the services that were used. */
   readonly lanes: readonly string[];
-  readonly events: readonly TrialEvent[];
+  readonly events: readonly DiagramEvent[];
 }
 
 const EVENTS_MAX = 30_000;
@@ -59,7 +59,7 @@ const TEXT_MAX = 300;
 const WITNESS_TEXT_MAX = 5000;
 
 /** An event before its index is known. */
-interface Draft extends Omit<TrialEvent, "twin"> {
+interface Draft extends Omit<DiagramEvent, "twin"> {
   /** Orders events with the same time. */
   readonly rank: number;
   readonly flight?: Flight;
@@ -68,13 +68,13 @@ interface Draft extends Omit<TrialEvent, "twin"> {
 /**
  * Builds the diagram from all events or, if there are too many, from those around the violation.
  */
-export function trialDiagram(
-  record: TrialRecord,
-  { flights, remarks: stderrLines }: Transcribed,
+export function buildDiagram(
+  record: RunRecord,
+  { flights, stderrLines }: TranscriptData,
   faults: readonly FaultSpan[],
   reason: Finding | null,
-): TrialDiagram {
-  const nodes = nodesOf(record).map((node) => `n${node}`);
+): RunDiagram {
+  const nodes = allNodes(record).map((node) => `n${node}`);
   const services = new Set(flights.map(({ to }) => to).filter((name) => name.includes("-")));
   const lanes = [...nodes, ...services];
   const laneOf = new Map(lanes.map((name, lane) => [name, lane]));
@@ -92,10 +92,10 @@ export function trialDiagram(
   ];
   if (reason?.witness) {
     const text = `${reason.property} was violated: ${reason.sentence}`;
-    const at = reason.mayMend ? record.endedAt : reason.witness.at;
+    const at = reason.mayResolve ? record.endedAt : reason.witness.at;
     drafts.push({ at, kind: "violation", lane: -1, text, isWitness: true, rank: Infinity });
   }
-  drafts.sort((a, other) => inMicros(a.at) - inMicros(other.at) || a.rank - other.rank);
+  drafts.sort((a, other) => roundToMicros(a.at) - roundToMicros(other.at) || a.rank - other.rank);
   return { lanes, events: finalizeEvents(takeExcerpt(drafts, reason?.witness?.at ?? -Infinity)) };
 }
 
@@ -149,17 +149,17 @@ function flightDrafts(
 }
 
 function faultDrafts(
-  { healedAt, endedAt, requests }: TrialRecord,
+  { healedAt, endedAt, requests }: RunRecord,
   faults: readonly FaultSpan[],
   names: readonly string[],
 ): Draft[] {
   const nameOf = ({ links, process }: FaultSpan) =>
     process === null ? describeLinks(links, names) : names[process]!;
-  const { began: started, ended } = faultSteps(faults, nameOf);
+  const { started, ended } = faultSteps(faults, nameOf);
   const healed = healedAt <= endedAt && requests.length > 0
-    ? [{ at: healedAt, words: "requests and faults end" }]
+    ? [{ at: healedAt, text: "requests and faults end" }]
     : [];
-  return [...ended, ...started, ...healed].map(({ at, words: text }) => (
+  return [...ended, ...started, ...healed].map(({ at, text }) => (
     { at, kind: "fault", lane: -1, text, rank: -2 }
   ));
 }
@@ -167,7 +167,7 @@ function faultDrafts(
 /** Keeps the events near a time, and all faults and witnesses. */
 function takeExcerpt(drafts: readonly Draft[], focus: Millis): Draft[] {
   const index = drafts.findIndex(({ at }) => at >= focus);
-  const first = firstHeld(index < 0 ? drafts.length : index, drafts.length, EVENTS_MAX);
+  const first = excerptStart(index < 0 ? drafts.length : index, drafts.length, EVENTS_MAX);
   const kept: Draft[] = [];
   let omitted = 0;
   const closeGap = (at: Millis) => {
@@ -185,16 +185,16 @@ function takeExcerpt(drafts: readonly Draft[], focus: Millis): Draft[] {
   return kept;
 }
 
-function finalizeEvents(drafts: readonly Draft[]): TrialEvent[] {
+function finalizeEvents(drafts: readonly Draft[]): DiagramEvent[] {
   const ends = Map.groupBy(drafts.keys(), (index) => drafts[index]!.flight);
   return drafts.map(({ rank: _, flight, ...event }, index) => {
     const twin = flight && ends.get(flight)!.find((other) => other !== index);
     const hasText = flight !== undefined && (twin === undefined || event.kind === "send");
     return {
       ...event,
-      at: inMicros(event.at),
+      at: roundToMicros(event.at),
       ...twin !== undefined && { twin },
-      ...hasText && { text: briefText(flight.body, event.isWitness ? WITNESS_TEXT_MAX : TEXT_MAX) },
+      ...hasText && { text: briefJson(flight.body, event.isWitness ? WITNESS_TEXT_MAX : TEXT_MAX) },
     };
   });
 }

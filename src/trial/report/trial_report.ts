@@ -1,16 +1,16 @@
 /** Builds the report data for a test run. */
 
 import type { FaultSpan } from "../../core/history/network_trace.ts";
-import { inMicros } from "../../report/simulated_run.ts";
+import { roundToMicros } from "../../report/simulated_run.ts";
 import {
-  faultsIn,
   type Finding,
+  injectedFaults,
   type RequestOutcome,
-  type Transcribed,
-  type TrialRecord,
+  type RunRecord,
+  type TranscriptData,
 } from "../history/trial_history.ts";
-import { type TrialDiagram, trialDiagram } from "./trial_events.ts";
-import type { TrialSummary } from "./trial_summary.ts";
+import { buildDiagram, type RunDiagram } from "./trial_events.ts";
+import type { RunSummary } from "./trial_summary.ts";
 
 /** A point of the latency chart. The latency is null if there was no answer. */
 export type TimedRequest = readonly [
@@ -20,25 +20,26 @@ export type TimedRequest = readonly [
   outcome: RequestOutcome,
 ];
 
-export interface TrialReport extends TrialDiagram {
+export interface TestRunReport extends RunDiagram {
   readonly findings: readonly Omit<Finding, "witness">[];
   /** The property that decided the verdict; null if the program passed. */
   readonly reason: string | null;
-  readonly lastWords: readonly string[];
-  readonly summary: TrialSummary;
+  readonly stderrExcerpt: readonly string[];
+  readonly summary: RunSummary;
   /** The statistics, as sentences. */
-  readonly numbers: readonly string[];
+  readonly statsText: readonly string[];
   /** Whether all messages and all of stderr were kept during the run. */
-  readonly isWhole: boolean;
+  readonly isComplete: boolean;
   /** All requests, or an even sample of them. */
   readonly requests: readonly TimedRequest[];
   readonly faults: readonly FaultSpan[];
   readonly endedAt: number;
 }
 
-export interface TrialReportParts extends Pick<TrialReport, "lastWords" | "summary" | "numbers"> {
-  readonly record: TrialRecord;
-  readonly transcript: Transcribed;
+export interface TestRunReportInput
+  extends Pick<TestRunReport, "stderrExcerpt" | "summary" | "statsText"> {
+  readonly record: RunRecord;
+  readonly transcript: TranscriptData;
   readonly findings: readonly Finding[];
   readonly reason: Finding | null;
 }
@@ -46,36 +47,36 @@ export interface TrialReportParts extends Pick<TrialReport, "lastWords" | "summa
 /** More dots than this would stall a browser. */
 const REQUESTS_MAX = 4000;
 
-export function trialReport(input: TrialReportParts): TrialReport {
+export function testRunReport(input: TestRunReportInput): TestRunReport {
   const {
     record,
     transcript,
     findings,
     reason,
-    lastWords: stderrExcerpt,
+    stderrExcerpt,
     summary,
-    numbers: statsText,
+    statsText,
   } = input;
-  const faults = faultsIn(record);
+  const faults = injectedFaults(record);
   const loadRequests = record.requests.filter(({ isFinal }) => !isFinal);
   const stride = Math.ceil(loadRequests.length / REQUESTS_MAX);
   return {
-    ...trialDiagram(record, transcript, faults, reason),
+    ...buildDiagram(record, transcript, faults, reason),
     findings: findings.map((each) => each.property === reason?.property ? reason : each)
       .map(({ witness: _, ...finding }) => finding),
     reason: reason?.property ?? null,
-    lastWords: stderrExcerpt,
+    stderrExcerpt,
     summary,
-    numbers: statsText,
+    statsText,
     faults,
-    isWhole: transcript.isWhole,
-    endedAt: inMicros(record.endedAt),
+    isComplete: transcript.isComplete,
+    endedAt: roundToMicros(record.endedAt),
     requests: loadRequests.filter((_, i) => i % stride === 0).map((request) => {
-      const { body, askedAt: requestedAt, answeredAt, answer, outcome } = request;
+      const { body, requestedAt, answeredAt, answer, outcome } = request;
       return [
         body.type,
-        inMicros(requestedAt),
-        answer && inMicros(answeredAt - requestedAt),
+        roundToMicros(requestedAt),
+        answer && roundToMicros(answeredAt - requestedAt),
         outcome,
       ];
     }),

@@ -2,11 +2,11 @@
 
 import { sum, sumBy } from "../../core/protocol/sum.ts";
 import { percentiles } from "../../multicast/history/latencies.ts";
-import { formatCount, formatEach, formatMs } from "../../report/model/formats.ts";
-import type { Request, TrialRecord } from "../history/trial_history.ts";
+import { formatAverage, formatCount, formatMs } from "../../report/model/formats.ts";
+import type { Request, RunRecord } from "../history/trial_history.ts";
 
 /** Percentiles in milliseconds. */
-export interface Spread {
+export interface Percentiles {
   readonly p50: number;
   readonly p99: number;
   readonly max: number;
@@ -20,11 +20,11 @@ export interface RequestSummary {
   readonly failed: number;
   readonly unknown: number;
   /** The latency of successful requests; null if there were none. */
-  readonly latencyMs: Spread | null;
+  readonly latencyMs: Percentiles | null;
 }
 
 /** These are also fields of a JSON event. */
-export interface TrialSummary {
+export interface RunSummary {
   readonly requests: readonly RequestSummary[];
   /** Requests that weren't sent because all clients of their node were busy. */
   readonly skipped: number;
@@ -37,17 +37,17 @@ export interface TrialSummary {
   readonly cut: number;
   readonly duplicated: number;
   /** For sets: how long after its acknowledgement a read still missed an element. */
-  readonly staleMs: Spread | null;
+  readonly staleMs: Percentiles | null;
   /** For multicast: how long it took until all nodes had delivered a message. */
-  readonly deliveredMs: Spread | null;
+  readonly deliveredMs: Percentiles | null;
   /** How much later than its link's delay mpcomm handed a message over; null without messages. */
-  readonly lateMs: Spread | null;
+  readonly lateMs: Percentiles | null;
 }
 
 export function summarize(
-  record: TrialRecord,
+  record: RunRecord,
   times: { readonly stale?: readonly number[]; readonly delivered?: readonly number[] } = {},
-): TrialSummary {
+): RunSummary {
   const { skipped, traffic: { messages, types, lost, cut, duplicated, lateness } } = record;
   const requests = record.requests.filter(({ isFinal }) => !isFinal);
   return {
@@ -77,18 +77,18 @@ function summarizeRequests(type: string, requests: readonly Request[]): RequestS
     failed: failed.length,
     unknown: unknown.length,
     latencyMs: roundedPercentiles(
-      ok.map(({ askedAt: requestedAt, answeredAt }) => answeredAt - requestedAt),
+      ok.map(({ requestedAt, answeredAt }) => answeredAt - requestedAt),
     ),
   };
 }
 
-function roundedPercentiles(values: readonly number[]): Spread | null {
+function roundedPercentiles(values: readonly number[]): Percentiles | null {
   const stats = percentiles(Float64Array.from(values));
   return stats && { p50: rounded(stats.p50), p99: rounded(stats.p99), max: rounded(stats.max) };
 }
 
 /** Computes percentiles from a histogram in tenths of a millisecond, rounding up. */
-function latenessPercentiles(counts: Uint32Array): Spread | null {
+function latenessPercentiles(counts: Uint32Array): Percentiles | null {
   const total = sum(counts);
   const atRank = (fraction: number) => {
     let seen = 0;
@@ -102,7 +102,7 @@ function rounded(value: number): number {
 }
 
 /** Returns the header and the rows of the request table. */
-export function requestTable({ requests }: TrialSummary): [string[], string[][]] {
+export function requestTable({ requests }: RunSummary): [string[], string[][]] {
   return [
     ["request", "asked", "ok", "failed", "unknown", "p50", "p99", "max"],
     requests.map(({ type, asked, ok, failed, unknown, latencyMs }) => [
@@ -117,16 +117,16 @@ export function requestTable({ requests }: TrialSummary): [string[], string[][]]
 const LATE_MS = 20;
 
 /** Describes the other statistics in sentences. */
-export function tellSummary(summary: TrialSummary, isFull: boolean): string[] {
+export function describeSummary(summary: RunSummary, isFull: boolean): string[] {
   const { requests, skipped, messages, lost, cut, duplicated, staleMs, deliveredMs, lateMs } =
     summary;
   const asked = sumBy(requests, ({ asked }) => asked);
   const perRequest = asked === 0 || messages === 0
     ? ""
-    : `, ${formatEach(messages, asked)} per request`;
+    : `, ${formatAverage(messages, asked)} per request`;
   const fates = Object.entries({ "lost": lost, "cut off": cut, "duplicated": duplicated })
     .flatMap(([fate, count]) => count === 0 ? [] : `${formatCount(count)} ${fate}`);
-  const format = (stats: Spread) =>
+  const format = (stats: Percentiles) =>
     `p50 ${formatMs(stats.p50)}, p99 ${formatMs(stats.p99)}, max ${formatMs(stats.max)}`;
   return [
     `Messages between nodes: ${formatCount(messages)}${perRequest}${

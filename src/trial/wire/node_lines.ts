@@ -10,8 +10,8 @@
  * ```
  */
 
-import { briefText, shortened } from "../../core/protocol/json_text.ts";
-import type { Complaint } from "../protocol/answers.ts";
+import { briefJson, truncate } from "../../core/protocol/json_text.ts";
+import type { Diagnostic } from "../protocol/answers.ts";
 import { type Body, LINE_LENGTH_MAX, type Message } from "../protocol/messages.ts";
 
 /** A number with this many digits may not fit in a double. */
@@ -47,11 +47,11 @@ export class LineSplitter {
   }
 
   /** A diagnostic if the unterminated line is already too long; otherwise null. */
-  get overflow(): Complaint | null {
+  get overflow(): Diagnostic | null {
     if (this.rest.length <= LINE_LENGTH_MAX) return null;
     return {
       sentence: `printed more than ${LINE_LENGTH_MAX / 2 ** 20} MiB without a line break: ${
-        shown(this.rest)
+        truncateLine(this.rest)
       }`,
       advice: "End each message with a newline",
     };
@@ -59,12 +59,14 @@ export class LineSplitter {
 }
 
 /** Parses a line. Returns null if it is blank. */
-export function parseLine(text: string): Message | Complaint | null {
+export function parseLine(text: string): Message | Diagnostic | null {
   // This also removes a carriage return and a byte order mark.
   const line = text.trim();
   if (line === "") return null;
   if (line.length > 2 * DEPTH_MAX && isTooDeep(line)) {
-    const sentence = `printed a line that is nested more than ${DEPTH_MAX} deep: ${shown(line)}`;
+    const sentence = `printed a line that is nested more than ${DEPTH_MAX} deep: ${
+      truncateLine(line)
+    }`;
     return { sentence, advice: "Does a message contain the previous one?" };
   }
   let value: unknown;
@@ -72,7 +74,7 @@ export function parseLine(text: string): Message | Complaint | null {
     value = LONG_NUMBER.test(line) ? JSON.parse(line, preserveLongIntegers) : JSON.parse(line);
   } catch {
     return {
-      sentence: `printed a line that isn't JSON: ${shown(line)}`,
+      sentence: `printed a line that isn't JSON: ${truncateLine(line)}`,
       advice: adviseOnSyntax(line),
     };
   }
@@ -81,14 +83,14 @@ export function parseLine(text: string): Message | Complaint | null {
     return { src, dest, body, line, hasId: id !== undefined };
   }
   return {
-    sentence: `printed a line that isn't a message: ${shown(line)}`,
+    sentence: `printed a line that isn't a message: ${truncateLine(line)}`,
     advice: adviseOnShape(value),
   };
 }
 
 /** Truncates a line for an error message. */
-export function shown(line: string): string {
-  return shortened(line, SHOWN_LENGTH);
+export function truncateLine(line: string): string {
+  return truncate(line, SHOWN_LENGTH);
 }
 
 /**
@@ -146,6 +148,6 @@ function adviseOnShape(value: unknown): string {
   if (name === "src" && value.src === null) return `"src" is null: keep the "node_id" of init`;
   if (value[name] === undefined) return `${FORM}, and this one has no "${name}"`;
   return `${FORM}, with names as strings, and this one has "${name}": ${
-    briefText(value[name], 40)
+    briefJson(value[name], 40)
   }`;
 }

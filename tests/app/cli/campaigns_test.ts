@@ -7,24 +7,24 @@
 
 import assert from "node:assert/strict";
 import { parseOptions } from "../../../src/core/cli/parse_options.ts";
-import { planNetworks } from "../../../src/gossip/cli/gossip_campaign.ts";
+import { planGossipCampaign } from "../../../src/gossip/cli/gossip_campaign.ts";
 import { command as gossip } from "../../../src/gossip/cli/simulate_gossip_command.ts";
-import { planMembers } from "../../../src/member/cli/member_campaign.ts";
+import { planMemberCampaign } from "../../../src/member/cli/member_campaign.ts";
 import { command as member } from "../../../src/member/cli/simulate_member_command.ts";
 import { OrderPlan } from "../../../src/multicast/cli/order_campaign.ts";
 import { command as order } from "../../../src/multicast/cli/simulate_order_command.ts";
-import { planMulticasts } from "../../../src/persistent/cli/persistent_campaign.ts";
+import { planPersistentCampaign } from "../../../src/persistent/cli/persistent_campaign.ts";
 import { command as persistent } from "../../../src/persistent/cli/simulate_persistent_command.ts";
 import type { CampaignPlan } from "../../../src/simulation/cli/campaign_plan.ts";
 import { compareCosts } from "../../../src/simulation/cli/compare_costs.ts";
-import { usualCosts } from "../../../src/simulation/cli/earlier_costs.ts";
-import { Turns } from "../../../src/simulation/cli/turns.ts";
+import { baselineCosts } from "../../../src/simulation/cli/earlier_costs.ts";
+import { Yielder } from "../../../src/simulation/cli/turns.ts";
 import { simulateRun } from "../../../src/simulation/cli/finished_run.ts";
 import type { FinishedRun } from "../../../src/simulation/cli/finished_run.ts";
 import { SimulationTally } from "../../../src/simulation/cli/simulation_tally.ts";
 import { neverHappened } from "../../../src/simulation/cli/simulation_tally.ts";
 import { replayCommand } from "../../../src/simulation/cli/replay_command.ts";
-import { planRings } from "../../../src/token_ring/cli/ring_campaign.ts";
+import { planRingCampaign } from "../../../src/token_ring/cli/ring_campaign.ts";
 import { command as tokenring } from "../../../src/token_ring/cli/simulate_tokenring_command.ts";
 import { ioTest } from "../../permissions.ts";
 
@@ -38,17 +38,17 @@ async function check<Run extends FinishedRun>(
   runs: number,
   rare: readonly string[],
 ): Promise<void> {
-  const tally = new SimulationTally<Run>(plan.notDemanded ?? [], plan.noCounts);
-  const turns = new Turns(new AbortController().signal, () => {});
+  const tally = new SimulationTally<Run>(plan.notDemanded ?? [], plan.zeroCounts);
+  const turns = new Yielder(new AbortController().signal, () => {});
   for (let seed = 1; seed <= runs; seed++) {
     const run = await simulateRun(plan, plan.run(seed), turns);
     tally.add(run!);
     assert.deepEqual(run!.verdict.violations, [], replayCommand(plan, seed));
   }
   assert.deepEqual(neverHappened(plan, tally).filter((what) => !rare.includes(what)), []);
-  const wordless = Object.keys(tally.costs.figures).filter((kind) => !plan.costs[kind]);
+  const wordless = Object.keys(tally.costs.stats).filter((kind) => !plan.costs[kind]);
   assert.deepEqual(wordless, [], "costs are named in words");
-  const baseline = await usualCosts(plan) ?? {};
+  const baseline = await baselineCosts(plan) ?? {};
   const changed = compareCosts(tally.costs, baseline).filter(({ change }) => change !== null);
   assert.deepEqual(changed, [], "if this is on purpose: deno run -A scripts/usual_costs.ts");
 }
@@ -58,15 +58,15 @@ ioTest("everything still happens to ordered multicast", async () => {
 });
 
 ioTest("everything still happens to groups of programs", async () => {
-  await check(planMembers(parseOptions(member, SWARM)), 400, []);
+  await check(planMemberCampaign(parseOptions(member, SWARM)), 400, []);
 });
 
 ioTest("everything still happens to persistent multicast", async () => {
-  await check(planMulticasts(parseOptions(persistent, SWARM)), 600, []);
+  await check(planPersistentCampaign(parseOptions(persistent, SWARM)), 600, []);
 });
 
 ioTest("everything still happens to token rings", async () => {
-  await check(planRings(parseOptions(tokenring, SWARM)), 250, [
+  await check(planRingCampaign(parseOptions(tokenring, SWARM)), 250, [
     "grants of the lock: received after the lease",
     "datagrams lost to full buffers",
     "a token was replaced while the lock was still in use",
@@ -76,7 +76,7 @@ ioTest("everything still happens to token rings", async () => {
 ioTest("everything still happens to gossip networks", async () => {
   const options = parseOptions(gossip, SWARM);
   assert.ok("swarm" in options);
-  await check(planNetworks(options), 80, [
+  await check(planGossipCampaign(options), 80, [
     "a large rumor didn't come, and was requested again",
     "a node took its name back from a process that was gone",
   ]);

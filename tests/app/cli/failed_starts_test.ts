@@ -10,7 +10,7 @@ import { readdirSync } from "node:fs";
 import { dirname } from "node:path";
 import { Journal } from "../../../src/core/history/journal.ts";
 import { writeRun } from "../../../src/multicast/host/run_folder.ts";
-import { HTML_BEGINNING } from "../../../src/report/html_beginning.ts";
+import { HTML_PREFIX } from "../../../src/report/html_beginning.ts";
 import { startHere } from "../../core/cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
@@ -21,7 +21,7 @@ import { TemporaryFolder } from "../../temporary_folder.ts";
  * In files and rows, `@` is the folder, TAKEN an address in use, and FREE an unused one.
  */
 const FILES: Readonly<Record<string, string>> = {
-  "old.html": `${HTML_BEGINNING}old`,
+  "old.html": `${HTML_PREFIX}old`,
   "notes.txt": "mine\n",
   "state.json": "old\n",
   "machines.txt": "a TAKEN\n",
@@ -29,7 +29,7 @@ const FILES: Readonly<Record<string, string>> = {
   "inventory.txt": "a lan manager,compare,peer\n",
   "class.txt": "ada echo true\n",
   "ada/main.py": "",
-  "pages/ada-echo.html": `${HTML_BEGINNING}old`,
+  "pages/ada-echo.html": `${HTML_PREFIX}old`,
   "logs/fifo/.unfinished/0.jsonl": "being received by another command\n",
   "torn.log": "# sto",
   "torn.log.queue": "# mpcomm queue 1 for b\n",

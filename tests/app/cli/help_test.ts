@@ -4,7 +4,7 @@ import { COMMANDS } from "../../../main.ts";
 import { commandHelp } from "../../../src/app/cli/command_help.ts";
 import { parseOptions } from "../../../src/core/cli/parse_options.ts";
 import { programHelp } from "../../../src/app/cli/program_help.ts";
-import { topicsOf } from "../../../src/app/cli/topics.ts";
+import { relatedTopics } from "../../../src/app/cli/topics.ts";
 import config from "../../../deno.json" with { type: "json" };
 import released from "../../released/commands.json" with { type: "json" };
 import { runToEnd } from "../../core/cli/processes.ts";
@@ -385,7 +385,7 @@ for (const [name, entry] of Object.entries(COMMANDS)) {
     for (const args of Object.keys((await entry.load()).command.examples)) {
       assert.ok(stdout.includes(`\n  mpcomm ${args}\n`), args);
     }
-    const topics = topicsOf(name).map((topic) => `mpcomm help ${topic}`);
+    const topics = relatedTopics(name).map((topic) => `mpcomm help ${topic}`);
     const end = /\nSee also: ([^:]*)\n$/.exec(stdout)?.[1] ?? "";
     assert.deepEqual(end.split(/,\s+/).filter((line) => line !== ""), topics);
   });

@@ -5,8 +5,8 @@
 
 import { COMMANDS } from "../../../main.ts";
 import { runToExit } from "../../../src/app/cli/program.ts";
-import { HERE } from "../../../src/lab/host/lab_place.ts";
+import { LOCAL_LAUNCHER } from "../../../src/lab/host/lab_place.ts";
 import { spawnHere } from "../../core/cli/run_here.ts";
 
-HERE.spawn = spawnHere;
+LOCAL_LAUNCHER.spawn = spawnHere;
 await runToExit(COMMANDS, Deno.args);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { ReportOptions } from "../../../src/app/cli/run_report.ts";
 import { runReport } from "../../../src/app/cli/run_report.ts";
 import { Terminal } from "../../../src/core/cli/terminal/terminal.ts";
-import { refuseUnwritableFile } from "../../../src/report/cli/write_report.ts";
+import { checkOutputFile } from "../../../src/report/cli/write_report.ts";
 import { Journal } from "../../../src/core/history/journal.ts";
 import { type Order, ORDERS } from "../../../src/core/protocol/process.ts";
 import { writeRun } from "../../../src/multicast/host/run_folder.ts";
@@ -35,10 +35,10 @@ ioTest(
   "checking that a file is writable leaves no new file and keeps an existing one",
   () =>
     inFolder(async (folder) => {
-      await refuseUnwritableFile(`${folder}/new.html`);
+      await checkOutputFile(`${folder}/new.html`);
       assert.deepEqual([...Deno.readDirSync(folder)], []);
       await Deno.writeTextFile(`${folder}/empty.html`, "");
-      await refuseUnwritableFile(`${folder}/empty.html`);
+      await checkOutputFile(`${folder}/empty.html`);
       assert.deepEqual([...Deno.readDirSync(folder)].map(({ name }) => name), ["empty.html"]);
     }),
 );

@@ -15,7 +15,7 @@ async function simulate(line: string, file: string) {
   const { code, events, stdout, stderr } = ending;
   assert.deepEqual(events.at(-1), { event: "report", file }, stdout + stderr);
   const report = await readReport(file);
-  return { code, events, report, facts: new Map(report.made.facts) };
+  return { code, events, report, facts: new Map(report.provenance.facts) };
 }
 
 ioTest(
@@ -29,19 +29,19 @@ ioTest(
       );
       assert.equal(code, 3);
       const violation = events.find(({ event }) => event === "violation")!;
-      const { made, title, story } = report;
+      const { provenance, title, summary } = report;
       const ring = report.ring as RingReport | null;
       assert.equal(ring!.run.seed, violation.seed);
       const broken = ring!.run.properties.find(({ property }) => property === violation.property);
       assert.equal(broken?.sentence, violation.witness);
       const html = await Deno.readTextFile(file);
       assert.match(html, /<noscript>.* was violated: .*<\/noscript>/);
-      assert.equal(made.command, `${violation.replay} --report ${file}`);
+      assert.equal(provenance.command, `${violation.replay} --report ${file}`);
       assert.equal(facts.get("Trace hash"), violation.traceHash);
       assert.match(facts.get("Planted bug")!, /^start-twice: each start creates a token/);
       assert.match(title, /^A token ring of \d+ nodes, seed \d+$/);
-      assert.match(story.join(" "), /of 4 runs violated a promised property/);
-      assert.ok(ring!.focusAt !== null && ring!.requests.total > 0 && ring!.stays.total > 0);
+      assert.match(summary.join(" "), /of 4 runs violated a promised property/);
+      assert.ok(ring!.focusAt !== null && ring!.requests.total > 0 && ring!.visits.total > 0);
       assert.ok(ring!.faults.length > 0);
       assert.deepEqual([report.gossip, report.persistent, report.orders], [null, null, []]);
     }),
@@ -54,16 +54,17 @@ ioTest("a report of runs that all held shows the last one", () =>
       `${folder}/with space.html`,
     );
     assert.equal(code, 0);
-    const { made, story } = report;
-    const { run, members, stays, messages, atOnce, later } = report.persistent as PersistentReport;
+    const { provenance, summary } = report;
+    const { run, members, periods, messages, immediate, later } = report
+      .persistent as PersistentReport;
     assert.deepEqual([run.seed, run.runs, run.failedRuns], [10, 2, 0]);
-    assert.match(story[0]!, /^None of the 2 runs violated a promised property/);
+    assert.match(summary[0]!, /^None of the 2 runs violated a promised property/);
     assert.ok(run.properties.every(({ sentence }) => sentence === null));
-    assert.ok(members.length > 0 && stays.length > 0 && messages.length > 0);
+    assert.ok(members.length > 0 && periods.length > 0 && messages.length > 0);
     const count = messages.reduce((sum, { deliveries }) => sum + deliveries.length, 0);
-    assert.equal(atOnce + later, count);
+    assert.equal(immediate + later, count);
     assert.match(
-      made.command!,
+      provenance.command!,
       /^mpcomm simulate persistent --seed 10 --swarm .* --report '.* space/,
     );
     assert.equal(events.find(({ event }) => event === "simulation")?.runs, 2);
@@ -74,11 +75,11 @@ ioTest("a gossip network's report shows how far each rumor came", () =>
     const { report } = await simulate("gossip --swarm --seed 6", `${folder}/g.html`);
     const { swarm, epidemic } = report.gossip as GossipReport;
     assert.equal(epidemic, null);
-    const { run, rumors, lives, faults, nodes } = swarm!;
+    const { run, rumors, incarnations, faults, nodes } = swarm!;
     const counts = new Map(run.counts);
     assert.equal(rumors.length, counts.get("rumors started"));
     assert.ok(rumors.every(({ allAt, halfAt }) => allAt === null || halfAt! <= allAt));
-    assert.ok(lives.length >= nodes.length);
+    assert.ok(incarnations.length >= nodes.length);
     const cuts = faults.filter(({ kind }) => kind === "cut").length;
     assert.equal(cuts, counts.get("partitions and cut links"));
   }));
@@ -105,7 +106,7 @@ ioTest(
         assert.ok(Math.abs(1 - curve.heard.at(-1)! - residue.mean) < 1e-6);
       }
       assert.equal(
-        report.made.command,
+        report.provenance.command,
         "mpcomm simulate gossip --nodes 100 --mode push --blind --stop counter --k 1..3 --fanout 1 " +
           `--trials 20 --seed 3 --report ${file}`,
       );

@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
 import { parseOptions } from "../../../src/core/cli/parse_options.ts";
-import { planNetworks } from "../../../src/gossip/cli/gossip_campaign.ts";
+import { planGossipCampaign } from "../../../src/gossip/cli/gossip_campaign.ts";
 import { command as gossipCommand } from "../../../src/gossip/cli/simulate_gossip_command.ts";
-import { planMembers } from "../../../src/member/cli/member_campaign.ts";
+import { planMemberCampaign } from "../../../src/member/cli/member_campaign.ts";
 import { command as memberCommand } from "../../../src/member/cli/simulate_member_command.ts";
 import { OrderPlan } from "../../../src/multicast/cli/order_campaign.ts";
 import { command as orderCommand } from "../../../src/multicast/cli/simulate_order_command.ts";
-import { planPaths } from "../../../src/multicast/cli/path_campaign.ts";
+import { planPathCampaign } from "../../../src/multicast/cli/path_campaign.ts";
 import { command as pathCommand } from "../../../src/multicast/cli/simulate_path_command.ts";
-import { planMulticasts } from "../../../src/persistent/cli/persistent_campaign.ts";
+import { planPersistentCampaign } from "../../../src/persistent/cli/persistent_campaign.ts";
 import { command as persistentCommand } from "../../../src/persistent/cli/simulate_persistent_command.ts";
 import type { CampaignPlan } from "../../../src/simulation/cli/campaign_plan.ts";
 import type { FinishedRun } from "../../../src/simulation/cli/finished_run.ts";
-import { allOptions, fewestOptions } from "../../../src/simulation/cli/spelling.ts";
-import { planRings } from "../../../src/token_ring/cli/ring_campaign.ts";
+import { allOptions, minimalOptions } from "../../../src/simulation/cli/spelling.ts";
+import { planRingCampaign } from "../../../src/token_ring/cli/ring_campaign.ts";
 import { command as ringCommand } from "../../../src/token_ring/cli/simulate_tokenring_command.ts";
 import { inFolder, readReport } from "../../core/cli/reports.ts";
 import { only, SimulateCommand } from "./simulations.ts";
@@ -40,20 +40,20 @@ const CASES = [
 /** The plan of a swarm of each protocol. */
 const SWARMS = {
   order: () => OrderPlan.from(parseOptions(orderCommand, ["--swarm"])),
-  path: () => planPaths(parseOptions(pathCommand, ["--swarm"])),
-  member: () => planMembers(parseOptions(memberCommand, ["--swarm"])),
-  persistent: () => planMulticasts(parseOptions(persistentCommand, ["--swarm"])),
-  tokenring: () => planRings(parseOptions(ringCommand, ["--swarm"])),
-  gossip: () => planNetworks(parseOptions(gossipCommand, ["--swarm"]) as GossipSwarmOptions),
+  path: () => planPathCampaign(parseOptions(pathCommand, ["--swarm"])),
+  member: () => planMemberCampaign(parseOptions(memberCommand, ["--swarm"])),
+  persistent: () => planPersistentCampaign(parseOptions(persistentCommand, ["--swarm"])),
+  tokenring: () => planRingCampaign(parseOptions(ringCommand, ["--swarm"])),
+  gossip: () => planGossipCampaign(parseOptions(gossipCommand, ["--swarm"]) as GossipSwarmOptions),
 };
 
 /** Whether the options of a run say all that its seed drew. */
 function checkStated<Run extends FinishedRun>(plan: CampaignPlan<Run>): void {
-  const { spelling } = plan;
+  const { commandLine } = plan;
   for (let seed = 0; seed < 40; seed++) {
     const drawn = plan.run(seed);
-    for (const options of [allOptions(spelling, drawn), fewestOptions(spelling, drawn)]) {
-      assert.deepEqual(spelling.plan(options).run(seed), drawn);
+    for (const options of [allOptions(commandLine, drawn), minimalOptions(commandLine, drawn)]) {
+      assert.deepEqual(commandLine.plan(options).run(seed), drawn);
     }
   }
 }
@@ -93,8 +93,8 @@ for (const [command, bug, other] of CASES) {
         const { same, violated } = only(again, "replayed");
         assert.equal(same, true);
         assert.ok((violated as string[]).includes(String(property)));
-        const { made } = await readReport(page);
-        assert.equal(made.command, `${violation.replay} --report ${page}`);
+        const { provenance } = await readReport(page);
+        assert.equal(provenance.command, `${violation.replay} --report ${page}`);
 
         const reason = "can't be combined with --replay, which repeats a run as it was";
         await command.refuses(`--replay ${file} ${other}`, `${other.split(" ")[0]}: ${reason}`);

@@ -12,7 +12,7 @@ import {
   runToEnd,
 } from "../../core/cli/processes.ts";
 import { SEED_VERSION } from "../../../src/core/cli/version.ts";
-import type { Mistake } from "../../../src/simulation/cli/campaign_plan.ts";
+import type { BugDescription } from "../../../src/simulation/cli/campaign_plan.ts";
 import { runHere } from "../../core/cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 
@@ -95,7 +95,7 @@ export class SimulateCommand {
    * violation again. Returns the campaign's output.
    */
   async catches(
-    { name, caughtBy }: Pick<Mistake, "name" | "caughtBy">,
+    { name, caughtBy }: Pick<BugDescription, "name" | "caughtBy">,
     more = "",
   ): Promise<Ending> {
     const ending = await this.run(`--bug ${name} --seed 1 ${more}`);
@@ -122,7 +122,7 @@ export class SimulateCommand {
   }
 
   /** Checks that `--bug list` explains each bug in a sentence, as JSON and as text. */
-  async listsBugs(bugs: ReadonlyMap<string, Mistake>): Promise<void> {
+  async listsBugs(bugs: ReadonlyMap<string, BugDescription>): Promise<void> {
     const ending = await this.run("--bug list");
     assert.equal(ending.code, 0);
     const expected = [...bugs.values()];
@@ -157,7 +157,7 @@ export class SimulateCommand {
 
 /** What the tests of a campaign need to know of it. Lines go without the words of the command. */
 interface CampaignCases {
-  readonly bugs: ReadonlyMap<string, Mistake>;
+  readonly bugs: ReadonlyMap<string, BugDescription>;
   /** A swarm in which nothing is violated, and what happens in it. */
   readonly swarm: {
     readonly line: string;

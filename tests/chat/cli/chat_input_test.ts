@@ -19,7 +19,7 @@ Deno.test("all but commands and empty lines is text, as it stands", () => {
 });
 
 Deno.test("each command is read, with blanks around it or not", () => {
-  for (const command of CHAT_COMMANDS.written) {
+  for (const command of CHAT_COMMANDS.usages) {
     const expected = { type: "command", command } as ChatInput;
     assert.deepEqual(parseChatInput(`/${command}`), expected);
     assert.deepEqual(parseChatInput(`/${command}  `), expected);

@@ -221,7 +221,7 @@ Deno.test("/who shows each member's round trip and any bottleneck", () => {
 Deno.test("a user who leaves before the chat starts gets no start notice", () => {
   const streams = new FakeStreams();
   using output = new ChatOutput(new Terminal({ command: "m", streams }), "ada");
-  output.goodbye(2);
+  output.leaving(2);
   output.report({ type: "view", number: 1, members: ["ada", "ben"], joined: [], departed: [] });
   assert.equal(streams.err, "Saying goodbye; lines still to be delivered: 2\n");
 });

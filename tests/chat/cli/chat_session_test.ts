@@ -17,7 +17,7 @@ class Stage {
   readonly streams = new FakeStreams();
   readonly clock = new VirtualClock();
   readonly said: string[] = [];
-  readonly news = new News(() => this.said.join());
+  readonly changed = new News(() => this.said.join());
   room = Infinity;
   readonly session: ChatSession;
 
@@ -33,12 +33,18 @@ class Stage {
 
   /** Gives the session its chat, which has begun. */
   begin(): void {
-    this.session.enter(this);
-    this.session.follow({ type: "view", number: 1, members: ["alice"], joined: [], departed: [] });
+    this.session.attach(this);
+    this.session.handleEvent({
+      type: "view",
+      number: 1,
+      members: ["alice"],
+      joined: [],
+      departed: [],
+    });
   }
 
   /** None of the lines is ever delivered. */
-  get underWay(): number {
+  get inFlight(): number {
     return this.said.length;
   }
 
@@ -46,7 +52,7 @@ class Stage {
     if (this.room === 0) throw new RangeError("Too many lines wait");
     this.room--;
     this.said.push(text);
-    this.news.tell();
+    this.changed.tell();
   }
 
   get who(): readonly Presence[] {
@@ -83,8 +89,8 @@ Deno.test("text is multicast, and commands are run", async () => {
 
 Deno.test("lines are generated once the chat has started, between /start and /stop", () => {
   const stage = new Stage(10);
-  stage.session.enter(stage);
-  stage.session.follow({ type: "waiting", names: ["bob"] });
+  stage.session.attach(stage);
+  stage.session.handleEvent({ type: "waiting", names: ["bob"] });
   stage.clock.pass(10_000);
   assert.deepEqual(stage.said, []);
   stage.begin();
@@ -141,7 +147,7 @@ Deno.test("with a full send queue, pasted text waits but commands don't", async 
   assert.equal(stage.events.length, 1);
   stage.room = 2;
   stage.session.type("four");
-  await stage.news.until("third line", () => stage.said.length === 3);
+  await stage.changed.until("third line", () => stage.said.length === 3);
   assert.deepEqual([stage.said, stage.session.backlog], [["one", "two", "three"], 1]);
   stage.session.type("/quit");
   assert.ok(await isSettled(stage.session.quit));
@@ -152,7 +158,7 @@ Deno.test("a witness runs commands, but sends and shows no lines", () => {
   const stage = new Stage(0, true, true);
   stage.begin();
   for (const line of ["hello", "/start", "/who"]) stage.session.type(line);
-  stage.session.follow({ type: "deliver", sender: "bob", seq: 1, text: "one" });
+  stage.session.handleEvent({ type: "deliver", sender: "bob", seq: 1, text: "one" });
   assert.deepEqual(stage.said, []);
   assert.deepEqual(stage.events.map(({ event }) => event), ["who"]);
   assert.equal(
@@ -181,7 +187,7 @@ Deno.test("a script's line waits for the chat, until the session ends", async ()
 
 Deno.test("a script's /quit waits for the chat to start if there are unsent lines", async () => {
   const stage = new Stage();
-  stage.session.enter(stage);
+  stage.session.attach(stage);
   await stage.session.feed("hello", NEVER);
   const quit = stage.session.feed("/quit", NEVER);
   assert.ok(!await isSettled(stage.session.quit));
@@ -190,14 +196,14 @@ Deno.test("a script's /quit waits for the chat to start if there are unsent line
   assert.ok(await isSettled(stage.session.quit));
 
   const silent = new Stage();
-  silent.session.enter(silent);
+  silent.session.attach(silent);
   await silent.session.feed("/quit", NEVER);
   assert.ok(await isSettled(silent.session.quit));
 });
 
 Deno.test("a user is notified that early lines are queued, and can quit immediately", async () => {
   const stage = new Stage(0, false);
-  stage.session.enter(stage);
+  stage.session.attach(stage);
   for (const line of ["hello", "/who"]) stage.session.type(line);
   assert.equal(
     stage.streams.err,

@@ -17,7 +17,7 @@ export interface DeliveredLine {
 
 /** The members of a chat with a file of peers. */
 export class Chats extends Nodes {
-  protected readonly usual = ["--json", "--quiet"];
+  protected readonly defaults = ["--json", "--quiet"];
 
   /** A chat of these; nobody is there yet. */
   static of(...names: string[]): Chats {

@@ -303,9 +303,9 @@ ioTest("malformed datagrams are counted and change nothing", async () => {
     await sender.send(Uint8Array.fromHex(hex), to);
   }
   // The last one is well-formed: a ben who has other members in his list.
-  const from = { name: "ben", id: 1, life: 0, host: LOOPBACK, port: 9 };
+  const from = { name: "ben", id: 1, incarnation: 0, host: LOOPBACK, port: 9 };
   await sender.send(
-    encodeViewMessage({ group: 1, view: 0, from, news: { type: "join", heard: [] } }),
+    encodeViewMessage({ group: 1, view: 0, from, body: { type: "join", heard: [] } }),
     to,
   );
   await ada.until(() => ada.warnings.length > 0);

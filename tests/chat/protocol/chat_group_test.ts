@@ -42,7 +42,7 @@ Deno.test("a static chat starts when all members are running, and reports whom i
   const [b] = startAll(chat, "b");
   assert.ok(chat.runUntil(() => isView([a, b, c], "a", "b", "c"), 100));
   assert.deepEqual(c.latest("waiting"), []);
-  assert.deepEqual(a.told.find(({ type }) => type === "view"), {
+  assert.deepEqual(a.events.find(({ type }) => type === "view"), {
     type: "view",
     number: 1,
     members: ["a", "b", "c"],
@@ -78,7 +78,7 @@ Deno.test("a leaving member's last line is delivered by itself and by all others
   assert.ok(chat.runUntil(() => haveLine([a, c], "a:2:gone")));
   assert.deepEqual(a.lines, c.lines);
   assert.deepEqual(b.lines, a.lines.slice(0, b.lines.length));
-  const who = a.group.who(chat.now);
+  const who = a.group.presences(chat.now);
   assert.deepEqual(who.map(({ path: _, ...presence }) => presence), [
     { name: "a", state: "here", self: true },
     { name: "c", state: "here", self: false },
@@ -99,7 +99,7 @@ Deno.test("a joiner sees the last lines, marked as earlier", () => {
   again.say("hello again");
   assert.ok(chat.runUntil(() => haveLine([again, b, c], "a:1:hello again")));
   assert.deepEqual(again.lines, ["a:1:hello again"]);
-  const earlier = again.told.flatMap((event) => event.type === "earlier" ? [event.text] : []);
+  const earlier = again.events.flatMap((event) => event.type === "earlier" ? [event.text] : []);
   assert.deepEqual(earlier, Array.from({ length: 30 }, (_, i) => `${i + 11}`));
 });
 
@@ -109,9 +109,7 @@ Deno.test("a member that another can't reach is excluded once, until the path wo
     const all = gather(chat, "a", "b", "c");
     chat.setFate((sender, receiver) => sender === from && receiver === to ? [] : [1]);
     chat.run(10_000);
-    const views = all.map(({ told: events }) =>
-      events.filter(({ type }) => type === "view").length
-    );
+    const views = all.map(({ events }) => events.filter(({ type }) => type === "view").length);
     assert.ok(Math.max(...views) <= 3, `from ${from} to ${to}: ${views} views`);
     chat.setFate(() => [1]);
     assert.ok(chat.runUntil(() => isView(all, "a", "b", "c"), 2000), `from ${from} to ${to}`);
@@ -152,7 +150,9 @@ Deno.test("a lone member leaves immediately, unless others may still be found", 
   const d = chat.start("d");
   assert.ok(chat.runUntil(() => c.group.left, 2000));
   assert.equal(c.group.unseen, 0);
-  assert.ok(d.told.some((event) => event.type === "earlier" && event.text === "is anybody here?"));
+  assert.ok(
+    d.events.some((event) => event.type === "earlier" && event.text === "is anybody here?"),
+  );
 });
 
 Deno.test("a line delivered only to its sender is unseen until others join", () => {
@@ -163,7 +163,7 @@ Deno.test("a line delivered only to its sender is unseen until others join", () 
   chat.kill(b);
   a.say("are you there?");
   assert.ok(chat.runUntil(() => haveLine([a], "a:2:are you there?")));
-  assert.deepEqual([a.group.underWay, a.group.unseen], [0, 1]);
+  assert.deepEqual([a.group.inFlight, a.group.unseen], [0, 1]);
   const again = chat.start("b");
   assert.ok(chat.runUntil(() => isView([a, again], "a", "b")));
   assert.equal(a.group.unseen, 0);
@@ -174,12 +174,12 @@ Deno.test("a process that creates a chat although others are registered reports 
   chat.start("a").isStopped = true;
   const [b] = startAll(chat, "b");
   assert.ok(chat.runUntil(() => isView([b], "b"), 3000));
-  assert.deepEqual(b.told.filter(({ type }) => type === "unanswered"), [
+  assert.deepEqual(b.events.filter(({ type }) => type === "unanswered"), [
     { type: "unanswered", names: ["a"] },
   ]);
   const [c] = startAll(chat, "c");
   assert.ok(chat.runUntil(() => isView([b, c], "b", "c"), 3000));
-  assert.ok(!c.told.some(({ type }) => type === "unanswered"));
+  assert.ok(!c.events.some(({ type }) => type === "unanswered"));
 });
 
 Deno.test("an open chat starts with one member, and others join later", () => {
@@ -245,11 +245,11 @@ Deno.test("a killed member is announced immediately, the others continue, and it
       const left = names.filter((name) => name !== "b");
       assert.ok(chat.runUntil(() => isView(staying, ...left), 200), `${where}: it is left out`);
       assert.ok(chat.runUntil(() => haveLine(staying, "a:1:is b there?"), 200), where);
-      const view = a.told.findLast(({ type }) => type === "view");
+      const view = a.events.findLast(({ type }) => type === "view");
       assert.deepEqual(view?.type === "view" && view.departed, [{ name: "b", why: "ended" }]);
       const again = chat.start("b");
       assert.ok(chat.runUntil(() => isView([again, ...staying], ...names), 1000), where);
-      const earlier = again.told.flatMap((event) => event.type === "earlier" ? [event.text] : []);
+      const earlier = again.events.flatMap((event) => event.type === "earlier" ? [event.text] : []);
       assert.deepEqual(earlier, ["before", "is b there?"]);
       assert.deepEqual(again.warnings, [], where);
     }
@@ -257,20 +257,20 @@ Deno.test("a killed member is announced immediately, the others continue, and it
 });
 
 Deno.test("without proof of its death, a killed member is excluded by the majority after a while", () => {
-  const chat = new VirtualChat({ names: ["a", "b", "c"], hasLifelines: false });
+  const chat = new VirtualChat({ names: ["a", "b", "c"], hasLivenessConnections: false });
   const [a, b, c] = gather(chat, "a", "b", "c");
   chat.kill(c);
   a.say("is c there?");
   assert.ok(chat.runUntil(() => isView([a, b], "a", "b"), 3000));
   assert.ok(chat.runUntil(() => haveLine([a, b], "a:1:is c there?"), 100));
-  assert.ok(a.told.some((event) => event.type === "silent" && event.name === "c"));
+  assert.ok(a.events.some((event) => event.type === "silent" && event.name === "c"));
   const again = chat.start("c");
   assert.ok(chat.runUntil(() => isView([a, b, again], "a", "b", "c"), 1000));
-  assert.ok(a.told.some((event) => event.type === "heard" && event.name === "c"));
+  assert.ok(a.events.some((event) => event.type === "heard" && event.name === "c"));
 });
 
 Deno.test("a chat of two waits for a silent member, and continues when it is restarted", () => {
-  const chat = new VirtualChat({ names: ["a", "b"], hasLifelines: false });
+  const chat = new VirtualChat({ names: ["a", "b"], hasLivenessConnections: false });
   const [a, b] = gather(chat, "a", "b");
   chat.kill(b);
   a.say("is b there?");
@@ -292,7 +292,7 @@ Deno.test("the survivors continue after a majority is killed at once", () => {
     b.say("who is left?");
     assert.ok(chat.runUntil(() => isView([b, e], "b", "e"), 6000), kind);
     assert.ok(chat.runUntil(() => haveLine([b, e], "b:1:who is left?"), 1000), kind);
-    const departed = [b, e].flatMap(({ told: events }) => events)
+    const departed = [b, e].flatMap(({ events }) => events)
       .flatMap((event) => event.type === "view" ? event.departed : []);
     for (const { name, why } of departed) {
       assert.equal(why, ["b", "e"].includes(name) ? "silent" : "ended", `${kind}: ${name}`);
@@ -315,7 +315,7 @@ Deno.test("a majority that is killed and restarted sees the survivors' last line
       for (const each of killed) chat.kill(each);
       const again = killed.map(({ name }) => chat.start(name));
       assert.ok(chat.runUntil(() => isView(again, "a", "b", "c"), 8000), `${kind}: ${left}`);
-      for (const { told: events } of again) {
+      for (const { events } of again) {
         const earlier = events.filter(({ type }) => type === "earlier");
         assert.equal(earlier.length, 3, `${kind}: ${left}`);
       }
@@ -343,7 +343,7 @@ Deno.test("a member that is cut off is notified, keeps typing, and misses nothin
     assert.ok(chat.runUntil(() => all.every(({ lines }) => lines.length === 3), 1000), kind);
     for (const each of all) assert.deepEqual(each.lines, c.lines, each.name);
     assert.deepEqual(a.latest("blocked"), []);
-    const event = a.told.filter(({ type }) => ["blocked", "outside", "view"].includes(type));
+    const event = a.events.filter(({ type }) => ["blocked", "outside", "view"].includes(type));
     const last = event.at(-2);
     const view = event.at(-1);
     assert.deepEqual([last?.type, view?.type], ["blocked", "view"], "it is back when it says so");
@@ -358,12 +358,16 @@ Deno.test("a member that was paused for long rejoins and misses nothing", () => 
   c.isStopped = true;
   a.say("two");
   assert.ok(chat.runUntil(() => haveLine([a, b], "a:1:two"), 4000));
-  assert.deepEqual(a.group.who(chat.now).map(({ state }) => state), ["here", "here", "silent"]);
+  assert.deepEqual(a.group.presences(chat.now).map(({ state }) => state), [
+    "here",
+    "here",
+    "silent",
+  ]);
   c.isStopped = false;
   c.say("three");
   assert.ok(chat.runUntil(() => haveLine(all, "c:2:three"), 4000));
   for (const each of all) assert.deepEqual(each.lines, a.lines);
-  assert.equal(c.group.underWay, 0);
+  assert.equal(c.group.inFlight, 0);
 });
 
 Deno.test("a member that leaves while cut off waits briefly, and reports what was lost", () => {
@@ -373,7 +377,7 @@ Deno.test("a member that leaves while cut off waits briefly, and reports what wa
   a.say("bye");
   a.group.leave();
   assert.ok(chat.runUntil(() => a.group.left, 10_000));
-  assert.equal(a.group.underWay, 1);
+  assert.equal(a.group.inFlight, 1);
   chat.setFate(() => [1]);
   assert.ok(chat.runUntil(() => isView([b, c], "b", "c"), 4000));
 });
@@ -383,9 +387,15 @@ Deno.test("a second process with a live member's name is notified that the name 
     const chat = new VirtualChat({ kind, names: kind === "static" ? ["a", "b", "c"] : [] });
     const all = gather(chat, "a", "b", "c");
     // The second process has its own address.
-    const second = chat.add({ name: "b", id: 4_000_000, life: 0, host: "10.0.0.1", port: 77 });
+    const second = chat.add({
+      name: "b",
+      id: 4_000_000,
+      incarnation: 0,
+      host: "10.0.0.1",
+      port: 77,
+    });
     chat.run(6000);
-    const taken = second.told.flatMap((event) => event.type === "warning" ? [event.isTaken] : []);
+    const taken = second.events.flatMap((event) => event.type === "warning" ? [event.isTaken] : []);
     assert.deepEqual(taken, [true]);
     assert.deepEqual(all[0].warnings, ["another process called b tried to join, and was refused"]);
     all[0].say("nothing is wrong");
@@ -398,7 +408,7 @@ Deno.test("of two joiners with the same name at the same moment, one is refused"
   const chat = new VirtualChat({ kind: "open" });
   const [a] = gather(chat, "a");
   const twins = [77, 78].map((port) =>
-    chat.add({ name: "b", id: 4_000_000 + port, life: 0, host: "10.0.0.1", port })
+    chat.add({ name: "b", id: 4_000_000 + port, incarnation: 0, host: "10.0.0.1", port })
   );
   chat.run(6000);
   assert.equal(twins.flatMap(({ warnings }) => warnings).length, 1);
@@ -408,10 +418,10 @@ Deno.test("of two joiners with the same name at the same moment, one is refused"
 Deno.test("a process with another list of members is named", () => {
   const chat = new VirtualChat({ names: ["a", "b"] });
   const [a] = startAll(chat, "a");
-  const from = { name: "b", id: 7, life: 0, host: "10.0.0.1", port: 2 };
+  const from = { name: "b", id: 7, incarnation: 0, host: "10.0.0.1", port: 2 };
   for (const list of [LIST + 1, 0]) {
     const group = list * 2 ** 24;
-    a.group.receive({ group, view: 0, from, news: { type: "join", heard: [] } }, 1);
+    a.group.receive({ group, view: 0, from, body: { type: "join", heard: [] } }, 1);
   }
   assert.deepEqual(a.warnings, ["b has a different list of members, or a different manager"]);
   chat.run(500);

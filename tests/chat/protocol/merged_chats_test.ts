@@ -72,5 +72,5 @@ Deno.test("when two halves merge, all members see the other half's lines", () =>
   for (const each of all) each.say("together");
   assert.ok(chat.runUntil(() => haveAll(all), 2000));
   assertOnce(all);
-  for (const { group } of all) assert.equal(group.underWay, 0);
+  for (const { group } of all) assert.equal(group.inFlight, 0);
 });

@@ -23,7 +23,7 @@ function runRandom(kind: "static" | "open", seed: number): void {
     kind,
     seed,
     names: kind === "static" ? names : [],
-    hasLifelines: random.chance(0.7),
+    hasLivenessConnections: random.chance(0.7),
     fate: (from, to) => {
       if ((from === cutPort) !== (to === cutPort) || network.chance(loss)) return [];
       const copies = network.chance(0.1) ? 2 : 1;
@@ -81,9 +81,7 @@ function endsOf(lines: readonly string[]): readonly string[] {
 
 /** Whether only one chat was created. In a second one, other lines could have come first. */
 function isOneChat(chatters: readonly Chatter[], size: number): boolean {
-  const views = chatters.flatMap(({ told: events }) =>
-    events.filter((event) => event.type === "view")
-  );
+  const views = chatters.flatMap(({ events }) => events.filter((event) => event.type === "view"));
   return views.every(({ number, members }) => number > 1 || members.length === size);
 }
 

@@ -10,16 +10,16 @@ import type { ChatNews } from "../../../src/chat/protocol/chat_messages.ts";
 import { chatCodec } from "../../../src/chat/wire/chat_messages.ts";
 import type { Member } from "../../../src/multicast/protocol/views/view.ts";
 import {
+  type VirtualNamedGroupOptions,
   VirtualProcess,
   VirtualStanding,
-  type VirtualStandingOptions,
 } from "../../multicast/protocol/standing/virtual_standing.ts";
 
 export { LIST } from "../../multicast/protocol/standing/virtual_standing.ts";
 
 /** One process, from its start to its end. */
 export class Chatter extends VirtualProcess<ChatGroup> {
-  readonly told: ChatNews[] = [];
+  readonly events: ChatNews[] = [];
   /** Its deliveries, as `name:seq:text`. */
   readonly lines: string[] = [];
   /** The lines that it has sent, in the form of deliveries. */
@@ -29,7 +29,7 @@ export class Chatter extends VirtualProcess<ChatGroup> {
     super(chat, self, (place, network, now) =>
       new ChatGroup(
         { ...place, codec: chatCodec },
-        { ...network, news: (event) => this.#hear(event) },
+        { ...network, onEvent: (event) => this.#hear(event) },
         now,
       ));
   }
@@ -45,7 +45,7 @@ export class Chatter extends VirtualProcess<ChatGroup> {
   }
 
   get warnings(): string[] {
-    return this.told.flatMap((event) => event.type === "warning" ? [event.reason] : []);
+    return this.events.flatMap((event) => event.type === "warning" ? [event.reason] : []);
   }
 
   say(text: string): void {
@@ -54,18 +54,18 @@ export class Chatter extends VirtualProcess<ChatGroup> {
   }
 
   #latest<Type extends ChatNews["type"]>(type: Type): (ChatNews & { type: Type }) | undefined {
-    return this.told.findLast((event) => event.type === type) as ChatNews & { type: Type };
+    return this.events.findLast((event) => event.type === type) as ChatNews & { type: Type };
   }
 
   #hear(event: ChatNews): void {
-    this.told.push(event);
+    this.events.push(event);
     if (event.type === "deliver") this.lines.push(`${event.sender}:${event.seq}:${event.text}`);
   }
 }
 
 /** Chatters and the network between them. */
 export class VirtualChat extends VirtualStanding<Chatter> {
-  constructor(options: VirtualStandingOptions = {}) {
+  constructor(options: VirtualNamedGroupOptions = {}) {
     super(options, (chat, self) => new Chatter(chat as VirtualChat, self));
   }
 

@@ -76,7 +76,7 @@ export abstract class Nodes extends Programs {
   abstract words(name: string, ...more: string[]): string[];
 
   /** The default options of the nodes. */
-  protected abstract readonly usual: readonly string[];
+  protected abstract readonly defaults: readonly string[];
 
   /** The options with which a node finds the others. */
   protected abstract joining(i: number): string[];
@@ -86,12 +86,12 @@ export abstract class Nodes extends Programs {
 
   /** Starts a node. */
   start(name: string, ...more: string[]): Program {
-    return this.run(this.words(name, ...this.usual, ...more));
+    return this.run(this.words(name, ...this.defaults, ...more));
   }
 
   /** Starts a node that is a process. */
   startProcess(name: string, ...more: string[]): RunningProcess {
-    return this.runProcess(this.words(name, ...this.usual, ...more));
+    return this.runProcess(this.words(name, ...this.defaults, ...more));
   }
 
   /** Starts all nodes, and waits until they know each other. */

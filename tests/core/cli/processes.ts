@@ -19,7 +19,7 @@
  */
 
 import assert from "node:assert/strict";
-import { promisesOf, type RunEvent } from "../../../src/report/run_event.ts";
+import { promisedProperties, type RunEvent } from "../../../src/report/run_event.ts";
 import { BOUND_MS, News } from "../../news.ts";
 import { mpcommWords } from "./mpcomm.ts";
 
@@ -256,7 +256,7 @@ export function runsOf({ events }: Pick<Ending, "events">): RunEvent[] {
 export function assertClean(run: RunEvent | undefined, rounds: number): asserts run is RunEvent {
   assert.ok(run !== undefined, "there is no such run");
   const { lost, duplicated, properties, promised } = run;
-  const broken = promisesOf(run).filter((property) => properties[property] !== "holds");
+  const broken = promisedProperties(run).filter((property) => properties[property] !== "holds");
   const transcript = JSON.stringify(run);
   assert.deepEqual(broken, [], transcript);
   // Best-effort messages aren't retransmitted, and a busy machine loses some.

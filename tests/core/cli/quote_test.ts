@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { HarmlessText, printable, quote } from "../../../src/core/cli/quote.ts";
+import { printable, quote, TerminalSanitizer } from "../../../src/core/cli/quote.ts";
 import { ANY_CHARACTER } from "../../any_character.ts";
 
 Deno.test("untrusted text can't send control sequences to the terminal", () => {
@@ -21,7 +21,7 @@ Deno.test("quoting reveals invisible characters", () => {
 /** Returns what is printed for a stream that arrives in chunks of the given size. */
 function printed(text: string, partBytes: number): string {
   const bytes = new TextEncoder().encode(text);
-  const harmless = new HarmlessText();
+  const harmless = new TerminalSanitizer();
   const decoder = new TextDecoder();
   let shown = "";
   for (let from = 0; from < bytes.length; from += partBytes) {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { readHiddenLine } from "../../../src/core/cli/terminal/hidden_line.ts";
-import { readSecret } from "../../../src/core/wire/sealing/secret.ts";
+import { parseSecret } from "../../../src/core/wire/sealing/secret.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { mpcommWords } from "./mpcomm.ts";
 import { refuses, runHere } from "./run_here.ts";
@@ -21,7 +21,7 @@ ioTest("each secret is different, and only its owner can read its file", async (
   assert.ok(success);
   assert.equal((await Deno.stat(file)).mode! & 0o777, 0o600);
   const { stdout } = await runHere(["secret"]);
-  const [one, other] = [readSecret(stdout), readSecret(await Deno.readTextFile(file))];
+  const [one, other] = [parseSecret(stdout), parseSecret(await Deno.readTextFile(file))];
   assert.equal(one!.length, 32);
   assert.notDeepEqual(one, other);
 });

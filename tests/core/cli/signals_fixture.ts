@@ -10,19 +10,19 @@ import { startUp } from "../../../src/app/cli/start_up.ts";
 await startUp();
 const [mode] = Deno.args;
 const terminal = new Terminal({ command: "fixture" });
-const signals = catchSignals({ terminal, onSecond: () => terminal.say("second") });
-terminal.say("waiting");
+const signals = catchSignals({ terminal, onSecond: () => terminal.print("second") });
+terminal.print("waiting");
 while (mode === "flood" && !signals.stop.aborted) {
-  terminal.say("x".repeat(1000));
+  terminal.print("x".repeat(1000));
   await new Promise((resolve) => setImmediate(resolve));
 }
 const waiting = setInterval(() => {}, 1000); // Signals alone don't keep a program alive.
 await signals.untilStopped();
 if (mode === "stubborn") {
-  terminal.say("stopping");
+  terminal.print("stopping");
 } else {
   clearInterval(waiting);
-  terminal.say(`stopped by ${signals.caught}`);
-  await terminal.written();
+  terminal.print(`stopped by ${signals.caught}`);
+  await terminal.drain();
   Deno.exit(signals.exitCode(0));
 }

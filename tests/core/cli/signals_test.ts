@@ -43,7 +43,7 @@ Deno.test("a closed output counts as SIGPIPE", () => {
   };
   const terminal = new Terminal({ command: "mpcomm", streams });
   using before = catchSignals({ terminal });
-  terminal.say("lost");
+  terminal.print("lost");
   assert.equal(before.exitCode(0), 141);
   using after = catchSignals({ terminal });
   assert.equal(after.exitCode(0), 141);
@@ -55,8 +55,8 @@ Deno.test("a terminal whose window is gone counts as SIGHUP, and throws nothing"
   const terminal = new Terminal({ command: "mpcomm", streams });
   streams.stdout.isTerminal = () => false; // A terminal that is gone says so.
   using signals = catchSignals({ terminal });
-  terminal.say("lost");
-  terminal.say("lost as well");
+  terminal.print("lost");
+  terminal.print("lost as well");
   assert.equal(signals.exitCode(0), 129);
 });
 
@@ -73,7 +73,7 @@ Deno.test("a file that can't be written is an error, not a hang-up", () => {
   const streams = new FakeStreams(["stdin"]);
   streams.stdout.writeSync = failToWrite;
   const terminal = new Terminal({ command: "mpcomm", streams });
-  assert.throws(() => terminal.say("lost"), /Input\/output error/);
+  assert.throws(() => terminal.print("lost"), /Input\/output error/);
 });
 
 function failToWrite(): number {

@@ -4,10 +4,10 @@ import { Terminal } from "../../../src/core/cli/terminal/terminal.ts";
 import { FakeStreams } from "./fake_streams.ts";
 import {
   hintIfAlone,
-  tellReach,
-  tellViewers,
-  warnIfApart,
-  warnIfHidden,
+  printReachability,
+  printViewerHint,
+  warnAboutLoopbackMembers,
+  warnIfBoundToLoopback,
   warnIfUnreachable,
 } from "../../../src/core/cli/warnings.ts";
 import { ioTest } from "../../permissions.ts";
@@ -19,7 +19,7 @@ function warning(host: string, ...hosts: string[]): string {
     address: { host, port: 1 },
   }));
   const streams = new FakeStreams();
-  warnIfHidden(host, members[0]!, members, new Terminal({ command: "m", streams }));
+  warnIfBoundToLoopback(host, members[0]!, members, new Terminal({ command: "m", streams }));
   return streams.err;
 }
 
@@ -64,7 +64,7 @@ ioTest("a comparison server names members that other machines can't reach", asyn
     const members = hosts.map((host, i) => ({ name: "abc"[i]!, udp: { host, port: 1 } }));
     const streams = new FakeStreams();
     const terminal = new Terminal({ command: "m", streams });
-    await warnIfApart(members, { host: manager, port: 5678 }, terminal);
+    await warnAboutLoopbackMembers(members, { host: manager, port: 5678 }, terminal);
     return streams.err;
   };
   assert.equal(
@@ -92,7 +92,7 @@ ioTest("a comparison server names members that other machines can't reach", asyn
 Deno.test("a server prints how others can reach it, except with --json", () => {
   const said = (host: string, json = false) => {
     const streams = new FakeStreams();
-    tellReach({ host, port: 5678 }, new Terminal({ command: "m", streams, json }));
+    printReachability({ host, port: 5678 }, new Terminal({ command: "m", streams, json }));
     assert.equal(streams.out, "");
     return streams.err;
   };
@@ -107,7 +107,7 @@ Deno.test("a server prints how others can reach it, except with --json", () => {
 Deno.test("an ssh user gets a hint on how to open a page that only this machine can reach", () => {
   const said = (host: string, ssh?: string) => {
     const streams = new FakeStreams();
-    tellViewers({ host, port: 8080 }, "/", new Terminal({ command: "m", streams }), ssh);
+    printViewerHint({ host, port: 8080 }, "/", new Terminal({ command: "m", streams }), ssh);
     assert.equal(streams.out, "");
     return streams.err;
   };

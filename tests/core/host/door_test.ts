@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { type DatagramHandler, DatagramSocket } from "../../../src/core/host/datagram_socket.ts";
-import { Door } from "../../../src/core/host/door.ts";
+import { Authenticator } from "../../../src/core/host/door.ts";
 import { sealWith } from "../../../src/core/host/sealed_stream.ts";
 import { connectTcp } from "../../../src/core/host/tcp_client.ts";
 import type { TcpConnection } from "../../../src/core/host/tcp_connection.ts";
@@ -12,10 +12,12 @@ import { ioTest } from "../../permissions.ts";
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
 
 /** An authenticator and its warnings. Without a secret it admits everyone. */
-function newAuthenticator(secret: number | null): { door: Door; lines: string[] } {
+function newAuthenticator(
+  secret: number | null,
+): { authenticator: Authenticator; lines: string[] } {
   const lines: string[] = [];
   const seal = secret === null ? null : sealWith(new Uint8Array(32).fill(secret));
-  return { door: new Door(seal, (line) => lines.push(line)), lines };
+  return { authenticator: new Authenticator(seal, (line) => lines.push(line)), lines };
 }
 
 async function echo(connection: TcpConnection): Promise<void> {
@@ -23,9 +25,13 @@ async function echo(connection: TcpConnection): Promise<void> {
 }
 
 /** Asks a server for an echo, and returns the reply or the failure. */
-async function ask(server: TcpServer, door: Door, message: unknown): Promise<unknown> {
+async function ask(
+  server: TcpServer,
+  authenticator: Authenticator,
+  message: unknown,
+): Promise<unknown> {
   try {
-    using connection = await connectTcp("server", server.address, { door });
+    using connection = await connectTcp("server", server.address, { authenticator });
     void connection.send(message);
     return await connection.receive();
   } catch (error) {
@@ -36,11 +42,13 @@ async function ask(server: TcpServer, door: Door, message: unknown): Promise<unk
 ioTest(
   "members of a closed group talk over sealed connections, in messages of any size",
   async () => {
-    const server = await TcpServer.listen(LOOPBACK, echo, { door: newAuthenticator(7).door });
-    const { door } = newAuthenticator(7);
+    const server = await TcpServer.listen(LOOPBACK, echo, {
+      authenticator: newAuthenticator(7).authenticator,
+    });
+    const { authenticator } = newAuthenticator(7);
     for (const bytes of [0, 1, 100, 16_383, 16_384, 16_385, 1_000_000]) {
       const message = new Uint8Array(bytes).map((_, i) => i);
-      assert.deepEqual(await ask(server, door, message), message, `${bytes} bytes`);
+      assert.deepEqual(await ask(server, authenticator, message), message, `${bytes} bytes`);
     }
     await server.close();
   },
@@ -49,9 +57,11 @@ ioTest(
 ioTest(
   "what is written into a sealed connection at once is read at once, in its order",
   async () => {
-    const server = await TcpServer.listen(LOOPBACK, echo, { door: newAuthenticator(7).door });
+    const server = await TcpServer.listen(LOOPBACK, echo, {
+      authenticator: newAuthenticator(7).authenticator,
+    });
     using connection = await connectTcp("server", server.address, {
-      door: newAuthenticator(7).door,
+      authenticator: newAuthenticator(7).authenticator,
     });
     for (let i = 0; i < 5000; i++) void connection.send(i);
     for (let i = 0; i < 5000; i++) assert.equal(await connection.receive(), i);
@@ -61,10 +71,12 @@ ioTest(
 
 ioTest("the accepting side may send first", async () => {
   const greet = async (connection: TcpConnection) => void await connection.send("welcome");
-  const server = await TcpServer.listen(LOOPBACK, greet, { door: newAuthenticator(7).door });
+  const server = await TcpServer.listen(LOOPBACK, greet, {
+    authenticator: newAuthenticator(7).authenticator,
+  });
   for (let i = 0; i < 50; i++) {
     using connection = await connectTcp("server", server.address, {
-      door: newAuthenticator(7).door,
+      authenticator: newAuthenticator(7).authenticator,
     });
     assert.equal(await connection.receive(), "welcome");
   }
@@ -74,34 +86,34 @@ ioTest("the accepting side may send first", async () => {
 ioTest(
   "a client with no secret or the wrong one is notified, and so is the server's user",
   async () => {
-    const { door, lines } = newAuthenticator(7);
-    const server = await TcpServer.listen(LOOPBACK, echo, { door });
+    const { authenticator, lines } = newAuthenticator(7);
+    const server = await TcpServer.listen(LOOPBACK, echo, { authenticator });
     const reason = "this group is closed: give its secret with --secret-file";
-    assert.deepEqual(await ask(server, newAuthenticator(null).door, "hello"), {
+    assert.deepEqual(await ask(server, newAuthenticator(null).authenticator, "hello"), {
       type: "error",
       reason,
       request: "",
     });
     assert.match(
-      String(await ask(server, newAuthenticator(8).door, "hello")),
+      String(await ask(server, newAuthenticator(8).authenticator, "hello")),
       /its secret is another one/,
     );
-    await ask(server, newAuthenticator(8).door, "again");
+    await ask(server, newAuthenticator(8).authenticator, "again");
     await server.close();
     assert.deepEqual(lines, [
       "127.0.0.1 has no secret, so it can't take part in this closed group",
       "127.0.0.1 has another secret, so it can't take part",
     ]);
-    assert.deepEqual(door.refused, { open: 1, foreign: 2 });
+    assert.deepEqual(authenticator.refused, { open: 1, foreign: 2 });
     assert.equal(server.counters.accepted, 0);
   },
 );
 
 ioTest("an open server and a closed client find out why they can't talk", async () => {
-  const { door, lines } = newAuthenticator(null);
-  const server = await TcpServer.listen(LOOPBACK, echo, { door });
+  const { authenticator, lines } = newAuthenticator(null);
+  const server = await TcpServer.listen(LOOPBACK, echo, { authenticator });
   assert.match(
-    String(await ask(server, newAuthenticator(7).door, "hello")),
+    String(await ask(server, newAuthenticator(7).authenticator, "hello")),
     /it may have no secret/,
   );
   await server.close();
@@ -113,9 +125,9 @@ ioTest("an open server and a closed client find out why they can't talk", async 
 ioTest(
   "a replayed handshake or injected data is detected and rejected",
   async () => {
-    const { door } = newAuthenticator(7);
-    const server = await TcpServer.listen(LOOPBACK, echo, { door });
-    const greeting = await recordGreeting(newAuthenticator(7).door);
+    const { authenticator } = newAuthenticator(7);
+    const server = await TcpServer.listen(LOOPBACK, echo, { authenticator });
+    const greeting = await recordGreeting(newAuthenticator(7).authenticator);
     for (const next of ["", "\x00\x14 is how a record of 20 begins"]) {
       using conn = await Deno.connect({ hostname: "127.0.0.1", port: server.address.port });
       await conn.write(greeting);
@@ -128,18 +140,21 @@ ioTest(
       using conn = await Deno.connect({ hostname: "127.0.0.1", port: server.address.port });
       await conn.write(greeting.subarray(0, 30));
     }
-    assert.equal(await ask(server, newAuthenticator(7).door, "hello"), "hello");
+    assert.equal(await ask(server, newAuthenticator(7).authenticator, "hello"), "hello");
     await server.close();
-    assert.deepEqual(door.refused, { repeated: 1, changed: 1 });
+    assert.deepEqual(authenticator.refused, { repeated: 1, changed: 1 });
     assert.equal(server.counters.accepted, 1);
   },
 );
 
 /** The client's first handshake message. */
-async function recordGreeting(door: Door): Promise<Uint8Array> {
+async function recordGreeting(authenticator: Authenticator): Promise<Uint8Array> {
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { hostname: host, port } = listener.addr;
-  const outcome = connectTcp("server", { host, port }, { door }).then(() => "connected", String);
+  const outcome = connectTcp("server", { host, port }, { authenticator }).then(
+    () => "connected",
+    String,
+  );
   using conn = await listener.accept();
   const greeting = new Uint8Array(100);
   const count = await conn.read(greeting);
@@ -152,18 +167,23 @@ async function recordGreeting(door: Door): Promise<Uint8Array> {
 
 ioTest("a thousand silent connections don't lock out a member", async () => {
   for (const secret of [null, 7]) {
-    const { door } = newAuthenticator(secret);
-    const server = await TcpServer.listen(LOOPBACK, echo, { door, maxConnections: 20 });
+    const { authenticator } = newAuthenticator(secret);
+    const server = await TcpServer.listen(LOOPBACK, echo, { authenticator, maxConnections: 20 });
     const { host: hostname, port } = server.address;
     const attackers: Deno.TcpConn[] = [];
     for (let i = 0; i < 1000; i++) {
       attackers.push(await Deno.connect({ hostname, port }));
       if (attackers.length > 100) attackers.shift()!.close();
-      if (i % 250 === 0) assert.equal(await ask(server, newAuthenticator(secret).door, i), i);
+      if (i % 250 === 0) {
+        assert.equal(await ask(server, newAuthenticator(secret).authenticator, i), i);
+      }
     }
-    assert.equal(await ask(server, newAuthenticator(secret).door, "here"), "here");
+    assert.equal(await ask(server, newAuthenticator(secret).authenticator, "here"), "here");
     assert.ok(server.connections <= 20);
-    assert.ok(door.refused.silent! > 900, `${door.refused.silent} were dismissed`);
+    assert.ok(
+      authenticator.refused.silent! > 900,
+      `${authenticator.refused.silent} were dismissed`,
+    );
     for (const attacker of attackers) attacker.close();
     await server.close();
   }
@@ -175,7 +195,7 @@ class Sockets implements AsyncDisposable {
   #changed = Promise.withResolvers<void>();
   readonly heard: string[] = [];
 
-  async open(name: string, door: Door): Promise<DatagramSocket> {
+  async open(name: string, authenticator: Authenticator): Promise<DatagramSocket> {
     const handler: DatagramHandler = {
       receive: (bytes) => {
         this.heard.push(`${name}: ${new TextDecoder().decode(bytes)}`);
@@ -184,7 +204,7 @@ class Sockets implements AsyncDisposable {
       },
       endTurn() {},
     };
-    const socket = await DatagramSocket.open(LOOPBACK, handler, door);
+    const socket = await DatagramSocket.open(LOOPBACK, handler, authenticator);
     this.#sockets.push(socket);
     return socket;
   }
@@ -207,8 +227,8 @@ function addressOf({ address: { host: hostname, port } }: DatagramSocket): Deno.
 ioTest("sealed datagrams arrive, also at side ports and from them", async () => {
   await using sockets = new Sockets();
   const [a, b] = [
-    await sockets.open("a", newAuthenticator(7).door),
-    await sockets.open("b", newAuthenticator(7).door),
+    await sockets.open("a", newAuthenticator(7).authenticator),
+    await sockets.open("b", newAuthenticator(7).authenticator),
   ];
   a.send(bytes("hello"), addressOf(b));
   await sockets.until("b: hello");
@@ -234,8 +254,8 @@ ioTest("sockets with mismatched secrets warn once, on both sides", async () => {
     await using sockets = new Sockets();
     const seal = (secret: number | null) =>
       secret === null ? null : sealWith(new Uint8Array(32).fill(secret));
-    const a = await sockets.open("a", new Door(seal(mine), notify));
-    const b = await sockets.open("b", new Door(seal(theirs), notify));
+    const a = await sockets.open("a", new Authenticator(seal(mine), notify));
+    const b = await sockets.open("b", new Authenticator(seal(theirs), notify));
     a.send(bytes("hello"), addressOf(b));
     await changed.promise;
     for (let i = 0; i < 20; i++) {

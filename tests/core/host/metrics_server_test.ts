@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { counter, each, gauge, type Metrics } from "../../../src/core/host/metrics.ts";
+import { counter, gauge, labeled, type Metrics } from "../../../src/core/host/metrics.ts";
 import { MetricsServer } from "../../../src/core/host/metrics_server.ts";
 import { formatAddress } from "../../../src/core/protocol/address.ts";
 import { ioTest } from "../../permissions.ts";
@@ -13,7 +13,7 @@ interface State {
 const METRICS: Metrics<State> = {
   a_done_total: counter("How much is done", ({ done }) => done),
   a_age_seconds: gauge("How old it is", ({ age }) => age),
-  a_nodes: each("state", "gauge", "Nodes", ({ nodes }) => Object.entries(nodes)),
+  a_nodes: labeled("state", "gauge", "Nodes", ({ nodes }) => Object.entries(nodes)),
 };
 
 const HERE = { host: "127.0.0.1", port: 0 };

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type Interface, isOwnHost, outwardHosts } from "../../../src/core/host/own_addresses.ts";
+import { externalHosts, type Interface, isOwnHost } from "../../../src/core/host/own_addresses.ts";
 
 function interfaces(...rows: [name: string, address: string][]): Interface[] {
   return rows.map(([name, address]) => ({
@@ -20,13 +20,13 @@ const LAPTOP = interfaces(
 );
 
 Deno.test("others reach a machine through its networks, not through its containers' bridge", () => {
-  assert.deepEqual(outwardHosts(0, LAPTOP), ["192.168.7.20", "10.8.0.6"]);
-  assert.deepEqual(outwardHosts(6, LAPTOP), ["2001:db8::20"]);
-  assert.deepEqual(outwardHosts(0, LAPTOP.filter(({ family }) => family === "IPv6")), [
+  assert.deepEqual(externalHosts(0, LAPTOP), ["192.168.7.20", "10.8.0.6"]);
+  assert.deepEqual(externalHosts(6, LAPTOP), ["2001:db8::20"]);
+  assert.deepEqual(externalHosts(0, LAPTOP.filter(({ family }) => family === "IPv6")), [
     "2001:db8::20",
   ]);
-  assert.deepEqual(outwardHosts(0, interfaces(["lo", "::1"], ["eth0", "169.254.3.4"])), []);
-  assert.deepEqual(outwardHosts(4, interfaces(["docker0", "172.17.0.1"])), ["172.17.0.1"]);
+  assert.deepEqual(externalHosts(0, interfaces(["lo", "::1"], ["eth0", "169.254.3.4"])), []);
+  assert.deepEqual(externalHosts(4, interfaces(["docker0", "172.17.0.1"])), ["172.17.0.1"]);
 });
 
 Deno.test("a machine knows its own addresses", () => {

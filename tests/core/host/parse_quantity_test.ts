@@ -5,7 +5,7 @@ import fc from "fast-check";
 import {
   formatDuration,
   formatPercentage,
-  LONGEST_MS,
+  MAX_DURATION_MS,
   parseDuration,
   parseDurationRange,
   parsePercentage,
@@ -28,7 +28,7 @@ Deno.test("a duration is read in each unit, with decimals", () => {
     ["70us", 0.07],
     ["1.1us", 0.0011],
     ["007ms", 7],
-    ["2147483647ms", LONGEST_MS],
+    ["2147483647ms", MAX_DURATION_MS],
   ];
   for (const [text, ms] of cases) assert.equal(parseDuration(text), ms, text);
 });
@@ -97,7 +97,7 @@ Deno.test("a duration is written in the unit that suits its size", () => {
 });
 
 Deno.test("a duration of whole nanoseconds is read as it was written", () => {
-  fc.assert(fc.property(fc.integer({ min: 0, max: LONGEST_MS * 1000 }), (microseconds) => {
+  fc.assert(fc.property(fc.integer({ min: 0, max: MAX_DURATION_MS * 1000 }), (microseconds) => {
     const ms = Number(`${microseconds}e-3`);
     assert.equal(parseDuration(formatDuration(ms)), ms);
   }));

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { loadBetween, loadCounts, readLoadCounts } from "../../../src/core/host/process_load.ts";
+import { loadBetween, loadCounts, parseLoadCounts } from "../../../src/core/host/process_load.ts";
 import { ioTest } from "../../permissions.ts";
 
 const FILES =
@@ -10,12 +10,12 @@ const FILES =
 `;
 
 Deno.test("a port's dropped datagrams are those of its own sockets", () => {
-  assert.deepEqual([...readLoadCounts(FILES).dropped], [[0x93, 7], [0xa29e, 4908]]);
-  assert.deepEqual(readLoadCounts(""), { dropped: new Map(), busyMs: 0 });
+  assert.deepEqual([...parseLoadCounts(FILES).dropped], [[0x93, 7], [0xa29e, 4908]]);
+  assert.deepEqual(parseLoadCounts(""), { dropped: new Map(), busyMs: 0 });
 });
 
 Deno.test("a process is busy while it runs, and while it waits for a processor", () => {
-  const [before, after] = [readLoadCounts(""), readLoadCounts(FILES)];
+  const [before, after] = [parseLoadCounts(""), parseLoadCounts(FILES)];
   assert.equal(after.busyMs, 3000);
   assert.deepEqual(loadBetween(before, after, [0x93], 4000), { dropped: 7, busyRate: 0.75 });
   assert.equal(loadBetween(before, after, [0x93, 0xa29e], 4000).dropped, 4915);

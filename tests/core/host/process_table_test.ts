@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import {
-  groupsBelow,
+  canPassTerminal,
+  descendantGroups,
   isInBackground,
   isTerminalTaken,
   listGroup,
   listProcesses,
-  mayHandOnTerminal,
   parseProcesses,
   type ProcessTable,
 } from "../../../src/core/host/process_table.ts";
@@ -57,24 +57,24 @@ Deno.test("memory is listed in pages by /proc, and in KiB by ps", () => {
 
 Deno.test("groups are those of a process and of all below it", () => {
   const table = tableOf([1, 0, 1, 0], [5, 1, 5, 0], [6, 5, 5, 0], [7, 6, 7, 0], [8, 1, 8, 0]);
-  assert.deepEqual([...groupsBelow(table, 5)], [5, 7]);
-  assert.deepEqual([...groupsBelow(table, 99)], []);
+  assert.deepEqual([...descendantGroups(table, 5)], [5, 7]);
+  assert.deepEqual([...descendantGroups(table, 99)], []);
 });
 
 Deno.test("a table with a cycle doesn't hang the search", () => {
-  assert.deepEqual([...groupsBelow(tableOf([5, 6, 5, 0], [6, 5, 6, 0]), 9)], []);
+  assert.deepEqual([...descendantGroups(tableOf([5, 6, 5, 0], [6, 5, 6, 0]), 9)], []);
 });
 
 Deno.test("the terminal is passed on unless another process in the pipeline may need it", () => {
   const shell: [number, number, number, number] = [2, 1, 2, 3];
   const alone = tableOf(shell, [3, 2, 3, 3], [4, 3, 3, 3]);
-  assert.ok(mayHandOnTerminal(alone, 3));
+  assert.ok(canPassTerminal(alone, 3));
   const inScript = tableOf(shell, [3, 2, 3, 3], [4, 3, 3, 3]);
-  assert.ok(mayHandOnTerminal(inScript, 4), "who waits for it doesn't want the terminal");
+  assert.ok(canPassTerminal(inScript, 4), "who waits for it doesn't want the terminal");
   const beforePager = tableOf(shell, [3, 2, 3, 3], [4, 2, 3, 3]);
-  assert.ok(!mayHandOnTerminal(beforePager, 3));
+  assert.ok(!canPassTerminal(beforePager, 3));
   const inBackground = tableOf([2, 1, 2, 2], [3, 2, 3, 2]);
-  assert.ok(!mayHandOnTerminal(inBackground, 3));
+  assert.ok(!canPassTerminal(inBackground, 3));
   assert.ok(isInBackground(inBackground, 3));
   assert.ok(!isInBackground(alone, 3));
   assert.ok(

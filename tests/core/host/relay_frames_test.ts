@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import {
-  behindMark,
   encodeFrames,
   type Frame,
   FRAME_KINDS,
   FrameDecoder,
   RELAY_MARK,
+  skipPreamble,
 } from "../../../src/core/host/relay_frames.ts";
 import { joined } from "../wire/hex.ts";
 
@@ -45,11 +45,11 @@ Deno.test("a shell's preamble is skipped, even if it resembles the marker", asyn
       { length: Math.ceil(stream.length / size) },
       (_, i) => stream.subarray(i * size, (i + 1) * size),
     );
-    const behind = await Array.fromAsync(behindMark(ReadableStream.from(parts)));
+    const behind = await Array.fromAsync(skipPreamble(ReadableStream.from(parts)));
     assert.equal(new TextDecoder().decode(joined(...behind)), `x\n${RELAY_MARK}\n`);
   }
   const endless = ReadableStream.from([new Uint8Array(600_000), new Uint8Array(600_000)]);
-  await assert.rejects(Array.fromAsync(behindMark(endless)), /No frame arrived/);
+  await assert.rejects(Array.fromAsync(skipPreamble(endless)), /No frame arrived/);
 });
 
 Deno.test("payloads of any length round-trip", () => {
@@ -69,9 +69,9 @@ Deno.test("a truncated stream is detected", () => {
   ) {
     const decoder = new FrameDecoder();
     assert.deepEqual([...decoder.push(stream.subarray(0, length))], []);
-    assert.equal(decoder.isWhole, isWhole, `${length} bytes`);
+    assert.equal(decoder.isAtBoundary, isWhole, `${length} bytes`);
     assert.equal([...decoder.push(stream.subarray(length))].length, 1);
-    assert.ok(decoder.isWhole);
+    assert.ok(decoder.isAtBoundary);
   }
 });
 

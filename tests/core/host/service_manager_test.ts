@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ServiceNotifier, tellServiceManager } from "../../../src/core/host/service_manager.ts";
+import { notifyServiceManager, ServiceNotifier } from "../../../src/core/host/service_manager.ts";
 import { startHere } from "../../core/cli/run_here.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
@@ -27,14 +27,14 @@ ioTest("systemd is notified at a path and at an abstract socket", async () => {
   const name = `mpcomm-test-${crypto.randomUUID()}`;
   for (const [path, address] of [[`${folder}/notify`], [`\0${name}`, `@${name}`]]) {
     using systemd = new Receiver(path!);
-    await tellServiceManager("READY=1", address ?? path);
+    await notifyServiceManager("READY=1", address ?? path);
     assert.equal(await systemd.next(), "READY=1");
   }
 });
 
 Deno.test("nothing is sent without systemd, or if it is unreachable", async () => {
-  for (const address of ["", "vsock:2:1234", "/"]) await tellServiceManager("READY=1", address);
-  await assert.rejects(tellServiceManager("READY=1", "/no/such/socket"));
+  for (const address of ["", "vsock:2:1234", "/"]) await notifyServiceManager("READY=1", address);
+  await assert.rejects(notifyServiceManager("READY=1", "/no/such/socket"));
 });
 
 ioTest(

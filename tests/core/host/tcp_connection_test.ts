@@ -58,7 +58,7 @@ ioTest("messages come in order, split anywhere, until the other side closes", as
   }
   both.theirs.close();
   assert.deepEqual(await received, messages);
-  assert.equal(both.ours.ending, "closed by the other side");
+  assert.equal(both.ours.closeReason, "closed by the other side");
   assert.equal(both.ours.malformed, false);
 });
 
@@ -138,7 +138,7 @@ ioTest(
       using both = await pair({ maxFrameBytes: 256 });
       await writeAll(both.theirs, joined(encodeFrame("before"), bytes, encodeFrame("after")));
       assert.deepEqual(await receiveAll(both.ours), ["before"], name);
-      assert.match(both.ours.ending ?? "", reason, name);
+      assert.match(both.ours.closeReason ?? "", reason, name);
       assert.equal(both.ours.malformed, true, name);
       assert.equal(await both.ours.send("late"), false);
     }
@@ -151,7 +151,7 @@ ioTest("a frame cut off by the end of the connection is malformed", async () => 
     await writeAll(both.theirs, encodeFrame("hello").subarray(0, length));
     both.theirs.close();
     assert.equal(await both.ours.receive(), undefined);
-    assert.equal(both.ours.ending, "malformed: it ended in the middle of a frame");
+    assert.equal(both.ours.closeReason, "malformed: it ended in the middle of a frame");
     assert.equal(both.ours.malformed, true);
   }
 });
@@ -163,7 +163,7 @@ ioTest("random bytes end the connection or are messages, and nothing throws", as
       await writeAll(both.theirs, bytes);
       await both.theirs.closeWrite();
       await receiveAll(both.ours);
-      assert.notEqual(both.ours.ending, null);
+      assert.notEqual(both.ours.closeReason, null);
     }),
     { numRuns: 60 },
   );
@@ -172,7 +172,7 @@ ioTest("random bytes end the connection or are messages, and nothing throws", as
 ioTest("a silent client is cut off by its deadline", async () => {
   using both = await pair({ deadlineMs: 20 });
   assert.equal(await both.ours.receive(), undefined);
-  assert.equal(both.ours.ending, "no message came within 20 ms");
+  assert.equal(both.ours.closeReason, "no message came within 20 ms");
   assert.equal((await readToEnd(both.theirs)).length, 0);
 });
 
@@ -197,7 +197,7 @@ ioTest(
       await writeAll(both.theirs, Uint8Array.of(byte));
     }
     assert.equal(await received, undefined);
-    assert.equal(both.ours.ending, "no message came within 1000 ms");
+    assert.equal(both.ours.closeReason, "no message came within 1000 ms");
   },
 );
 
@@ -210,10 +210,10 @@ ioTest("a client on a slow line has the time that its message takes", async () =
   using silent = await pair({ deadlineMs: 800 });
   await silent.ours.receive(); // When this one is cut off, the first deadline is over.
   await writeAll(both.theirs, frame.subarray(50_000));
-  assert.equal(await received, message, both.ours.ending ?? "");
+  assert.equal(await received, message, both.ours.closeReason ?? "");
   // The next one has a deadline of its own.
   assert.equal(await both.ours.receive(), undefined);
-  assert.equal(both.ours.ending, "no message came within 600 ms");
+  assert.equal(both.ours.closeReason, "no message came within 600 ms");
 });
 
 ioTest(
@@ -225,7 +225,7 @@ ioTest(
     using slower = await pair({ deadlineMs: 600 });
     await slower.ours.receive(); // Handling beyond the deadline: when this one is cut off, it is over.
     assert.equal(await both.ours.receive(), 2);
-    assert.equal(both.ours.ending, null);
+    assert.equal(both.ours.closeReason, null);
   },
 );
 
@@ -237,13 +237,13 @@ ioTest("a client that doesn't read what is sent to it is cut off by its deadline
   let sent = 0;
   while (await both.ours.send(message)) sent++;
   assert.ok(sent < 10_000);
-  assert.equal(both.ours.ending, "it read nothing within 50 ms");
+  assert.equal(both.ours.closeReason, "it read nothing within 50 ms");
 });
 
 ioTest("the send queue is bounded: overflowing it closes the connection", async () => {
   using both = await pair({ maxQueuedBytes: 5_100_000 });
   const sends: Promise<boolean>[] = [];
-  for (let i = 0; i < 100 && both.ours.ending === null; i++) {
+  for (let i = 0; i < 100 && both.ours.closeReason === null; i++) {
     sends.push(both.ours.send(new Uint8Array(1_000_000)));
   }
   assert.equal(
@@ -251,7 +251,7 @@ ioTest("the send queue is bounded: overflowing it closes the connection", async 
     6,
     "five fit, the sixth doesn't: nothing can be written within this turn",
   );
-  assert.match(both.ours.ending ?? "", /left more than 5100000 bytes unread/);
+  assert.match(both.ours.closeReason ?? "", /left more than 5100000 bytes unread/);
   assert.equal((await Promise.all(sends)).at(-1), false);
 });
 
@@ -271,7 +271,7 @@ ioTest("closing settles pending receives and sends", async () => {
   both.ours.close();
   assert.equal(await received, undefined);
   assert.equal((await Promise.all(sends)).includes(false), true);
-  assert.equal(both.ours.ending, "closed here");
+  assert.equal(both.ours.closeReason, "closed here");
   assert.equal(await both.ours.send("late"), false);
   assert.equal(await both.ours.receive(), undefined);
 });
@@ -282,7 +282,10 @@ ioTest("a reset by the other side ends the connection like any other end", async
   // Closing with unread bytes makes the system send a reset.
   both.theirs.close();
   assert.equal(await both.ours.receive(), undefined);
-  assert.match(both.ours.ending ?? "", /^(closed by the other side|connection reset by peer)$/);
+  assert.match(
+    both.ours.closeReason ?? "",
+    /^(closed by the other side|connection reset by peer)$/,
+  );
   while (await both.ours.send(new Uint8Array(100_000)));
   assert.equal(both.ours.malformed, false);
 });
@@ -295,7 +298,7 @@ ioTest("a rejected peer gets its answer, and nothing more is received", async ()
   await both.ours.reject("nonsense isn't a request");
   assert.equal(await both.ours.receive(), undefined);
   assert.equal(both.ours.malformed, true);
-  assert.equal(both.ours.ending, "nonsense isn't a request");
+  assert.equal(both.ours.closeReason, "nonsense isn't a request");
 });
 
 ioTest("a connection has one reader", async () => {

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import {
-  bodiesOf,
   encodeFrame,
   encodeFrames,
   FrameReader,
   MAX_FRAME_BYTES,
+  splitFrames,
 } from "../../../src/core/wire/framing.ts";
 import { decodeValue } from "../../../src/core/wire/msgpack.ts";
 import { hex, joined } from "./hex.ts";
@@ -262,7 +262,7 @@ Deno.test("many frames are written at once, and read at once, wherever the strea
     const reader = new FrameReader();
     const bodies = [frames.subarray(0, cut), frames.subarray(cut)].flatMap((chunk) => {
       reader.push(chunk);
-      return bodiesOf(reader.readAll() ?? new Uint8Array());
+      return splitFrames(reader.readAll() ?? new Uint8Array());
     });
     assert.deepEqual(bodies.map((body) => decodeValue(body)), values);
   }

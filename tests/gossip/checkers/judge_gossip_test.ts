@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { checkEverywhere } from "../../../src/gossip/checkers/lists.ts";
-import { judgeGossip } from "../../../src/gossip/checkers/judge_gossip.ts";
+import { checkGossip } from "../../../src/gossip/checkers/judge_gossip.ts";
 import type { Digest, ExchangeAction, Rumor } from "../../../src/gossip/history/exchange_steps.ts";
 import { checkExchanges } from "../../../src/gossip/checkers/exchanges.ts";
 import { checkFirewalls } from "../../../src/gossip/checkers/firewalls.ts";
@@ -13,10 +13,10 @@ import { checkSchedule } from "../../../src/gossip/checkers/schedule.ts";
 import type {
   GossipEvent,
   GossipHistory,
-  GossipNodeKnowledge,
+  GossipNodeState,
   RumorHeard,
+  RumorSendCount,
   SaidRumor,
-  Telling,
 } from "../../../src/gossip/history/gossip_history.ts";
 import { Random } from "../../../src/core/protocol/random.ts";
 import { checkMeasured } from "../../../src/gossip/checkers/measures.ts";
@@ -28,10 +28,10 @@ const NODES = 3;
 const LIMITS = {
   keepRumors: 100,
   keepBytes: 100_000,
-  told: 10,
-  toldByAll: 20,
+  maxSends: 10,
+  maxTotalSends: 20,
   maxPieces: Infinity,
-  areReceiptsSure: true,
+  areReceiptsReliable: true,
   exchange: {
     intervalMs: 10_000,
     supplyRumors: 2,
@@ -56,7 +56,7 @@ function rumor(origin: number, seq = 1): SaidRumor {
 /** Builds a history that by default is settled from time 0. */
 class HistoryBuilder {
   readonly events: GossipEvent[] = [];
-  readonly tellings: Telling[] = [];
+  readonly tellings: RumorSendCount[] = [];
   #at = 0;
 
   /** A node creates its next rumor, and delivers it. */
@@ -70,7 +70,7 @@ class HistoryBuilder {
   }
 
   /** A rumor that all nodes deliver. */
-  tellAll(origin: number, text?: string): this {
+  spreadToAll(origin: number, text?: string): this {
     this.say(origin, text);
     const heard = rumor(origin, this.#said(origin));
     for (const node of others(origin)) this.hear(node, heard, text);
@@ -81,8 +81,8 @@ class HistoryBuilder {
     return this.#add({ event: "began", node, run: defaultRun(node) });
   }
 
-  end(node: number, isGoodbye = false): this {
-    return this.#add({ event: "ended", node, run: defaultRun(node), isGoodbye });
+  end(node: number, isGraceful = false): this {
+    return this.#add({ event: "ended", node, run: defaultRun(node), isGraceful });
   }
 
   /** Lets time pass. */
@@ -95,13 +95,13 @@ class HistoryBuilder {
     return this.#add({ event: "peer", node, run: defaultRun(node), other, isUp });
   }
 
-  tell(node: number, told: SaidRumor, times: number): this {
+  send(node: number, told: SaidRumor, times: number): this {
     this.tellings.push({ node, run: defaultRun(node), rumor: told, times, lastAt: this.#at });
     return this;
   }
 
   /** Returns a node's correct final state. */
-  knowledge(node: number, change: Partial<GossipNodeKnowledge> = {}): GossipNodeKnowledge {
+  finalState(node: number, change: Partial<GossipNodeState> = {}): GossipNodeState {
     const heard = this.events.flatMap((event) =>
       event.event === "heard" && event.node === node ? [event.rumor] : []
     );
@@ -112,20 +112,20 @@ class HistoryBuilder {
     return {
       nodes: NODES,
       events: this.events,
-      tellings: this.tellings,
+      sendCounts: this.tellings,
       exchanges: [],
       firewalls: [],
       settledAt: 0,
-      stillAt: 900,
+      quietAt: 900,
       endAt: 1000,
       limits: LIMITS,
-      knowledge: [0, 1, 2].map((node) => this.knowledge(node)),
+      finalStates: [0, 1, 2].map((node) => this.finalState(node)),
       ...change,
     };
   }
 
-  judge(change: Partial<GossipHistory> = {}): string[] {
-    return judgeGossip(this.history(change)).map(({ property, witness }) =>
+  check(change: Partial<GossipHistory> = {}): string[] {
+    return checkGossip(this.history(change)).map(({ property, witness }) =>
       `${property}: ${witness}`
     );
   }
@@ -145,56 +145,56 @@ function others(node: number): number[] {
 }
 
 Deno.test("a correct history has no violations", () => {
-  const builder = new HistoryBuilder().tellAll(0).tellAll(1, "what?").tellAll(0).tell(
+  const builder = new HistoryBuilder().spreadToAll(0).spreadToAll(1, "what?").spreadToAll(0).send(
     0,
     rumor(0),
     10,
   );
-  assert.deepEqual(builder.judge(), []);
+  assert.deepEqual(builder.check(), []);
 });
 
 Deno.test("a rumor is heard twice by one process", () => {
-  const builder = new HistoryBuilder().tellAll(0).hear(2, rumor(0));
-  const finalState = [0, 1, 2].map((node) => ({ ...builder.knowledge(node), kept: [rumor(0)] }));
-  assert.deepEqual(builder.judge({ knowledge: finalState }), [
+  const builder = new HistoryBuilder().spreadToAll(0).hear(2, rumor(0));
+  const finalState = [0, 1, 2].map((node) => ({ ...builder.finalState(node), kept: [rumor(0)] }));
+  assert.deepEqual(builder.check({ finalStates: finalState }), [
     "once: node 2 heard rumor 1 of node 0 (process 10) again at 0.005 s, after hearing it at " +
     "0.004 s",
   ]);
 });
 
 Deno.test("another process of the node may hear it again", () => {
-  const builder = new HistoryBuilder().tellAll(0);
+  const builder = new HistoryBuilder().spreadToAll(0);
   const again: GossipEvent = { ...builder.events.at(-1) as RumorHeard, run: 99 };
   builder.events.push(again);
-  const finalState = [0, 1, 2].map((node) => ({ ...builder.knowledge(node), kept: [rumor(0)] }));
+  const finalState = [0, 1, 2].map((node) => ({ ...builder.finalState(node), kept: [rumor(0)] }));
   finalState[2] = { ...finalState[2]!, run: 99 };
-  assert.deepEqual(builder.judge({ knowledge: finalState }), []);
+  assert.deepEqual(builder.check({ finalStates: finalState }), []);
 });
 
 Deno.test("a delivered rumor was never said, has another text, or is wrongly delivered as the node's own", () => {
-  assert.deepEqual(new HistoryBuilder().hear(1, rumor(0)).judge({ settledAt: Infinity }), [
+  assert.deepEqual(new HistoryBuilder().hear(1, rumor(0)).check({ settledAt: Infinity }), [
     "intact: node 1 heard rumor 1 of node 0 (process 10) at 0.001 s, which no node had said",
   ]);
-  const [changed] = new HistoryBuilder().say(0).hear(1, rumor(0), "0!").hear(2, rumor(0)).judge();
+  const [changed] = new HistoryBuilder().say(0).hear(1, rumor(0), "0!").hear(2, rumor(0)).check();
   assert.match(changed!, /^intact: node 1 heard rumor 1 of .* with a different text$/);
   const [own] = new HistoryBuilder().say(0).hear(1, rumor(0), "0", "self").hear(2, rumor(0))
-    .judge();
+    .check();
   assert.match(own!, /^intact: node 1 heard rumor 1 of node 0 .* as its own$/);
 });
 
 Deno.test("a node doesn't hear what its own user says", () => {
   const builder = new HistoryBuilder();
   builder.events.push({ event: "said", at: 5, node: 1, run: 11, seq: 1, text: "" });
-  assert.deepEqual(builder.judge(), [
+  assert.deepEqual(builder.check(), [
     "intact: node 1 didn't hear its own rumor 1, said at 0.005 s",
   ]);
 });
 
 Deno.test("a store is missing a rumor, has a wrong one, or is out of order", () => {
-  const builder = new HistoryBuilder().tellAll(0).tellAll(1);
+  const builder = new HistoryBuilder().spreadToAll(0).spreadToAll(1);
   const check = (kept: readonly SaidRumor[]) =>
-    builder.judge({
-      knowledge: [0, 1, 2].map((node) => builder.knowledge(node, node === 2 ? { kept } : {})),
+    builder.check({
+      finalStates: [0, 1, 2].map((node) => builder.finalState(node, node === 2 ? { kept } : {})),
     });
   assert.deepEqual(check([rumor(0), rumor(1)]), []);
   assert.deepEqual(check([rumor(1)]), [
@@ -209,11 +209,11 @@ Deno.test("a store is missing a rumor, has a wrong one, or is out of order", () 
 });
 
 Deno.test("a full store evicts its oldest rumors, and no others", () => {
-  const builder = new HistoryBuilder().tellAll(0).tellAll(1).tellAll(2);
+  const builder = new HistoryBuilder().spreadToAll(0).spreadToAll(1).spreadToAll(2);
   const check = (kept: readonly SaidRumor[], limits: Partial<typeof LIMITS>) =>
-    builder.judge({
+    builder.check({
       limits: { ...LIMITS, ...limits },
-      knowledge: [0, 1, 2].map((node) => builder.knowledge(node, { kept })),
+      finalStates: [0, 1, 2].map((node) => builder.finalState(node, { kept })),
     });
   assert.deepEqual(check([rumor(1), rumor(2)], { keepRumors: 2 }), []);
   assert.match(check([rumor(2)], { keepRumors: 2 })[0]!, /^kept: .* was missing rumor 1 of node 1/);
@@ -228,27 +228,27 @@ Deno.test("a duplicate up event, a down event without an up, and an event about 
     0,
     true,
   );
-  assert.deepEqual(builder.judge({ settledAt: 5 }), []);
-  assert.deepEqual(builder.peer(0, 1, true).judge({ settledAt: 6 }), [
+  assert.deepEqual(builder.check({ settledAt: 5 }), []);
+  assert.deepEqual(builder.peer(0, 1, true).check({ settledAt: 6 }), [
     "peers: node 0 was notified at 0.005 s that node 1 is up, as it already was",
   ]);
-  const [never] = new HistoryBuilder().peer(0, 1, false).judge({ settledAt: 6 });
+  const [never] = new HistoryBuilder().peer(0, 1, false).check({ settledAt: 6 });
   assert.equal(
     never,
     "peers: node 0 was notified at 0.001 s that node 1 is down, as it already was",
   );
-  const [itself] = new HistoryBuilder().peer(0, 0, true).judge({ settledAt: 6 });
+  const [itself] = new HistoryBuilder().peer(0, 0, true).check({ settledAt: 6 });
   assert.equal(itself, "peers: node 0 was notified at 0.001 s that itself is up");
 });
 
 Deno.test("a false membership event, a missing member, and a member that is down", () => {
-  assert.deepEqual(new HistoryBuilder().peer(0, 1, true).judge(), [
+  assert.deepEqual(new HistoryBuilder().peer(0, 1, true).check(), [
     "members: although there had been no faults since 0 s, node 0 reported node 1 as up at " +
     "0.001 s",
   ]);
   const builder = new HistoryBuilder();
-  const see = (up: readonly number[], last: GossipNodeKnowledge | null = builder.knowledge(2)) =>
-    builder.judge({ knowledge: [builder.knowledge(0), builder.knowledge(1, { up }), last] });
+  const see = (up: readonly number[], last: GossipNodeState | null = builder.finalState(2)) =>
+    builder.check({ finalStates: [builder.finalState(0), builder.finalState(1, { up }), last] });
   assert.deepEqual(see([0, 1]), ["members: at the end, node 1 did not see node 2"]);
   assert.deepEqual(see([0, 1, 2], null), [
     "members: at the end, node 0 saw node 2, which was not up",
@@ -256,69 +256,69 @@ Deno.test("a false membership event, a missing member, and a member that is down
 });
 
 Deno.test("a node that is missing a rumor from another node's store adds to the residue", () => {
-  const builder = new HistoryBuilder().tellAll(0).say(1).hear(0, rumor(1));
-  assert.deepEqual(builder.judge(), [
+  const builder = new HistoryBuilder().spreadToAll(0).say(1).hear(0, rumor(1));
+  assert.deepEqual(builder.check(), [
     "everywhere: at the end, rumor 1 of node 1 (process 11) was in some node's list, but node " +
     "2 hadn't heard it; 1 of 2 rumors weren't everywhere, which is a residue of 25.00 %",
   ]);
-  assert.deepEqual(builder.judge({ settledAt: Infinity }), []);
+  assert.deepEqual(builder.check({ settledAt: Infinity }), []);
 });
 
 Deno.test("a rumor that no node stores needn't be anywhere", () => {
-  const builder = new HistoryBuilder().say(1).tellAll(0);
-  const finalState = [0, 1, 2].map((node) => builder.knowledge(node, { kept: [rumor(0)] }));
+  const builder = new HistoryBuilder().say(1).spreadToAll(0);
+  const finalState = [0, 1, 2].map((node) => builder.finalState(node, { kept: [rumor(0)] }));
   assert.deepEqual(
-    builder.judge({ knowledge: finalState, limits: { ...LIMITS, keepRumors: 1 } }),
+    builder.check({ finalStates: finalState, limits: { ...LIMITS, keepRumors: 1 } }),
     [],
   );
 });
 
 Deno.test("a rumor is still hot at the end, or is sent after the network is quiet", () => {
-  const builder = new HistoryBuilder().tellAll(0);
-  const finalState = [0, 1, 2].map((node) => builder.knowledge(node, { hot: node }));
-  assert.deepEqual(builder.judge({ knowledge: finalState, stillAt: Infinity }), [
+  const builder = new HistoryBuilder().spreadToAll(0);
+  const finalState = [0, 1, 2].map((node) => builder.finalState(node, { hot: node }));
+  assert.deepEqual(builder.check({ finalStates: finalState, quietAt: Infinity }), [
     "silent: node 1 was still spreading 1 rumor at the end, at 1 s",
   ]);
-  builder.tell(1, rumor(0), 1);
-  assert.deepEqual(builder.judge({ stillAt: 4 }), []);
-  assert.deepEqual(builder.judge({ stillAt: 3 }), [
+  builder.send(1, rumor(0), 1);
+  assert.deepEqual(builder.check({ quietAt: 4 }), []);
+  assert.deepEqual(builder.check({ quietAt: 3 }), [
     "silent: node 1 sent rumor 1 of node 0 (process 10) at 0.004 s, though all nodes had " +
     "every rumor from 0.003 s on",
   ]);
 });
 
 Deno.test("a rumor is sent too often by one node, or by all together", () => {
-  assert.deepEqual(new HistoryBuilder().tellAll(0).tell(1, rumor(0), 11).judge(), [
+  assert.deepEqual(new HistoryBuilder().spreadToAll(0).send(1, rumor(0), 11).check(), [
     "bounded: node 1 sent rumor 1 of node 0 (process 10) 11 times, but at most 10 are allowed",
   ]);
-  const builder = new HistoryBuilder().tellAll(0);
-  for (const node of [0, 1, 2]) builder.tell(node, rumor(0), 7);
-  assert.deepEqual(builder.judge(), [
+  const builder = new HistoryBuilder().spreadToAll(0);
+  for (const node of [0, 1, 2]) builder.send(node, rumor(0), 7);
+  assert.deepEqual(builder.check(), [
     "bounded: all nodes together sent rumor 1 of node 0 (process 10) 21 times, but at most 20 " +
     "are allowed",
   ]);
   // Rumors created before the network settled may cost more.
-  assert.deepEqual(builder.judge({ settledAt: 2 }), []);
+  assert.deepEqual(builder.check({ settledAt: 2 }), []);
 });
 
 Deno.test("a violation names the rumor, the nodes and the time", () => {
   const placesOf = (builder: HistoryBuilder, change: Partial<GossipHistory> = {}) =>
-    judgeGossip(builder.history(change)).map(({ property, place: { message, processes, at } }) => [
+    checkGossip(builder.history(change)).map(({ property, place: { message, processes, at } }) => [
       property,
       message,
       processes,
       at,
     ]);
-  const builder = new HistoryBuilder().tellAll(0).hear(2, rumor(0)).say(1).peer(0, 1, true);
-  const finalState = [0, 1, 2].map((node) => builder.knowledge(node, { kept: [rumor(node % 2)] }));
-  assert.deepEqual(placesOf(builder, { knowledge: finalState }), [
+  const builder = new HistoryBuilder().spreadToAll(0).hear(2, rumor(0)).say(1).peer(0, 1, true);
+  const finalState = [0, 1, 2].map((node) => builder.finalState(node, { kept: [rumor(node % 2)] }));
+  assert.deepEqual(placesOf(builder, { finalStates: finalState }), [
     ["once", "0.10.1", [2], 5],
     ["kept", "0.10.1", [1], 1000],
     ["members", null, [0], 8],
     ["everywhere", "1.11.1", [0, 2], 1000],
   ]);
-  const loud = new HistoryBuilder().tellAll(0).tell(1, rumor(0), 11);
-  assert.deepEqual(placesOf(loud, { stillAt: 3 }), [
+  const loud = new HistoryBuilder().spreadToAll(0).send(1, rumor(0), 11);
+  assert.deepEqual(placesOf(loud, { quietAt: 3 }), [
     ["silent", "0.10.1", [1], 4],
     ["bounded", "0.10.1", [1], 4],
   ]);
@@ -361,7 +361,7 @@ function doAlternate({ events }: GossipHistory): boolean {
 }
 
 /** Searches each store for rumors that a node hasn't delivered. */
-function isEverywhere({ events, knowledge: finalState }: GossipHistory): boolean {
+function isEverywhere({ events, finalStates: finalState }: GossipHistory): boolean {
   return finalState.every((known) =>
     known!.kept.every((kept) =>
       [0, 1, 2].every((node) =>
@@ -448,10 +448,10 @@ Deno.test("a rumor may be lost in a crash, but not in a graceful leave", () => {
 Deno.test("a node claims to have reached more or fewer than it has", () => {
   const check = (reached: number) => {
     const builder = connectedNetwork().say(0).hear(1, rumor(0)).hear(2, rumor(0));
-    const finalState = [0, 1, 2].map((node) => builder.knowledge(node));
+    const finalState = [0, 1, 2].map((node) => builder.finalState(node));
     finalState[0] = { ...finalState[0]!, reached: [reached] };
     // The processes started before the network settled.
-    return checkMeasured(builder.history({ knowledge: finalState, settledAt: 4 }))?.witness;
+    return checkMeasured(builder.history({ finalStates: finalState, settledAt: 4 }))?.witness;
   };
   assert.equal(check(2), undefined);
   assert.match(

@@ -5,7 +5,7 @@ import { durationOrOff } from "../../../src/core/cli/values/quantities.ts";
 import { parseNames } from "../../../src/core/cli/values/words.ts";
 import { SYSTEM_CLOCK } from "../../../src/core/host/links/link_clock.ts";
 import { Random } from "../../../src/core/protocol/random.ts";
-import { refuseToAdd } from "../../../src/gossip/cli/gossip_machines.ts";
+import { assertCanAdd } from "../../../src/gossip/cli/gossip_machines.ts";
 import { watchMachines } from "../../../src/gossip/cli/machines_watcher.ts";
 import { News } from "../../news.ts";
 import { GossipOutput } from "../../../src/gossip/cli/gossip_output.ts";
@@ -81,7 +81,7 @@ Deno.test("when the file changes, added nodes and known ones that are down are c
   }));
   const c = { name: "c", address: "h:7003", incarnation: 1, state: "alive" as "alive" | "left" };
   const { session, did } = sessionOf([c]);
-  session.begin(["b"]);
+  session.addInitialPeers(["b"]);
   session.updateMachines(MACHINES);
   session.updateMachines(moved);
   assert.deepEqual(did.splice(0), ["join b 7002", "join b 8002"]);
@@ -177,7 +177,7 @@ Deno.test("an invalid command is refused with a reason", () => {
 
 Deno.test("a session answers each command once", () => {
   const { session, did, streams } = sessionOf();
-  session.begin(["b"]);
+  session.addInitialPeers(["b"]);
   for (
     const line of [
       "add b",
@@ -211,7 +211,7 @@ Deno.test("a node with an address of another IP version can't be added", () => {
     name: "abcd"[i]!,
     address: { host, port: 7000 + i },
   }));
-  const add = (name: string) => refuseToAdd(name, { machines, path: "m", self: "a" }, []);
+  const add = (name: string) => assertCanAdd(name, { machines, path: "m", self: "a" }, []);
   assert.throws(() => add("b"), {
     message: "b has an IPv4 address, and a an IPv6 address: they can't reach each other",
   });

@@ -44,7 +44,7 @@ export interface StormOptions {
   readonly faults: number;
   readonly seed: number;
   /** Receives progress messages. */
-  readonly onNews: (what: string) => void;
+  readonly onProgress: (what: string) => void;
 }
 
 /** The results. Times are maxima, in milliseconds. */
@@ -84,7 +84,7 @@ export async function storm(options: StormOptions): Promise<StormResult> {
   const storm = new Storm(gossips, await gossips.startProcesses(), options);
   using _busy = keepBusy();
   await storm.calm(seconds);
-  for (let i = 0; i < faults; i++) await storm.strike(FAULTS[i % FAULTS.length]!);
+  for (let i = 0; i < faults; i++) await storm.injectFault(FAULTS[i % FAULTS.length]!);
   return await storm.end();
 }
 
@@ -92,7 +92,7 @@ class Storm {
   readonly #gossips: Gossips;
   readonly #nodes: Map<string, RunningProcess>;
   readonly #random: Random;
-  readonly #onProgress: StormOptions["onNews"];
+  readonly #onProgress: StormOptions["onProgress"];
   readonly #texts: string[] = [];
   /** The nodes that may be reported down. */
   readonly #away = new Set<string>();
@@ -103,7 +103,7 @@ class Storm {
   constructor(
     gossips: Gossips,
     nodes: readonly RunningProcess[],
-    { seed, onNews: onProgress }: Pick<StormOptions, "seed" | "onNews">,
+    { seed, onProgress }: Pick<StormOptions, "seed" | "onProgress">,
   ) {
     this.#gossips = gossips;
     this.#nodes = new Map(gossips.names.map((name, i) => [name, nodes[i]!]));
@@ -126,7 +126,7 @@ class Storm {
   }
 
   /** Injects a fault, and resolves when the network has recovered. */
-  async strike(fault: (typeof FAULTS)[number]): Promise<void> {
+  async injectFault(fault: (typeof FAULTS)[number]): Promise<void> {
     const victims = this.#draw(1 + this.#random.below(MAX_VICTIMS));
     this.#onProgress(`${fault} of ${victims.join(", ")}`);
     if (fault === "short stop") return await this.#stopBriefly(victims);
@@ -318,7 +318,7 @@ if (import.meta.main) {
     seconds: seconds!,
     faults: faults!,
     seed,
-    onNews: say,
+    onProgress: say,
   });
   say(`everybody had everything, once, in the end: ${JSON.stringify(result)}`);
   if (result.falseAlarms > 0) Deno.exit(1);

@@ -5,7 +5,7 @@ import type { PrintedEvent, Program } from "../../core/cli/processes.ts";
 
 /** The nodes of a machines file. */
 export class Gossips extends Nodes {
-  protected readonly usual = ["--json", "--quiet"];
+  protected readonly defaults = ["--json", "--quiet"];
 
   /** Creates a network of these nodes without starting them. */
   static of(...names: string[]): Gossips {

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers";
 import {
+  formatRumorId,
   type GossipEvent,
   GossipHost,
   type GossipHostOptions,
   type GossipReport,
   MAX_RUMOR_BYTES,
-  rumorName,
 } from "../../../src/gossip/host/gossip_host.ts";
 import { encodeGossip } from "../../../src/gossip/wire/gossip_messages.ts";
 import { freePort } from "../../free_ports.ts";
@@ -57,7 +57,7 @@ class Node implements AsyncDisposable {
   }
 
   /** Returns its events about a node, such as "up down up". */
-  fateOf(name: string): string {
+  peerEvents(name: string): string {
     return this.events.flatMap((event) => {
       return event.type === "peer" && event.name === name ? [event.isUp ? "up" : "down"] : [];
     }).join(" ");
@@ -144,7 +144,7 @@ ioTest("rumors of up to 1 MiB arrive, and larger ones are refused", async () => 
   assert.throws(() => second.host.say(`${texts[0]}x`), RangeError);
   assert.throws(() => second.host.say("€".repeat(MAX_RUMOR_BYTES / 2)), RangeError);
   const { origin, run, seq } = second.host.say("half a \ud800 character");
-  assert.equal(rumorName({ origin, run, seq }), `n1/${run.toString(16)}/1`);
+  assert.equal(formatRumorId({ origin, run, seq }), `n1/${run.toString(16)}/1`);
   await first.hears("half a \ufffd character");
 });
 
@@ -171,7 +171,7 @@ ioTest(
     await first.hears("before");
     await third.host.leave();
     for (const node of [first, second]) {
-      await node.until(() => node.fateOf("n2") === "up down");
+      await node.until(() => node.peerEvents("n2") === "up down");
     }
     await using again = await Node.open("n2", { address: third.address });
     again.add(first);
@@ -179,7 +179,7 @@ ioTest(
     again.host.say("after");
     for (const node of [first, second]) {
       await node.hears("after");
-      assert.equal(node.fateOf("n2"), "up down up");
+      assert.equal(node.peerEvents("n2"), "up down up");
     }
   },
 );
@@ -190,11 +190,11 @@ ioTest(
     await using nodes = await Nodes.open(3);
     const [first, second, third] = nodes.all as [Node, Node, Node];
     await third.host.close();
-    for (const node of [first, second]) await node.until(() => node.fateOf("n2") === "up down");
+    for (const node of [first, second]) await node.until(() => node.peerEvents("n2") === "up down");
     first.host.say("meanwhile");
     await using again = await Node.open("n2", { address: third.address });
     await again.hears("meanwhile");
-    await second.until(() => second.fateOf("n2") === "up down up");
+    await second.until(() => second.peerEvents("n2") === "up down up");
   },
 );
 

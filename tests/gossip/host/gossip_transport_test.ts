@@ -115,7 +115,7 @@ ioTest("a connection is replaced when a higher incarnation is heard from its add
   const hear = async (incarnation: number) => {
     const from = { name: "b", address: b.address, incarnation, state: "alive" } as const;
     const count = a.heard.length;
-    b.transport.send(a.address, { type: "pull", from, news: [] });
+    b.transport.send(a.address, { type: "pull", from, updates: [] });
     await a.until(() => a.heard.length > count);
   };
   await hear(1);

@@ -45,7 +45,7 @@ function exchange(asking: Side, other: Side): string[] {
     said.push(message.type);
     queue.push({ to, from, message });
   };
-  say(asking, other)(asking.antiEntropy.question());
+  say(asking, other)(asking.antiEntropy.openingDigest());
   for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
     const { to, from, message } = next;
     if (message.type === "digest") to.antiEntropy.answer(message, 0, say(to, from));
@@ -102,8 +102,8 @@ Deno.test("an exchange with a random partner is due about every interval", () =>
   for (let i = 0; i < 100; i++) {
     const at = side.antiEntropy.deadline;
     assert.ok(at - last >= 5000 && at - last <= 15_000);
-    assert.equal(side.antiEntropy.due(at - 0.001), null);
-    assert.equal(side.antiEntropy.due(at), "random");
+    assert.equal(side.antiEntropy.takeDuePartner(at - 0.001), null);
+    assert.equal(side.antiEntropy.takeDuePartner(at), "random");
     side.answered();
     last = at;
   }
@@ -111,30 +111,30 @@ Deno.test("an exchange with a random partner is due about every interval", () =>
 
 Deno.test("nodes that come up trigger one early exchange", () => {
   const side = new Side(10_000);
-  side.antiEntropy.met("10.0.0.7:7001", 100);
-  side.antiEntropy.met("10.0.0.8:7001", 100);
+  side.antiEntropy.peerUp("10.0.0.7:7001", 100);
+  side.antiEntropy.peerUp("10.0.0.8:7001", 100);
   const at = side.antiEntropy.deadline;
   assert.ok(at >= 100 && at <= 1100);
-  assert.equal(side.antiEntropy.due(at), "10.0.0.7:7001");
+  assert.equal(side.antiEntropy.takeDuePartner(at), "10.0.0.7:7001");
   side.answered();
   assert.ok(side.antiEntropy.deadline >= at + 5000);
 });
 
 Deno.test("early exchanges follow when rumors have cooled, and then the regular interval resumes", () => {
   const side = new Side(10_000);
-  side.antiEntropy.settled(100);
+  side.antiEntropy.scheduleEarly(100);
   const at = side.antiEntropy.deadline;
   assert.ok(at >= 100 && at <= 1100);
-  side.antiEntropy.settled(at - 0.5);
+  side.antiEntropy.scheduleEarly(at - 0.5);
   assert.ok(side.antiEntropy.deadline <= at, "not later");
   for (let next = at, i = 0; i < 2; i++, next = side.antiEntropy.deadline) {
     assert.ok(next <= at + i * 1500, "soon");
-    assert.equal(side.antiEntropy.due(next), "random");
+    assert.equal(side.antiEntropy.takeDuePartner(next), "random");
     side.answered();
   }
   assert.ok(side.antiEntropy.deadline >= at + 5000, "and then in their time");
   const without = new Side(null);
-  without.antiEntropy.settled(100);
+  without.antiEntropy.scheduleEarly(100);
   assert.equal(without.antiEntropy.deadline, Infinity);
 });
 
@@ -143,14 +143,14 @@ Deno.test("an unanswered digest is retried a few times", () => {
   const first = side.antiEntropy.deadline;
   let asked = 0;
   for (let now = first; now < first + 4500; now += 10) {
-    if (side.antiEntropy.due(now) !== null) asked++;
+    if (side.antiEntropy.takeDuePartner(now) !== null) asked++;
   }
   assert.equal(asked, 4);
 });
 
 Deno.test("without an interval there are no exchanges", () => {
   const side = new Side(null);
-  side.antiEntropy.met("10.0.0.7:7001", 100);
+  side.antiEntropy.peerUp("10.0.0.7:7001", 100);
   assert.equal(side.antiEntropy.deadline, Infinity);
-  assert.equal(side.antiEntropy.due(1e9), null);
+  assert.equal(side.antiEntropy.takeDuePartner(1e9), null);
 });

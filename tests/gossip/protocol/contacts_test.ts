@@ -19,7 +19,7 @@ function requestTimes(contacts: Contacts, untilMs: number): number[] {
 Deno.test("a silent contact is retried forever, with backoff", () => {
   const contacts = new Contacts();
   contacts.add(BEN, Infinity, 0);
-  assert.equal(contacts.isAskingBriefly, false);
+  assert.equal(contacts.hasLimitedRequest, false);
   const expected = [0, 200, 600, 1400, 3000, 6200, 11_200, 16_200];
   assert.deepEqual(requestTimes(contacts, 20_000), expected);
   assert.equal(requestTimes(contacts, 3_600_000).length, Math.floor((3_600_000 - 16_200) / 5000));
@@ -36,11 +36,11 @@ Deno.test("a contact that has answered isn't asked again", () => {
 Deno.test("a limited request stops after a few attempts, unless it is upgraded", () => {
   const contacts = new Contacts();
   contacts.add(BEN, 3, 0);
-  assert.equal(contacts.isAskingBriefly, true);
+  assert.equal(contacts.hasLimitedRequest, true);
   assert.deepEqual(requestTimes(contacts, 1e6), [0, 200, 600]);
   contacts.add(BEN, Infinity, 0);
   contacts.add(BEN, 3, 0);
-  assert.equal(contacts.isAskingBriefly, false);
+  assert.equal(contacts.hasLimitedRequest, false);
   assert.equal(requestTimes(contacts, 16_200).length, 8);
 });
 
@@ -49,8 +49,8 @@ Deno.test("a contact named by the user is retried after it has gone down, and ot
   contacts.add(BEN, Infinity, 0);
   assert.deepEqual(requestTimes(contacts, 0), [0]);
   contacts.answered("ben");
-  contacts.gone("ben", 1000);
-  contacts.gone("somebody", 1000);
+  contacts.wentDown("ben", 1000);
+  contacts.wentDown("somebody", 1000);
   assert.deepEqual(requestTimes(contacts, 16_000), [6000, 11_000, 16_000]);
   contacts.answered("ben");
   assert.equal(contacts.deadline, Infinity);
@@ -60,7 +60,7 @@ Deno.test("a contact that goes down while it is being asked keeps its backoff", 
   const contacts = new Contacts();
   contacts.add(BEN, 4, 0);
   contacts.take(0);
-  contacts.gone("ben", 100);
+  contacts.wentDown("ben", 100);
   assert.equal(contacts.deadline, 200);
 });
 
@@ -68,11 +68,11 @@ Deno.test("the user's contacts are listed as long as they don't answer", () => {
   const contacts = new Contacts();
   contacts.add(BEN, Infinity, 0);
   contacts.add({ name: "cem", address: "cem:1" }, 3, 0); // The user didn't name this contact.
-  assert.deepEqual(contacts.sought, [BEN]);
+  assert.deepEqual(contacts.unanswered, [BEN]);
   contacts.answered("ben");
-  assert.deepEqual(contacts.sought, []);
-  contacts.gone("ben", 100);
-  assert.deepEqual(contacts.sought, [BEN]);
+  assert.deepEqual(contacts.unanswered, []);
+  contacts.wentDown("ben", 100);
+  assert.deepEqual(contacts.unanswered, [BEN]);
 });
 
 Deno.test("a node with the name of the user's contact at another address doesn't replace it", () => {
@@ -80,7 +80,7 @@ Deno.test("a node with the name of the user's contact at another address doesn't
   contacts.add(BEN, Infinity, 0);
   contacts.add({ name: "ben", address: "elsewhere:1" }, 4, 0);
   contacts.answered("ben");
-  contacts.gone("ben", 0);
-  assert.deepEqual(contacts.sought, [BEN]);
+  contacts.wentDown("ben", 0);
+  assert.deepEqual(contacts.unanswered, [BEN]);
   assert.deepEqual(contacts.take(5000), [BEN]);
 });

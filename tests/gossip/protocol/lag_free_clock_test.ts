@@ -6,7 +6,7 @@ Deno.test("without lag, or with little, it is the host's time", () => {
   for (const now of [1000, 1090, 1280, 1470]) {
     assert.equal(clock.at(now), now);
     assert.equal(clock.isReading(now), false);
-    assert.equal(clock.when(now + 100), now + 100);
+    assert.equal(clock.toHostTime(now + 100), now + 100);
     clock.expect(now + 100);
   }
 });
@@ -17,8 +17,8 @@ Deno.test("lag doesn't count, and pending messages are read first", () => {
   clock.expect(200);
   assert.equal(clock.at(3200), 200, "3000 ms were lost");
   assert.equal(clock.isReading(3200), true);
-  assert.equal(clock.when(200), 3250);
-  assert.equal(clock.when(400), 3400);
+  assert.equal(clock.toHostTime(200), 3250);
+  assert.equal(clock.toHostTime(400), 3400);
   clock.expect(3250);
   assert.equal(clock.at(3250), 250);
   assert.equal(clock.isReading(3250), false);
@@ -28,7 +28,7 @@ Deno.test("a process that always lags still makes progress", () => {
   const clock = new LagFreeClock(100, 50, 0);
   let due = 200;
   let done = 0;
-  clock.expect(clock.when(due));
+  clock.expect(clock.toHostTime(due));
   for (let now = 0; done < 5; now += 500) {
     assert.ok(now < 20_000);
     const time = clock.at(now);
@@ -36,7 +36,7 @@ Deno.test("a process that always lags still makes progress", () => {
       done++;
       due = time + 200;
     }
-    clock.expect(clock.when(due));
+    clock.expect(clock.toHostTime(due));
   }
 });
 
@@ -55,6 +55,6 @@ Deno.test("rounding never makes the host call too early", () => {
   for (let i = 1; i < 2000; i++) {
     const due = i / 3;
     clock.expect(Infinity);
-    assert.ok(clock.at(clock.when(due)) >= due);
+    assert.ok(clock.at(clock.toHostTime(due)) >= due);
   }
 });

@@ -54,14 +54,14 @@ Deno.test("sampled members are up and distinct, and never the excluded one", () 
   table.put(record("n6", "suspect"));
   const counts = new Map<string, number>();
   for (let i = 0; i < 6000; i++) {
-    const names = table.draw(2, "n0").map(({ name }) => name);
+    const names = table.sample(2, "n0").map(({ name }) => name);
     assert.equal(new Set(names).size, 2);
     for (const name of names) counts.set(name, (counts.get(name) ?? 0) + 1);
   }
   assert.deepEqual([...counts.keys()].toSorted(), ["n1", "n2", "n3", "n4", "n5", "n6"]);
   for (const count of counts.values()) assert.ok(Math.abs(count - 2000) < 200, `${count} of 12000`);
-  assert.equal(table.draw(100).length, 7);
-  assert.equal(table.draw(100, "n0").length, 6);
+  assert.equal(table.sample(100).length, 7);
+  assert.equal(table.sample(100, "n0").length, 6);
 });
 
 Deno.test("sampling works while members come up and go down", () => {
@@ -74,7 +74,7 @@ Deno.test("sampling works while members come up and go down", () => {
     table.put(record(name, isUp ? "alive" : "dead", incarnation));
     if (isUp) up.add(name);
     else up.delete(name);
-    const drawn = table.draw(20).map((member) => member.name);
+    const drawn = table.sample(20).map((member) => member.name);
     assert.deepEqual(drawn.toSorted(), [...up].toSorted());
     assert.deepEqual(table.upNames.toSorted(), [...up].toSorted());
   }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { DEFAULT_MEMBERSHIP } from "../../../src/gossip/protocol/gossip_options.ts";
 import { Membership } from "../../../src/gossip/protocol/membership.ts";
-import { MAX_NEWS } from "../../../src/gossip/protocol/member_news.ts";
+import { MAX_UPDATES_PER_MESSAGE } from "../../../src/gossip/protocol/member_news.ts";
 import {
   MAX_MEMBERS,
   type MembershipMessage,
@@ -97,7 +97,7 @@ Deno.test("networks of any size converge, and detect a killed node", () => {
   }
   network.runUntil(() => network.isComplete, 60_000);
   network.kill("n100");
-  network.runUntil(() => network.isMissed("n100"), 30_000);
+  network.runUntil(() => network.isDownEverywhere("n100"), 30_000);
   assert.ok(network.isComplete);
 });
 
@@ -106,7 +106,7 @@ Deno.test("the member table is bounded, and prefers live members to dead ones", 
   for (let i = 0; i < 2 * MAX_MEMBERS; i++) lone.hear(`d${i}`, "dead");
   for (let i = 0; i < MAX_MEMBERS; i++) lone.hear(`u${i}`, "alive");
   assert.equal(lone.membership.members.length, MAX_MEMBERS);
-  assert.equal(lone.membership.draw(2 * MAX_MEMBERS).length, MAX_MEMBERS - 1);
+  assert.equal(lone.membership.sample(2 * MAX_MEMBERS).length, MAX_MEMBERS - 1);
 });
 
 // --- leaving and crashing
@@ -115,7 +115,7 @@ Deno.test("who is killed is missed by all within a few intervals, if its machine
   const times = seeds(12).map((seed) => {
     const network = startedNetwork(20, { seed });
     network.kill("n7");
-    const time = network.runUntil(() => network.isMissed("n7"), 5000);
+    const time = network.runUntil(() => network.isDownEverywhere("n7"), 5000);
     assert.ok(network.isComplete, "and nobody else");
     return time;
   }).toSorted((a, b) => a - b);
@@ -127,7 +127,7 @@ Deno.test("a node that crashes with its machine is declared dead after the suspi
   for (const seed of seeds(8)) {
     const network = startedNetwork(20, { seed, answersChecks: false });
     network.kill("n7");
-    const time = network.runUntil(() => network.isMissed("n7"), suspicionMs + 5000);
+    const time = network.runUntil(() => network.isDownEverywhere("n7"), suspicionMs + 5000);
     assert.ok(time >= suspicionMs, `${time} ms`);
     assert.ok(network.isComplete, "and nobody else");
   }
@@ -148,7 +148,7 @@ Deno.test("a node that leaves is soon down for all others, and stays down", () =
     network.leave("n7");
     network.runUntil(() => network.left.size === 1, 4 * probeTimeoutMs);
     assert.deepEqual([...network.left.keys()], ["n7"]);
-    network.runUntil(() => network.isMissed("n7"), 3000);
+    network.runUntil(() => network.isDownEverywhere("n7"), 3000);
     network.sent = [];
     network.run(20_000);
     assert.ok(network.isComplete);
@@ -216,7 +216,7 @@ Deno.test("a node paused for a minute reports no other node down, and rejoins by
     const since = network.now;
     network.pause("n3", 60_000);
     network.run(59_000);
-    assert.ok(network.isMissed("n3"));
+    assert.ok(network.isDownEverywhere("n3"));
     network.kill("n5"); // It has to learn of this later.
     network.run(1001);
     network.runUntil(() => network.isComplete, 5000);
@@ -266,7 +266,7 @@ Deno.test("a firewall between two nodes gets neither reported down, and a kill i
     network.run(10_000);
     assert.deepEqual(network.downs(since), [], `seed ${seed}`);
     network.kill("n1");
-    network.runUntil(() => network.isMissed("n1"), suspicionMs);
+    network.runUntil(() => network.isDownEverywhere("n1"), suspicionMs);
   }
 });
 
@@ -332,11 +332,11 @@ Deno.test("a seed that has moved is found at its new address after a goodbye", (
   network.boot("n0", "n3");
   network.runUntil(() => network.isComplete);
   network.kill("n3");
-  network.runUntil(() => network.isMissed("n3"));
+  network.runUntil(() => network.isDownEverywhere("n3"));
   network.boot("n3", "n0", { at: "elsewhere" });
   network.runUntil(() => isKnownElsewhere(network), 5000);
   network.leave("elsewhere");
-  network.runUntil(() => network.left.size === 1 && network.isMissed("n3"));
+  network.runUntil(() => network.left.size === 1 && network.isDownEverywhere("n3"));
   network.boot("n3", undefined, { at: "elsewhere" });
   network.runUntil(() => isKnownElsewhere(network), 10_000);
 });
@@ -379,7 +379,7 @@ Deno.test("a node restarted without contacts is found, and learns of all members
   for (const seed of seeds(8)) {
     const network = startedNetwork(8, { seed });
     network.kill("n3");
-    network.runUntil(() => network.isMissed("n3"));
+    network.runUntil(() => network.isDownEverywhere("n3"));
     network.run(20_000);
     network.boot("n3");
     network.runUntil(() => network.isComplete, 8000);
@@ -405,7 +405,7 @@ Deno.test("a node whose clock was set back still rejoins", () => {
       network.leave("n3");
       network.runUntil(() => network.left.size === 1);
     }
-    network.runUntil(() => network.isMissed("n3"));
+    network.runUntil(() => network.isDownEverywhere("n3"));
     network.boot("n3", "n2", { incarnation: 1 });
     network.runUntil(() => network.isComplete, 5000);
     network.run(10_000);
@@ -418,7 +418,7 @@ Deno.test("a node restarted on another machine replaces its earlier process", ()
   for (const seed of seeds(5)) {
     const network = startedNetwork(8, { seed });
     network.kill("n3");
-    if (seed % 2 === 0) network.runUntil(() => network.isMissed("n3"));
+    if (seed % 2 === 0) network.runUntil(() => network.isDownEverywhere("n3"));
     network.boot("n3", "n2", { at: "elsewhere" });
     network.runUntil(() => isKnownElsewhere(network), 5000);
     network.run(10_000);
@@ -491,25 +491,25 @@ class Lone {
 
   /** Receives this update in a message from the live node `ben`. */
   hear(name: string, state: MemberState, incarnation = 1, address = `${name}:1`): void {
-    const news = [record(name, state, incarnation, address)];
-    this.membership.heard({ from: record("ben"), news }, this.now);
+    const updates = [record(name, state, incarnation, address)];
+    this.membership.receiveEnvelope({ from: record("ben"), updates }, this.now);
   }
 
   /** Receives a message without updates from another node. */
   hearOnly(name: string): void {
-    this.membership.heard({ from: record(name), news: [] }, this.now);
+    this.membership.receiveEnvelope({ from: record(name), updates: [] }, this.now);
   }
 
   /** Receives a message from another process with this node's name. */
   hearRival(incarnation: number, address: string): void {
     const from = record("ada", "alive", incarnation, address);
-    this.membership.heard({ from, news: [] }, this.now);
+    this.membership.receiveEnvelope({ from, updates: [] }, this.now);
   }
 
   /** Receives a message from ben. */
   receive(message: MembershipMessage): void {
-    const whole = { ...message, from: record("ben"), news: [] };
-    this.membership.heard(whole, this.now);
+    const whole = { ...message, from: record("ben"), updates: [] };
+    this.membership.receiveEnvelope(whole, this.now);
     this.membership.receive(whole, this.now);
   }
 
@@ -565,13 +565,13 @@ Deno.test("the dead whom a welcome names are suspects here, if they were up", ()
 Deno.test("a sender with an outdated record is sent the current one, at a limited rate", () => {
   const lone = new Lone();
   lone.hear("ben", "suspect");
-  lone.membership.takeNews();
+  lone.membership.takeUpdates();
   for (let i = 0; i < 5; i++) lone.receive({ type: "ack", target: "x", probe: 0 });
   assert.equal(lone.types(), "ping ben:1");
-  assert.equal(lone.membership.takeNews()[0]?.state, "suspect");
+  assert.equal(lone.membership.takeUpdates()[0]?.state, "suspect");
   lone.run(probeTimeoutMs);
   lone.types();
-  lone.membership.takeNews();
+  lone.membership.takeUpdates();
   lone.receive({ type: "ack", target: "x", probe: 0 });
   assert.equal(lone.types(), "ping ben:1");
 });
@@ -579,7 +579,9 @@ Deno.test("a sender with an outdated record is sent the current one, at a limite
 Deno.test("a message carries a limited number of updates", () => {
   const lone = new Lone();
   for (let i = 0; i < 100; i++) lone.hear(`n${i}`, "alive");
-  for (let i = 0; i < 100; i++) assert.equal(lone.membership.takeNews().length, MAX_NEWS);
+  for (let i = 0; i < 100; i++) {
+    assert.equal(lone.membership.takeUpdates().length, MAX_UPDATES_PER_MESSAGE);
+  }
 });
 
 Deno.test("a displaced node sends nothing more", () => {
@@ -688,7 +690,7 @@ Deno.test("an earlier process with our name is notified of the later one", () =>
 Deno.test("a welcome that arrives after its sender has left doesn't end the join requests", () => {
   const lone = new Lone();
   lone.membership.join({ name: "ben", address: "ben:1" }, 0);
-  lone.membership.heard({ from: record("ben", "left"), news: [] }, lone.now);
+  lone.membership.receiveEnvelope({ from: record("ben", "left"), updates: [] }, lone.now);
   lone.receive({ type: "welcome", members: [record("ben")] });
   lone.types();
   lone.run(6000);

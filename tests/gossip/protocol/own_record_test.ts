@@ -8,7 +8,7 @@ const ALIVE: MemberRecord = { ...SELF, state: "alive" };
 /** Returns the outcome, and the incarnation after it. */
 function reconcile(reported: Partial<MemberRecord>): string {
   const own = new OwnRecord(SELF);
-  const verdict = own.judge({ ...ALIVE, ...reported });
+  const verdict = own.reconcile({ ...ALIVE, ...reported });
   assert.deepEqual(own.record, { ...ALIVE, incarnation: own.record.incarnation });
   return `${verdict} ${own.record.incarnation}`;
 }
@@ -46,8 +46,8 @@ Deno.test("of two with one incarnation, one stays", () => {
 Deno.test("a node that has left isn't revived by an older record", () => {
   const own = new OwnRecord(SELF);
   own.leave();
-  assert.equal(own.judge({ ...ALIVE, state: "dead" }), "agreed");
-  assert.equal(own.judge({ ...ALIVE, state: "suspect", incarnation: 12 }), "renewed");
+  assert.equal(own.reconcile({ ...ALIVE, state: "dead" }), "agreed");
+  assert.equal(own.reconcile({ ...ALIVE, state: "suspect", incarnation: 12 }), "renewed");
   assert.deepEqual(own.record, { ...SELF, incarnation: 13, state: "left" });
 });
 
@@ -58,9 +58,9 @@ Deno.test("incarnations stay exact numbers", () => {
 Deno.test("another process's record is superseded unless the incarnation would overflow", () => {
   const own = new OwnRecord(SELF);
   const reported: MemberRecord = { ...ALIVE, address: "b:1", incarnation: 99 };
-  assert.ok(own.outdo(reported));
+  assert.ok(own.supersede(reported));
   assert.equal(own.record.incarnation, 100);
-  assert.equal(own.judge(reported), "contested");
-  assert.ok(!own.outdo({ ...reported, incarnation: Number.MAX_SAFE_INTEGER }));
+  assert.equal(own.reconcile(reported), "contested");
+  assert.ok(!own.supersede({ ...reported, incarnation: Number.MAX_SAFE_INTEGER }));
   assert.equal(own.record.incarnation, 100);
 });

@@ -8,7 +8,7 @@ function arrival(seq: number, hops: number, isByRumor = true, ageMs = 0): Arriva
 
 Deno.test("the last receipt gives a rumor's delay and the nodes that it missed", () => {
   const tracker = new RumorTracker();
-  tracker.said(1, ["bob", "cem", "dan"], 100);
+  tracker.track(1, ["bob", "cem", "dan"], 100);
   assert.deepEqual(tracker.measures, [
     { others: 3, reached: 0, missed: 3, lastMs: null, lastHops: 0 },
   ]);
@@ -31,7 +31,7 @@ Deno.test("the last receipt gives a rumor's delay and the nodes that it missed",
 
 Deno.test("receipts from later joiners and for untracked rumors don't count", () => {
   const tracker = new RumorTracker();
-  tracker.said(1, ["bob"], 0);
+  tracker.track(1, ["bob"], 0);
   tracker.received("eve", arrival(1, 1), 5);
   tracker.received("bob", arrival(2, 1), 5);
   assert.deepEqual(tracker.measures, [
@@ -41,7 +41,7 @@ Deno.test("receipts from later joiners and for untracked rumors don't count", ()
 
 Deno.test("the latest hundred rumors are tracked", () => {
   const tracker = new RumorTracker();
-  for (let seq = 1; seq <= 150; seq++) tracker.said(seq, seq === 51 ? ["bob"] : [], seq);
+  for (let seq = 1; seq <= 150; seq++) tracker.track(seq, seq === 51 ? ["bob"] : [], seq);
   assert.equal(tracker.measures.length, 100);
   assert.equal(tracker.measures[0]!.others, 1);
 });
@@ -49,13 +49,13 @@ Deno.test("the latest hundred rumors are tracked", () => {
 Deno.test("a missing receipt is requested with backoff, and the answer counts", () => {
   const tracker = new RumorTracker();
   assert.equal(tracker.deadline, Infinity);
-  tracker.said(1, ["bob", "cem"], 0);
-  tracker.said(2, ["bob", "cem", "dan"], 500);
+  tracker.track(1, ["bob", "cem"], 0);
+  tracker.track(2, ["bob", "cem", "dan"], 500);
   tracker.received("bob", arrival(1, 1), 20);
   assert.equal(tracker.deadline, 1000);
-  assert.deepEqual([...tracker.questions(1000)], [["cem", [1]]]);
+  assert.deepEqual([...tracker.takeInquiries(1000)], [["cem", [1]]]);
   assert.equal(tracker.deadline, 1500);
-  assert.deepEqual([...tracker.questions(1500)], [["bob", [2]], ["cem", [2]], ["dan", [2]]]);
+  assert.deepEqual([...tracker.takeInquiries(1500)], [["bob", [2]], ["cem", [2]], ["dan", [2]]]);
   // The node got the rumor long ago, but its receipt was lost.
   tracker.received("cem", arrival(1, 3, true, 1480), 1510);
   assert.deepEqual(tracker.measures[0], {
@@ -66,6 +66,8 @@ Deno.test("a missing receipt is requested with backoff, and the answer counts", 
     lastHops: 3,
   });
   let asked = 0;
-  for (let now = 0; now < Infinity; now = tracker.deadline) asked += tracker.questions(now).size;
+  for (let now = 0; now < Infinity; now = tracker.deadline) {
+    asked += tracker.takeInquiries(now).size;
+  }
   assert.equal(asked, 3 * 7, "of the second one, so often at most");
 });

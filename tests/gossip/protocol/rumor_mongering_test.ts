@@ -67,7 +67,7 @@ Deno.test("feedback, counter: a partner that didn't know the rumor restarts the 
 Deno.test("feedback: sending a rumor doesn't cool it", () => {
   for (const stop of ["counter", "coin"] as const) {
     const mongering = makeMongering({ stop, k: 1 }, "a");
-    for (let i = 0; i < 100; i++) mongering.told("a");
+    for (let i = 0; i < 100; i++) mongering.sent("a");
     assert.ok(mongering.isHot("a"));
   }
 });
@@ -83,12 +83,12 @@ Deno.test("feedback, coin: only a partner that knows a rumor cools it, immediate
 Deno.test("blind, counter: a rumor is sent k times, whatever the answers are", () => {
   const mongering = makeMongering({ reaction: "blind", k: 3 }, "a");
   for (let i = 0; i < 2; i++) {
-    mongering.told("a");
+    mongering.sent("a");
     mongering.answered("a", KNOWN);
     mongering.answered("a", FRESH);
   }
   assert.ok(mongering.isHot("a"));
-  mongering.told("a");
+  mongering.sent("a");
   assert.ok(mongering.isIdle);
 });
 
@@ -106,7 +106,7 @@ Deno.test("feedback for a rumor that has cooled changes nothing", () => {
   for (const reaction of ["feedback", "blind"] as const) {
     const mongering = makeMongering({ reaction, k: 1 }, "a", "b");
     mongering.forget("a");
-    mongering.told("a");
+    mongering.sent("a");
     mongering.answered("a", FRESH);
     mongering.answered("a", KNOWN);
     assert.deepEqual([...mongering.hot], ["b"]);
@@ -135,7 +135,7 @@ Deno.test("rumors may cool during an iteration without others being skipped", ()
   const told: string[] = [];
   for (const rumor of mongering.hot) {
     told.push(rumor);
-    mongering.told(rumor);
+    mongering.sent(rumor);
   }
   assert.deepEqual(told, ["a", "b", "c"]);
   assert.ok(mongering.isIdle);
@@ -146,7 +146,7 @@ Deno.test("without the rule to lose interest, a rumor stays hot", () => {
   const rules = { losesInterest: false };
   const mongering = new RumorMongering<string>(options, new Random(1), rules);
   mongering.learn("a");
-  for (let i = 0; i < 100; i++) mongering.told("a");
+  for (let i = 0; i < 100; i++) mongering.sent("a");
   assert.ok(mongering.isHot("a"));
   mongering.forget("a");
   assert.ok(mongering.isIdle);
@@ -170,7 +170,7 @@ Deno.test("for any inputs, a rumor is hot exactly as long as its stopping rule s
     const hot = new Map<string, string[]>();
     for (const { what, rumor } of steps) {
       if (what === "learn") mongering.learn(rumor);
-      else if (what === "told") mongering.told(rumor);
+      else if (what === "told") mongering.sent(rumor);
       else if (what === "forget") mongering.forget(rumor);
       else mongering.answered(rumor, what === "known");
       if (what === "learn" && !hot.has(rumor)) hot.set(rumor, []);

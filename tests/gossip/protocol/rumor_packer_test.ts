@@ -48,7 +48,7 @@ Deno.test("a requested rumor isn't requested again before its timeout", () => {
   assert.equal(wanted.want("b", 2999), true);
   assert.equal(wanted.want("a", 3000), true, "it has not come");
   assert.equal(wanted.want("a", 5999), false);
-  wanted.got("a");
+  wanted.received("a");
   assert.equal(wanted.want("a", 5999), true);
 });
 

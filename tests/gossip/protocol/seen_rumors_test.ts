@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { DigestIndex, MAX_PIECES, SeenRumors } from "../../../src/gossip/protocol/seen_rumors.ts";
+import { DigestIndex, MAX_RANGES, SeenRumors } from "../../../src/gossip/protocol/seen_rumors.ts";
 import { Random } from "../../../src/core/protocol/random.ts";
 
 function id(origin: string, run: number, seq: number) {
@@ -51,16 +51,16 @@ Deno.test("it agrees with a plain set, for any order of arrival", () => {
 Deno.test("a node finds its missing rumors in another node's digest", () => {
   const ada = new SeenRumors();
   const bob = new SeenRumors();
-  assert.equal(ada.lacksAnyOf(bob.digest()), false);
+  assert.equal(ada.isMissingAnyOf(bob.digest()), false);
   for (const seq of [1, 2, 3]) ada.add(id("x", 1, seq));
-  assert.equal(bob.lacksAnyOf(ada.digest()), true);
+  assert.equal(bob.isMissingAnyOf(ada.digest()), true);
   for (const seq of [1, 3]) bob.add(id("x", 1, seq));
-  assert.equal(bob.lacksAnyOf(ada.digest()), true);
-  assert.equal(ada.lacksAnyOf(bob.digest()), false);
+  assert.equal(bob.isMissingAnyOf(ada.digest()), true);
+  assert.equal(ada.isMissingAnyOf(bob.digest()), false);
   bob.add(id("x", 1, 2));
-  assert.equal(bob.lacksAnyOf(ada.digest()), false);
+  assert.equal(bob.isMissingAnyOf(ada.digest()), false);
   bob.add(id("y", 1, 1));
-  assert.equal(ada.lacksAnyOf(bob.digest()), true);
+  assert.equal(ada.isMissingAnyOf(bob.digest()), true);
 });
 
 Deno.test("beyond the process limit, the least recently heard process is forgotten", () => {
@@ -74,8 +74,8 @@ Deno.test("beyond the process limit, the least recently heard process is forgott
 
 Deno.test("beyond the range limit, the oldest gap counts as seen", () => {
   const seen = new SeenRumors();
-  for (let i = 0; i < 2 * MAX_PIECES; i++) assert.equal(seen.add(id("ada", 1, 1 + 2 * i)), true);
-  assert.equal(seen.digest()[0]!.pieces.length, MAX_PIECES);
+  for (let i = 0; i < 2 * MAX_RANGES; i++) assert.equal(seen.add(id("ada", 1, 1 + 2 * i)), true);
+  assert.equal(seen.digest()[0]!.pieces.length, MAX_RANGES);
   assert.equal(seen.has(id("ada", 1, 2)), true);
-  assert.equal(seen.has(id("ada", 1, 4 * MAX_PIECES - 2)), false);
+  assert.equal(seen.has(id("ada", 1, 4 * MAX_RANGES - 2)), false);
 });

@@ -217,7 +217,7 @@ export class VirtualGossip extends VirtualWorld {
   }
 
   /** Returns whether all running nodes consider this one down. */
-  isMissed(name: NodeName): boolean {
+  isDownEverywhere(name: NodeName): boolean {
     return this.#nodes.values().every(({ up }) => !up.has(name));
   }
 

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import {
   gossipSwarmReport,
-  REACH_STEPS_MAX,
+  SPREAD_STEPS_MAX,
 } from "../../../src/gossip/report/gossip_swarm_report.ts";
 import { swarmSteps } from "../../../src/gossip/report/model/steps/swarm_steps.ts";
-import { epidemicCourse } from "../../../src/gossip/report/gossip_report.ts";
+import { epidemicCurves } from "../../../src/gossip/report/gossip_report.ts";
 import {
-  GOSSIP_MEANINGS,
+  GOSSIP_PROPERTY_DESCRIPTIONS,
   type GossipEvent,
   type GossipHistory,
 } from "../../../src/gossip/history/gossip_history.ts";
@@ -17,19 +17,19 @@ function reportOf(events: readonly GossipEvent[], nodes = 3) {
   const history: GossipHistory = {
     nodes,
     events,
-    tellings: [],
+    sendCounts: [],
     exchanges: [],
     firewalls: [],
     settledAt: 60,
-    stillAt: Infinity,
+    quietAt: Infinity,
     endAt: 100,
     limits: {
       keepRumors: 9,
       keepBytes: 9,
-      told: 9,
-      toldByAll: 9,
+      maxSends: 9,
+      maxTotalSends: 9,
       maxPieces: 9,
-      areReceiptsSure: false,
+      areReceiptsReliable: false,
       exchange: {
         intervalMs: 9,
         supplyRumors: 9,
@@ -41,7 +41,7 @@ function reportOf(events: readonly GossipEvent[], nodes = 3) {
       },
       paceMs: { rumor: 9, down: 9, up: 9 },
     },
-    knowledge: [],
+    finalStates: [],
   };
   return gossipSwarmReport({
     history,
@@ -58,7 +58,7 @@ function began(at: number, node: number, run: number): GossipEvent {
 }
 
 function ended(at: number, node: number, run: number): GossipEvent {
-  return { event: "ended", at, node, run, isGoodbye: false };
+  return { event: "ended", at, node, run, isGraceful: false };
 }
 
 function said(at: number, node: number, run: number, text = "news"): GossipEvent {
@@ -115,7 +115,7 @@ Deno.test("a rumor without an origin is left to the checker", () => {
 });
 
 Deno.test("a node is up from its start until its exit, or until the end of the run", () => {
-  const { lives: incarnations } = reportOf([began(3, 0, 1), began(4, 1, 2), ended(7, 0, 1)], 2);
+  const { incarnations } = reportOf([began(3, 0, 1), began(4, 1, 2), ended(7, 0, 1)], 2);
   assert.deepEqual(incarnations, [{ node: 0, from: 3, to: 7 }, { node: 1, from: 4, to: 100 }]);
 });
 
@@ -130,12 +130,12 @@ Deno.test("long texts are truncated, and too many rumors are sampled across the 
     (sum, { steps, hearings }) => sum + steps.length + hearings.length,
     0,
   );
-  assert.ok(kept <= REACH_STEPS_MAX);
+  assert.ok(kept <= SPREAD_STEPS_MAX);
   assert.deepEqual(
     report.rumors.map(({ node }) => node),
     Array.from({ length: 55 }, (_, i) => 2 * i),
   );
-  assert.equal(report.rumorsLeft, 55);
+  assert.equal(report.rumorsOmitted, 55);
   assert.equal(report.rumors[0]?.text.length, 80);
 });
 
@@ -160,7 +160,7 @@ Deno.test("each checked property has a description, in verdict order", () => {
     "exchanges",
     "schedule",
   ];
-  assert.deepEqual(Object.keys(GOSSIP_MEANINGS), judged);
+  assert.deepEqual(Object.keys(GOSSIP_PROPERTY_DESCRIPTIONS), judged);
 });
 
 Deno.test("an epidemic's curves are fractions of the nodes", () => {
@@ -168,7 +168,7 @@ Deno.test("an epidemic's curves are fractions of the nodes", () => {
     { heard: { mean: 1, low: 1, high: 1 }, spreading: 1 },
     { heard: { mean: 2.5, low: 2, high: 3 }, spreading: 1.5 },
   ];
-  assert.deepEqual(epidemicCourse(points, 10, 6), {
+  assert.deepEqual(epidemicCurves(points, 10, 6), {
     trials: 6,
     heard: [0.1, 0.25],
     low: [0.1, 0.2],
@@ -188,7 +188,7 @@ Deno.test("the steps of a gossip run show which node started and heard each rumo
     { event: "peer", at: 30, node: 1, run: 2, other: 2, isUp: false },
     { ...heard(40, 2, 3, 0, 1), by: "supply" } as GossipEvent,
   ]);
-  assert.deepEqual(swarmSteps(swarm, null).map(({ at, words: text }) => `${at} ${text}`), [
+  assert.deepEqual(swarmSteps(swarm, null).map(({ at, text }) => `${at} ${text}`), [
     "10 n0 started its rumor 1: news",
     "20 n1 heard n0's rumor 1 after 10.0 ms; now half of the live nodes have",
     "30 n1 marked n2 as down",

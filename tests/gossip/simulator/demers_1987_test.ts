@@ -12,12 +12,12 @@ import assert from "node:assert/strict";
 import { Random } from "../../../src/core/protocol/random.ts";
 import {
   compareWithPaper,
-  markOf,
   PAPER_MEASURES,
   PAPER_NODES,
   PAPER_TABLES,
   type PaperTable,
-  trialsFor,
+  requiredTrials,
+  tolerance,
 } from "../../../src/gossip/simulator/demers_1987.ts";
 import {
   type EpidemicStatistics,
@@ -180,12 +180,12 @@ Deno.test("1.3: in the end a pull squares the share of who doesn't know, a push 
 });
 
 Deno.test("a row has at least a thousand trials, and enough to miss some nodes", () => {
-  const trials = PAPER_TABLES.flatMap(({ rows }) => rows.map(trialsFor));
+  const trials = PAPER_TABLES.flatMap(({ rows }) => rows.map(requiredTrials));
   assert.deepEqual(trials, [...new Array(12).fill(1000), 7500]);
 });
 
 Deno.test("a deviation is within its mark, beyond it, or undecided if the trials may be too few", () => {
-  const mark = markOf(PUSH_TABLE, 1, "tLast");
+  const mark = tolerance(PUSH_TABLE, 1, "tLast");
   assert.equal(mark, 0.5);
   const compare = (tLast: number, standardError: number | null) => {
     const means = { ...PUSH_TABLE.rows[0]!, tLast, tAverage: 10 };

@@ -15,7 +15,7 @@ import {
   type EpidemicOptions,
   type EpidemicResult,
   GOSSIP_MODES,
-  Partners,
+  PartnerSampler,
 } from "../../../src/gossip/simulator/epidemic.ts";
 
 const PLAIN: EpidemicOptions = {
@@ -202,7 +202,7 @@ Deno.test("partners are others, and no one twice at a time", () => {
   const nodes = fc.integer({ min: 2, max: 40 });
   fc.assert(fc.property(nodes, fc.nat(), fc.nat(), (nodes, seed, pick) => {
     const fanout = 1 + pick % (nodes - 1);
-    const partners = new Partners(nodes, fanout, new Random(seed));
+    const partners = new PartnerSampler(nodes, fanout, new Random(seed));
     for (let self = 0; self < nodes; self++) {
       partners.draw(self);
       const drawn = [...partners.drawn];
@@ -215,7 +215,7 @@ Deno.test("partners are others, and no one twice at a time", () => {
 for (const [nodes, fanout] of [[2, 1], [7, 1], [7, 2], [7, 5], [7, 6]] as const) {
   Deno.test(`of ${nodes} nodes each gets ${fanout} of the others, all as often`, () => {
     const draws = 40_000;
-    const partners = new Partners(nodes, fanout, new Random(1));
+    const partners = new PartnerSampler(nodes, fanout, new Random(1));
     const counts = Array.from({ length: nodes }, () => new Array<number>(nodes).fill(0));
     for (let i = 0; i < draws * nodes; i++) {
       const self = i % nodes;
@@ -235,15 +235,15 @@ for (const [nodes, fanout] of [[2, 1], [7, 1], [7, 2], [7, 5], [7, 6]] as const)
 
 Deno.test("so many partners that there aren't as many are refused", () => {
   for (const [nodes, fanout] of [[3, 3], [3, 0], [1, 1], [2 ** 20 + 1, 1]] as const) {
-    assert.throws(() => new Partners(nodes, fanout, new Random(1)), BrokenInvariant);
+    assert.throws(() => new PartnerSampler(nodes, fanout, new Random(1)), BrokenInvariant);
   }
 });
 
 Deno.test("a trial that is over stays as it was", () => {
   const curve = new EpidemicCurve();
-  curve.begin();
+  curve.startTrial();
   for (const [heard, spreading] of [[1, 1], [2, 2], [3, 0]] as const) curve.add(heard, spreading);
-  curve.begin();
+  curve.startTrial();
   for (const [heard, spreading] of [[1, 1], [1, 0]] as const) curve.add(heard, spreading);
   assert.deepEqual(curve.points(), [
     { heard: { mean: 1, low: 1, high: 1 }, spreading: 1 },
@@ -255,13 +255,13 @@ Deno.test("a trial that is over stays as it was", () => {
 Deno.test("so many trials and cycles are kept, and no more", () => {
   const curve = new EpidemicCurve();
   for (let trial = 0; trial < CURVE_TRIALS_MAX + 5; trial++) {
-    curve.begin();
+    curve.startTrial();
     curve.add(trial < CURVE_TRIALS_MAX ? 1 : 1000, 1);
   }
   assert.equal(curve.trials, CURVE_TRIALS_MAX);
   assert.equal(curve.points()[0]?.heard.mean, 1);
   const long = new EpidemicCurve();
-  long.begin();
+  long.startTrial();
   for (let cycle = 0; cycle < 2 * CURVE_CYCLES_MAX; cycle++) long.add(cycle, 1);
   assert.equal(long.points().length, CURVE_CYCLES_MAX + 1);
 });

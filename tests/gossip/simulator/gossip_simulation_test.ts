@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { judgeGossipRun } from "../../../src/gossip/cli/gossip_campaign.ts";
+import { checkGossipRun } from "../../../src/gossip/cli/gossip_campaign.ts";
 import { plainGossipRun, withBounds } from "../../../src/gossip/cli/gossip_knobs.ts";
 import { rumorKey } from "../../../src/gossip/history/gossip_history.ts";
 import { GOSSIP_BUGS } from "../../../src/gossip/simulator/gossip_bugs.ts";
@@ -20,7 +20,7 @@ import { addFaultCounts } from "../../../src/simulation/simulator/faults.ts";
 import { effort } from "../../effort.ts";
 import {
   finish,
-  type FoundRun,
+  type RegressionRun,
   SimulatorTests,
 } from "../../simulation/simulator/simulator_tests.ts";
 
@@ -28,7 +28,7 @@ const GOSSIP = new SimulatorTests({
   name: "gossip",
   draw: drawGossipRun,
   begin: (options) => new GossipSimulation(options),
-  violations: (options, result) => judgeGossipRun(options, result).violations,
+  violations: (options, result) => checkGossipRun(options, result).violations,
 });
 
 /** A run without faults, but for some settings. */
@@ -81,7 +81,7 @@ Deno.test("a process is down from its end to the next beginning", () => {
 
 Deno.test("without faults all hear everything in a few hops, and nothing else happens", () => {
   for (const nodes of [2, 3, 6, 12]) {
-    const { faults } = GOSSIP.keep(plain(1, { nodes }));
+    const { faults } = GOSSIP.runClean(plain(1, { nodes }));
     const { said, heard, supplied, told, toReach, unreached, ...others } = faults;
     assert.ok(said >= nodes && heard === said * (nodes - 1), `${said} said, ${heard} heard`);
     assert.ok(toReach > 0 && unreached <= supplied && told >= heard - supplied);
@@ -93,7 +93,7 @@ Deno.test("each mode delivers rumors to all nodes", () => {
   for (const mode of ["push", "pull", "push-pull"] as const) {
     for (const reaction of ["feedback", "blind"] as const) {
       for (const stop of ["counter", "coin"] as const) {
-        GOSSIP.keep(plain(1, { nodes: 5, mode, reaction, stop, antiEntropyMs: 2000 }));
+        GOSSIP.runClean(plain(1, { nodes: 5, mode, reaction, stop, antiEntropyMs: 2000 }));
       }
     }
   }
@@ -101,13 +101,13 @@ Deno.test("each mode delivers rumors to all nodes", () => {
 
 Deno.test("nodes with mixed settings deliver rumors to all nodes", () => {
   for (const seed of [1, 2, 3]) {
-    const { faults } = GOSSIP.keep(plain(seed, { mixedRate: 1, antiEntropyMs: 10_000 }));
+    const { faults } = GOSSIP.runClean(plain(seed, { mixedRate: 1, antiEntropyMs: 10_000 }));
     assert.ok(faults.supplied < 0.15 * faults.heard, "most rumors come by mongering");
   }
 });
 
 Deno.test("large rumors travel intact over connections, and are sent less often than small ones", () => {
-  const { faults } = GOSSIP.keep(plain(1, { largeRate: 1, nodes: 8 }));
+  const { faults } = GOSSIP.runClean(plain(1, { largeRate: 1, nodes: 8 }));
   assert.ok(faults.overTcp >= faults.heard - faults.supplied, JSON.stringify(faults));
   assert.ok(faults.overTcp < faults.told, JSON.stringify(faults));
 });
@@ -118,14 +118,14 @@ Deno.test("twenty nodes that were in two parts have the same lists 15 s after th
   const runs = effort(1);
   for (let seed = 1; seed <= runs; seed++) {
     const options = plain(seed, { nodes: 20, faults, faultPeriodMs: 40_000, sayMeanMs: 4000 });
-    const { history, faults: happened } = GOSSIP.keep({
+    const { history, faults: happened } = GOSSIP.runClean({
       ...options,
       recoveryMs: 10_000,
       loadMs: 0,
       livenessMs: 5000,
     });
     addFaultCounts(counts, happened);
-    const lists = history.knowledge.map((known) => known!.kept.map(rumorKey).sort());
+    const lists = history.finalStates.map((known) => known!.kept.map(rumorKey).sort());
     for (const list of lists) assert.deepEqual(list, lists[0]);
   }
   assert.ok(counts.cut > 400 * runs && counts.supplied > 60 * runs, JSON.stringify(counts));
@@ -133,7 +133,7 @@ Deno.test("twenty nodes that were in two parts have the same lists 15 s after th
 
 Deno.test("a third of the nodes crash again and again, and come back with nothing", () => {
   const faults = { ...NO_GOSSIP_FAULTS, outages: 5, downMaxMs: 3000 };
-  const { faults: happened } = GOSSIP.keep(
+  const { faults: happened } = GOSSIP.runClean(
     plain(1, { nodes: 12, faults, faultPeriodMs: 30_000, sayMeanMs: 4000 }),
   );
   assert.ok(happened.crashed >= 12 && happened.supplied > 50, JSON.stringify(happened));
@@ -141,16 +141,16 @@ Deno.test("a third of the nodes crash again and again, and come back with nothin
 
 Deno.test("a paused node isn't reported down within the suspicion timeout", () => {
   const faults = { ...NO_GOSSIP_FAULTS, pauses: 20, pauseMaxMs: 3000 };
-  const { faults: happened } = GOSSIP.keep(
+  const { faults: happened } = GOSSIP.runClean(
     plain(1, { nodes: 10, faults, faultPeriodMs: 60_000, sayMeanMs: 10_000 }),
   );
   assert.deepEqual([happened.paused, happened.falseAlarms], [20, 0]);
 });
 
 Deno.test("who has gone for good is seen to be gone, without a false alarm", () => {
-  const faults = { ...NO_GOSSIP_FAULTS, gone: 4, lossRate: 0.1, calmLossRate: 0.1 };
-  const { history, faults: happened } = GOSSIP.keep(plain(1, { nodes: 15, faults }));
-  assert.equal(history.knowledge.filter((known) => known === null).length, 4);
+  const faults = { ...NO_GOSSIP_FAULTS, gone: 4, lossRate: 0.1, residualLossRate: 0.1 };
+  const { history, faults: happened } = GOSSIP.runClean(plain(1, { nodes: 15, faults }));
+  assert.equal(history.finalStates.filter((known) => known === null).length, 4);
   assert.ok(happened.refused > 0);
   assert.equal(happened.falseAlarms, 0);
 });
@@ -160,7 +160,7 @@ Deno.test("without anti-entropy a residue is no violation, and it is reported", 
   // Rumors are at rest long before the bound for all that chance may bring.
   const options = { ...plainOptions, livenessMs: 15_000 };
   const result = finish(new GossipSimulation(options));
-  const { violations, notDemanded } = judgeGossipRun(options, result);
+  const { violations, notDemanded } = checkGossipRun(options, result);
   assert.deepEqual(violations, []);
   assert.deepEqual(notDemanded.map(({ property }) => property), ["everywhere"]);
   assert.match(notDemanded[0]!.witness, /a residue of \d+\.\d\d %$/);
@@ -169,7 +169,7 @@ Deno.test("without anti-entropy a residue is no violation, and it is reported", 
   assert.ok(unreached > 0.05 * toReach && unreached < 0.4 * toReach, `${unreached} of ${toReach}`);
 });
 
-GOSSIP.testMistakes(GOSSIP_BUGS, { from: 2, runs: 300 }, ({ makeNode }) => ({ makeNode }), {
+GOSSIP.testBugs(GOSSIP_BUGS, { from: 2, runs: 300 }, ({ makeNode }) => ({ makeNode }), {
   "never-stops": { witness: /^node \d+ was still spreading \d+ rumors? at the end/ },
   "forgets-seen": {
     witness: /^node \d+ heard rumor \d+ of node \d+ .* again at .* s, after hearing it/,
@@ -220,17 +220,17 @@ GOSSIP.testMistakes(GOSSIP_BUGS, { from: 2, runs: 300 }, ({ makeNode }) => ({ ma
   "rare-exchanges": { witness: /hadn't started the exchange that was due .* at its interval$/ },
 });
 
-const FOUND: readonly FoundRun<GossipSimulationOptions>[] = [
+const FOUND: readonly RegressionRun<GossipSimulationOptions>[] = [
   {
     // The rumor stayed hot although it was dropped on arrival, so the network wasn't quiescent for
     // a minute.
-    story: "a rumor is larger than all that may be kept",
+    title: "a rumor is larger than all that may be kept",
     seeds: [1, 2, 3],
     options: { nodes: 4, k: 1, keepBytes: 5000, largeRate: 0.3, antiEntropyMs: 500 },
   },
   {
     // Nobody tried them again who had said goodbye, and they knew none but each other.
-    story: "those leave and come back through whom the others have joined",
+    title: "those leave and come back through whom the others have joined",
     seeds: [2, 23, 24],
     options: {
       nodes: 4,
@@ -242,19 +242,19 @@ const FOUND: readonly FoundRun<GossipSimulationOptions>[] = [
   },
   {
     // The other one asked again after three seconds, but the origin had left after two.
-    story: "a node leaves while the connection breaks over which its last rumor is sent",
+    title: "a node leaves while the connection breaks over which its last rumor is sent",
     seeds: [4, 5, 8],
     options: {
       nodes: 2,
       largeRate: 0.5,
       antiEntropyMs: 1000,
-      faults: { ...NO_GOSSIP_FAULTS, brokenRate: 0.3, drills: 5 },
+      faults: { ...NO_GOSSIP_FAULTS, brokenConnectionRate: 0.3, detectionTests: 5 },
       faultPeriodMs: 100,
     },
   },
   {
     // It then looked for its contact only where the other one had been.
-    story: "a node meets another one of its contact's name, which soon is gone",
+    title: "a node meets another one of its contact's name, which soon is gone",
     seeds: [288],
     options: {
       nodes: 4,
@@ -265,7 +265,7 @@ const FOUND: readonly FoundRun<GossipSimulationOptions>[] = [
       lateNodes: 1,
       faults: {
         ...NO_GOSSIP_FAULTS,
-        namesakes: 1,
+        nameConflicts: 1,
         linkCuts: 8,
         partitions: 2,
         partitionMaxMs: 5000,
@@ -278,7 +278,7 @@ const FOUND: readonly FoundRun<GossipSimulationOptions>[] = [
   },
   {
     // All seemed to have everything, but a rumor that short lists had dropped was still under way.
-    story: "a dropped rumor comes back while the last nodes fall silent",
+    title: "a dropped rumor comes back while the last nodes fall silent",
     seeds: [1_000_002_983],
     options: {
       nodes: 8,
@@ -299,7 +299,7 @@ const FOUND: readonly FoundRun<GossipSimulationOptions>[] = [
         delayMinMs: 2.307,
         delayMeanMs: 3.18,
         lossRate: 0.051,
-        brokenRate: 0.3,
+        brokenConnectionRate: 0.3,
         reorderRate: 0.248,
         clogs: 6,
         partitions: 2,
@@ -316,7 +316,7 @@ const FOUND: readonly FoundRun<GossipSimulationOptions>[] = [
   },
   {
     // The bound on tellings counted only the rounds in which a rumor is hot.
-    story: "a leaving node repeats a rumor for longer than rumors stay hot",
+    title: "a leaving node repeats a rumor for longer than rumors stay hot",
     seeds: [1, 2, 3],
     options: {
       nodes: 3,
@@ -331,4 +331,4 @@ const FOUND: readonly FoundRun<GossipSimulationOptions>[] = [
   },
 ];
 
-GOSSIP.testFoundRuns(FOUND, plain);
+GOSSIP.testRegressions(FOUND, plain);

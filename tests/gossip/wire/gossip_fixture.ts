@@ -12,7 +12,7 @@ import type {
 /** From b, with updates about the suspect c and about d, which has left. */
 export const ENVELOPE: Envelope = {
   from: { name: "b", address: "10.0.0.8:7001", incarnation: 1_700_000_000_000, state: "alive" },
-  news: [
+  updates: [
     { name: "c", address: "[2001:db8::1]:7001", incarnation: 7, state: "suspect" },
     { name: "d", address: "host.example:65535", incarnation: 0, state: "left" },
   ],
@@ -52,7 +52,7 @@ export const GOSSIP_BODIES = {
   },
   supply: { type: "supply", rumors: RUMORS, isMore: false },
   join: { type: "join" },
-  welcome: { type: "welcome", members: [ENVELOPE.from, ...ENVELOPE.news] },
+  welcome: { type: "welcome", members: [ENVELOPE.from, ...ENVELOPE.updates] },
   ping: { type: "ping", target: "a", probe: 12 },
   nack: { type: "nack", target: "c" },
   "ping-request": { type: "ping-request", target: "c", address: "10.0.0.9:7001", probe: 13 },

@@ -58,17 +58,17 @@ test(
       assert.equal(ending.code, 0);
 
       const names = ["us-east-1", "us-east-1-2", "eu-central-1"].toSorted();
-      const { orders, made } = await readReport(report);
+      const { orders, provenance } = await readReport(report);
       const shown = orders.map(({ processes }) => processes.map(({ name }) => name).toSorted());
       assert.deepEqual(shown, [names, names]);
       const regions = orders[0]!.processes.map(({ region }) => region).toSorted();
       assert.deepEqual(regions, REGIONS.toSorted());
       assert.equal(
-        made.command,
+        provenance.command,
         `mpcomm lab --inventory ${hosts.inventory} --messages 10 --order none,lamport ` +
           `--interval 0-2ms --payload 100 --timeout 2m --seed 7 --report ${report}`,
       );
-      const where = made.facts.find(([name]) => name === "Where it ran")?.[1];
+      const where = provenance.facts.find(([name]) => name === "Where it ran")?.[1];
       assert.equal(where, "on the 3 hosts of an inventory, started through ssh");
       const judged = await runHere(["compare", "--logs", out]);
       assert.match(judged.stdout, /^total +\S+ +\* holds$/m);

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import type { LabPlace } from "../../../src/lab/host/lab_place.ts";
+import type { Launcher } from "../../../src/lab/host/lab_place.ts";
 import { LabProcesses, type Received } from "../../../src/lab/host/lab_processes.ts";
 import { ioTest } from "../../permissions.ts";
 
 /** A place where every process is this script. */
-function placeOf(script: string): LabPlace {
+function placeOf(script: string): Launcher {
   return {
     spawn: () =>
       new Deno.Command("sh", {
@@ -13,7 +13,7 @@ function placeOf(script: string): LabPlace {
         stdout: "piped",
         stderr: "piped",
       }).spawn(),
-    askToEnd: (child) => child.kill("SIGKILL"),
+    terminate: (child) => child.kill("SIGKILL"),
     interrupt: () => {}, // It doesn't get there.
     failure: (code, said) => Promise.resolve(code === 255 ? `ssh: ${said.trim()}` : null),
   };
@@ -25,7 +25,7 @@ async function run(script: string, received: Received, signal = new AbortControl
     for await (const _bytes of stdout) continue;
     return received;
   };
-  const how = { place: placeOf(script), signal, concludeMs: 50 };
+  const how = { launcher: placeOf(script), signal, drainTimeoutMs: 50 };
   return await new LabProcesses({}).relayToEnd(["compare"], reader, how);
 }
 

@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { copyThere, isThere, readExecutable } from "../../../src/lab/host/remote_executable.ts";
+import {
+  isThere,
+  readExecutable,
+  uploadExecutable,
+} from "../../../src/lab/host/remote_executable.ts";
 import type { SshHost } from "../../../src/lab/host/ssh/ssh_host.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
@@ -19,12 +23,12 @@ ioTest("a copy on a host is neither made nor used where others can replace it", 
   Deno.writeTextFileSync(`${home}/original`, "#!/bin/sh\n");
   const executable = await readExecutable(`${home}/original`);
   const place = { file: `${home}/.cache/mpcomm/remote/0123/mpcomm`, environment: {} };
-  await copyThere(HOST, executable, place, () => {});
+  await uploadExecutable(HOST, executable, place, () => {});
   assert.ok(await isThere(HOST, executable, place));
   Deno.chmodSync(`${home}/.cache`, 0o777);
   assert.ok(!await isThere(HOST, executable, place));
   await assert.rejects(
-    copyThere(HOST, executable, place, () => {}),
+    uploadExecutable(HOST, executable, place, () => {}),
     /safely: other users can write to \/.*\/\.cache\n/,
   );
 });

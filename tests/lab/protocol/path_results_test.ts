@@ -13,32 +13,32 @@ Deno.test("a path has its best reported outcome, and only its own hosts' reports
   const results = new PathResults(PATHS);
   const outcomes = () => results.all.map(([, outcome]) => outcome).join(" ");
   assert.equal(outcomes(), "closed closed closed");
-  assert.equal(results.take(1, { arrived: [[0, false]] }), true);
-  assert.equal(results.take(1, { arrived: [[0, false]] }), false, "that is known");
-  assert.equal(results.take(1, { ends: [[2, "reached"]] }), false, "who was it?");
+  assert.equal(results.apply(1, { arrived: [[0, false]] }), true);
+  assert.equal(results.apply(1, { arrived: [[0, false]] }), false, "that is known");
+  assert.equal(results.apply(1, { ends: [[2, "reached"]] }), false, "who was it?");
   assert.equal(outcomes(), "small closed closed");
   assert.equal(results.settled, 0);
-  results.take(1, { arrived: [[0, true], [0, false], [9, true]], ends: [[1, "unsent"]] });
-  results.take(0, { ends: [[2, "refused"]] });
+  results.apply(1, { arrived: [[0, true], [0, false], [9, true]], ends: [[1, "unsent"]] });
+  results.apply(0, { ends: [[2, "refused"]] });
   assert.equal(outcomes(), "reached unsent refused");
   assert.ok(results.isComplete);
   // A firewall may have let one through in the end.
-  results.take(0, { arrived: [[1, true]] });
+  results.apply(0, { arrived: [[1, true]] });
   assert.equal(outcomes(), "reached reached refused");
   assert.equal(results.settled, 3);
 });
 
 Deno.test("a datagram that another host gets shows a wrong address", () => {
   const results = new PathResults(PATHS);
-  results.take(0, { arrived: [[0, true]] });
+  results.apply(0, { arrived: [[0, true]] });
   assert.equal(results.all[0]![1], "elsewhere");
 });
 
 Deno.test("a silent connection may be a probe on a busy host", () => {
   const results = new PathResults(PATHS.slice(2));
-  results.take(0, { ends: [[0, "elsewhere"]] });
+  results.apply(0, { ends: [[0, "elsewhere"]] });
   assert.equal(results.isComplete, false, "it may still say who it is");
-  results.take(0, { ends: [[0, "reached"]] });
+  results.apply(0, { ends: [[0, "reached"]] });
   assert.equal(results.all[0]![1], "reached");
   assert.ok(results.isComplete);
 });

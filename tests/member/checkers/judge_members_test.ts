@@ -5,7 +5,7 @@
  */
 
 import assert from "node:assert/strict";
-import { judgeMembers } from "../../../src/member/checkers/judge_members.ts";
+import { checkMembers } from "../../../src/member/checkers/judge_members.ts";
 import type {
   Ending,
   MemberEvent,
@@ -26,7 +26,7 @@ class HistoryWriter {
   }
 
   get violated(): string[] {
-    return judgeMembers(this.#events).map(({ property }) => property);
+    return checkMembers(this.#events).map(({ property }) => property);
   }
 
   add(event: UntimedEvent): this {

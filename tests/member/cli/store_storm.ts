@@ -11,7 +11,7 @@
 import { parseArgs } from "node:util";
 import { pause } from "../../../src/core/host/pause.ts";
 import { Random } from "../../../src/core/protocol/random.ts";
-import { judgeLinearizability } from "../../../src/multicast/checkers/linearizability.ts";
+import { checkLinearizability } from "../../../src/multicast/checkers/linearizability.ts";
 import type { Operation } from "../../../src/multicast/history/operation.ts";
 import { inTime } from "../../news.ts";
 import { StoreClient } from "./store_clients.ts";
@@ -128,8 +128,12 @@ export async function* storm(firstSeed: number, runs: number): AsyncGenerator<Ru
   for (let done = 0; done < runs; done += RUNS_PER_GROUP) {
     const random = new Random([firstSeed + done]);
     const start = random.chance(0.5) ? Stores.start : Stores.startManaged;
-    const patience = FAILURE_TIMEOUT[random.below(FAILURE_TIMEOUT.length)]!;
-    await using stores = await start(SIZES[random.below(SIZES.length)]!, "--patience", patience);
+    const failureTimeout = FAILURE_TIMEOUT[random.below(FAILURE_TIMEOUT.length)]!;
+    await using stores = await start(
+      SIZES[random.below(SIZES.length)]!,
+      "--patience",
+      failureTimeout,
+    );
     for (let i = done; i < Math.min(runs, done + RUNS_PER_GROUP); i++) {
       yield await run(stores, firstSeed + i);
     }
@@ -150,7 +154,7 @@ async function run(stores: Stores, seed: number): Promise<Run> {
   } finally {
     await load.end();
   }
-  const { violations, violatedKeys } = judgeLinearizability(load.history);
+  const { violations, violatedKeys } = checkLinearizability(load.history);
   const sentences = violations.map(({ sentence }) => sentence);
   return {
     seed,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/core/protocol/random.ts";
-import { judgeLinearizability } from "../../../src/multicast/checkers/linearizability.ts";
+import { checkLinearizability } from "../../../src/multicast/checkers/linearizability.ts";
 import type { Operation } from "../../../src/multicast/history/operation.ts";
 import { ProgramFolder } from "../../app/cli/program_folder.ts";
 import { RunningProcess } from "../../core/cli/processes.ts";
@@ -88,7 +88,7 @@ ioTest(
     for (const client of clients) client.close();
     const answered = history.filter(({ end }) => end < Infinity).length;
     assert.ok(answered >= history.length - clients.length, "at most one of each isn't answered");
-    assert.deepEqual(judgeLinearizability(history), {
+    assert.deepEqual(checkLinearizability(history), {
       outcome: "holds",
       violations: [],
       violatedKeys: [],

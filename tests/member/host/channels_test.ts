@@ -1,21 +1,21 @@
 import assert from "node:assert/strict";
-import type { Requests } from "../../../src/member/host/channel.ts";
+import type { RequestHandler } from "../../../src/member/host/channel.ts";
 import { JsonChannel } from "../../../src/member/host/json_channel.ts";
 import { MsgpackChannel } from "../../../src/member/host/msgpack_channel.ts";
 import type { Snapshot } from "../../../src/member/protocol/replica_log.ts";
-import { encodeFrame, frameOf } from "../../../src/core/wire/framing.ts";
+import { encodeFrame, frameBody } from "../../../src/core/wire/framing.ts";
 import { decodeValue, encodeValue } from "../../../src/core/wire/msgpack.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 /** Remembers what a program asks for. */
-class TestRequests implements Requests {
+class TestRequests implements RequestHandler {
   readonly snapshots: Snapshot[] = [];
   readonly refused: string[] = [];
   /** What that was meant to be. */
   readonly meant: (string | undefined)[] = [];
-  say(): void {}
+  multicast(): void {}
   leave(): void {}
   snapshot(snapshot: Snapshot): void {
     this.snapshots.push(snapshot);
@@ -99,7 +99,7 @@ Deno.test("a state passes between JSON and msgpack, however deep it is", () => {
   channel.restore(requests.snapshots[0]!, 0);
   const { snapshot } = decodeValue(channel.take().subarray(4), 1000) as { snapshot: unknown };
   assert.equal(JSON.stringify(snapshot), state);
-  channel.receive(frameOf(encodeValue({ snapshot }, 1000)));
+  channel.receive(frameBody(encodeValue({ snapshot }, 1000)));
   assert.deepEqual(requests.snapshots[1], requests.snapshots[0]);
 });
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { GroupSurvey, type Target } from "../../../src/member/host/group_survey.ts";
-import type { MemberAnswer } from "../../../src/multicast/host/member_client.ts";
+import type { MemberResult } from "../../../src/multicast/host/member_client.ts";
 import type { ReportedView, StatusReply } from "../../../src/multicast/wire/member_requests.ts";
 
 /** A process is written as its name and its ID, such as `a1`. The ID is its port too. */
@@ -33,7 +33,7 @@ function status(process: string, fields: Partial<StatusReply>): StatusReply {
 
 function survey(
   targets: string,
-  answers: Readonly<Record<number, MemberAnswer>>,
+  answers: Readonly<Record<number, MemberResult>>,
   isFromFile = false,
 ): Promise<GroupSurvey> {
   return GroupSurvey.take(targets.split(" ").map(target), {

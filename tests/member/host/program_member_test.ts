@@ -210,7 +210,7 @@ ioTest("the group waits for a program that doesn't read, until it does", async (
     assert.ok(before < 100, "it waits");
     await a.until(() => a.of("warning").length > 0);
     assert.match(String(a.of("warning")[0]!.reason), /^the program of b isn't reading fast enough/);
-    assert.ok(b.member.figures.unreadBytes > 16 * 2 ** 20);
+    assert.ok(b.member.stats.unreadBytes > 16 * 2 ** 20);
     b.output.resume();
     for (const program of [a, b]) await program.until(() => program.texts.length === 100);
   });
@@ -229,7 +229,7 @@ ioTest("a member that has left emits nothing more, regardless of further input",
       name: "a",
       group,
       output,
-      onNews({ event }) {
+      onEvent({ event }) {
         received.push(event);
         changed.tell();
       },

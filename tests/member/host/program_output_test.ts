@@ -17,7 +17,7 @@ class Reader {
   constructor(slackBytes?: number) {
     const waitingBytes = () => this.#waitingBytes;
     const channel = {
-      get waitingBytes() {
+      get bufferedBytes() {
         return waitingBytes();
       },
       take: () => {
@@ -28,7 +28,7 @@ class Reader {
     };
     this.output = new ProgramOutput(this.#stream, channel, {
       progress() {},
-      giveUp: (reason) => this.failures.push(reason),
+      tooSlow: (reason) => this.failures.push(reason),
     }, slackBytes);
   }
 

@@ -13,7 +13,7 @@ import { TestProgram, withManager } from "./test_program.ts";
 const MEGABYTE = "x".repeat(1_000_000);
 
 /** Under load, large messages mustn't look like a failure. */
-const PATIENT = { patienceMs: 20_000 } as const;
+const PATIENT = { failureTimeoutMs: 20_000 } as const;
 
 /** Multicasts a text several times, each time after the previous one has been delivered. */
 async function put(program: TestProgram, count: number, text: string): Promise<void> {
@@ -116,7 +116,7 @@ ioTest("a member whose program gives no snapshots warns, and leaves at its limit
     assert.match(String(b.of("warning")[0]!.reason), /will stop at .*answer snapshot-wanted/);
     const writing = put(a, 60, "x".repeat(1000));
     await b.member.ended;
-    assert.ok(b.member.figures.logBytes < 40_000, "the group has paused for it");
+    assert.ok(b.member.stats.logBytes < 40_000, "the group has paused for it");
     assert.match(await failureOf(b), /reached its limit.*answer snapshot-wanted.*--from-now-on/);
     await writing;
     assert.deepEqual([a.of("warning"), a.member.failure], [[], null]);

@@ -5,7 +5,7 @@
  */
 
 import { PassThrough } from "node:stream";
-import { Door } from "../../../src/core/host/door.ts";
+import { Authenticator } from "../../../src/core/host/door.ts";
 import { FrameReader } from "../../../src/core/wire/framing.ts";
 import { decodeValue } from "../../../src/core/wire/msgpack.ts";
 import {
@@ -39,9 +39,9 @@ export class TestProgram implements AsyncDisposable {
     const { format = "json" } = options;
     program.#read(format);
     program.member = await ProgramMember.open({
-      door: new Door(),
+      authenticator: new Authenticator(),
       order: "lamport",
-      patienceMs: 2000,
+      failureTimeoutMs: 2000,
       keepsLog: true,
       format,
       title: "test",

@@ -7,7 +7,7 @@ import { VirtualPrograms } from "./virtual_programs.ts";
 Deno.test("a slow program that has crashed and rejoined no longer blocks the group", () => {
   const world = new VirtualPrograms({ names: ["a", "b", "c"] });
   const [a, b, c] = begin(world, "a", "b", "c");
-  b.group.fallBehind(true);
+  b.group.setBehind(true);
   assert.ok(world.runUntil(() => a.group.behind.length > 0));
   world.kill(b);
   const again = world.start("b");
@@ -20,12 +20,12 @@ Deno.test("a slow program that has crashed and rejoined no longer blocks the gro
 Deno.test("a program that leaves while it is behind sends all its messages first", () => {
   const world = new VirtualPrograms({ names: ["a", "b"] });
   const [a, b] = begin(world, "a", "b");
-  b.group.fallBehind(true);
+  b.group.setBehind(true);
   assert.ok(world.runUntil(() => b.group.behind.length > 0));
   b.say("the last word");
   b.leave();
   world.run(100);
-  b.group.fallBehind(false);
+  b.group.setBehind(false);
   assert.ok(world.runUntil(() => b.group.left));
   assert.deepEqual(a.list, ["the last word"]);
 });
@@ -84,7 +84,7 @@ Deno.test("a process that one broken path keeps from joining or rejoining report
     const to = c.self.port;
     if (!isJoiner) assert.ok(world.runUntil(() => areTogether(a, b, c)));
     world.setFate((sender, receiver) => sender === from && receiver === to ? [] : [1]);
-    const waiting = () => c.told.findLast((event) => event.type === "waiting");
+    const waiting = () => c.events.findLast((event) => event.type === "waiting");
     assert.ok(world.runUntil(() => a.members.length === 2 && waiting()?.names.join() === "a"));
     assert.deepEqual(waiting(), {
       type: "waiting",
@@ -103,7 +103,7 @@ Deno.test("an abandoned member's stats show it in no group", () => {
   a.say("something");
   assert.ok(world.runUntil(() => b.list.length === 1));
   a.group.abandon();
-  const { members, view, waiting, multicast } = a.group.figures;
+  const { members, view, waiting, multicast } = a.group.stats;
   assert.deepEqual([members, view, waiting, multicast], [0, 0, 0, 1]);
 });
 
@@ -131,11 +131,11 @@ Deno.test("a program with a malformed snapshot is asked again, but not immediate
   };
   sayMuch();
   assert.equal(a.asked, 1);
-  assert.ok(a.group.missSnapshot());
-  assert.ok(!a.group.missSnapshot(), "that was all");
+  assert.ok(a.group.rejectSnapshot());
+  assert.ok(!a.group.rejectSnapshot(), "that was all");
   sayMuch();
   assert.equal(a.asked, 1);
-  a.group.wantSnapshot();
+  a.group.requestSnapshot();
   assert.equal(a.asked, 2);
 });
 
@@ -199,7 +199,7 @@ Deno.test("a joiner counts as another copy of the state only once it has multica
   assert.ok(world.runUntil(() => a.list.length > 0));
   isClogged = true;
   const joiner = world.start("b");
-  joiner.group.fallBehind(false);
+  joiner.group.setBehind(false);
   assert.ok(world.runUntil(() => a.members.length === 2));
   world.run(500);
   assert.ok(!a.group.hasOtherCopy);

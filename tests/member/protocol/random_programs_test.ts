@@ -34,7 +34,7 @@ function runRandom(kind: "static" | "open", seed: number): void {
     seed,
     order: random.chance(0.8) ? "lamport" : "sequencer",
     names: kind === "static" ? names : [],
-    hasLifelines: random.chance(0.7),
+    hasLivenessConnections: random.chance(0.7),
     isCut: (from, to) => isCut(from, to) || isCut(to, from),
     fate: (from, to) => {
       if (isCut(from, to) || network.chance(loss)) return [];
@@ -73,10 +73,10 @@ function runRandom(kind: "static" | "open", seed: number): void {
         cut([...latest.values()].map(({ self }) => self.port), cuts, random);
       }
     } else if (choice < 0.3) {
-      if (slow.delete(program)) program.group.fallBehind(false);
+      if (slow.delete(program)) program.group.setBehind(false);
       else if (!program.isLeaving) {
         slow.add(program);
-        program.group.fallBehind(true);
+        program.group.setBehind(true);
       }
     } else if (program.members.length > 0) program.say(text);
   };
@@ -90,7 +90,7 @@ function runRandom(kind: "static" | "open", seed: number): void {
   }
   cuts.clear();
   for (const program of latest.values()) program.isStopped = false;
-  for (const program of slow) if (program.isActive) program.group.fallBehind(false);
+  for (const program of slow) if (program.isActive) program.group.setBehind(false);
   const startAgain = () => {
     for (const [name, program] of latest) if (isGone(program)) latest.set(name, world.start(name));
   };
@@ -177,9 +177,7 @@ function areTogether(programs: readonly VirtualProgram[], names: readonly string
  * has all delivered messages. With a sequencer, only a majority is known to have them.
  */
 function hasHeir({ processes, order }: VirtualPrograms, program: VirtualProgram): boolean {
-  const views = processes.flatMap(({ told: events }) =>
-    events.filter((event) => event.type === "view")
-  );
+  const views = processes.flatMap(({ events }) => events.filter((event) => event.type === "view"));
   const newest = views.reduce((best, view) => view.number > best.number ? view : best);
   const heirs = processes.filter((other) =>
     other !== program && !isGone(other) && !other.isStopped && !other.isLeaving &&

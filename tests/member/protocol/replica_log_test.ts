@@ -13,7 +13,7 @@ function say(log: ReplicaLog, ...texts: readonly string[]): void {
   for (const text of texts) {
     const [name, seq] = text.split(" ") as [string, string];
     const message = writeMessage(MessageKind.text, Number(seq), Number(seq), encoder.encode(text));
-    log.note(name === "ada" ? ADA : BEN, message);
+    log.add(name === "ada" ? ADA : BEN, message);
   }
 }
 
@@ -33,16 +33,16 @@ function catchUp(own: ReplicaLog, other: ReplicaLog, self = ADA.id) {
     isReset,
     snapshot: snapshot && decoder.decode(snapshot.content),
     missed: textsOf(missed.map(({ message }) => message)),
-    lacking: textsOf(rest.lacking),
+    toResend: textsOf(rest.toResend),
   };
 }
 
 Deno.test("a duplicate message counts once", () => {
   const log = new ReplicaLog(true, true);
   const message = writeMessage(MessageKind.text, 1, 1, encoder.encode("one"));
-  assert.ok(log.note(ADA, message));
-  assert.ok(!log.note(ADA, message));
-  assert.ok(log.note(BEN, message));
+  assert.ok(log.add(ADA, message));
+  assert.ok(!log.add(ADA, message));
+  assert.ok(log.add(BEN, message));
 });
 
 Deno.test("a joiner gets the snapshot and all later messages", () => {
@@ -86,9 +86,9 @@ Deno.test("a member with a different history is reset, and resends its missing m
   const other = new ReplicaLog(true, true);
   say(log, "ada 1", "ben 1");
   say(other, "ada 1", "ada 2", "ada 3");
-  const { isReset, snapshot: state, missed, lacking } = catchUp(other, log);
+  const { isReset, snapshot: state, missed, toResend } = catchUp(other, log);
   assert.deepEqual([isReset, state, missed], [true, null, ["ada 1", "ben 1"]]);
-  assert.deepEqual(lacking, ["ada 2", "ada 3"]);
+  assert.deepEqual(toResend, ["ada 2", "ada 3"]);
 });
 
 Deno.test("the same messages in another order are a divergence", () => {
@@ -106,7 +106,7 @@ Deno.test("without a total order, each message is delivered once, in its sender'
   say(away, "ada 1", "ada 2", "ben 1");
   const { isReset, missed } = catchUp(away, log);
   assert.deepEqual([isReset, missed], [false, ["ben 2"]]);
-  assert.ok(!away.note(ADA, writeMessage(MessageKind.text, 2, 2, encoder.encode("ada 2"))));
+  assert.ok(!away.add(ADA, writeMessage(MessageKind.text, 2, 2, encoder.encode("ada 2"))));
 });
 
 Deno.test("if the group keeps no log, a joiner keeps none either", () => {

@@ -85,7 +85,7 @@ function startWithFile(world: VirtualPrograms, name: string, file: string, terms
   const contacts = [...file].map((each) => ({ name: each, host: "10.0.0.1", port: portOf(each) }));
   world.settings = { list: Number.parseInt(file, 36) + terms, terms };
   const self = contacts.find((contact) => contact.name === name)!;
-  const program = world.add({ ...self, id: world.processes.length + 1, life: 0 });
+  const program = world.add({ ...self, id: world.processes.length + 1, incarnation: 0 });
   program.contacts = contacts;
   return program;
 }
@@ -108,7 +108,7 @@ for (const [before, after] of [["ab", "abc"], ["abc", "ab"], ["abc", "acd"]] as 
     }
     for (const { list } of running.values()) assert.deepEqual(list, ["kept"]);
     assert.ok(
-      world.processes.every(({ told: events }) => events.every(({ type }) => type !== "warning")),
+      world.processes.every(({ events }) => events.every(({ type }) => type !== "warning")),
     );
   });
 }
@@ -124,7 +124,7 @@ for (const after of ["a", "ac"]) {
     world.run(1234);
     const fresh = [...after].map((name) => startWithFile(world, name, after));
     assert.ok(world.runUntil(() => areTogether(b!, ...fresh), 5000));
-    assert.ok(fresh.every(({ told: events }) => events.every(({ type }) => type !== "bootstrap")));
+    assert.ok(fresh.every(({ events }) => events.every(({ type }) => type !== "bootstrap")));
     for (const { list } of fresh) assert.deepEqual(list, ["kept"]);
   });
 }
@@ -136,7 +136,7 @@ Deno.test("a joiner with another file and other terms is not admitted, and repor
   const c = startWithFile(world, "c", "abc", 8);
   world.run(10_000);
   assert.ok(areTogether(...group));
-  assert.match(c.told.find((event) => event.type === "warning")!.reason, /--order/);
+  assert.match(c.events.find((event) => event.type === "warning")!.reason, /--order/);
 });
 
 Deno.test("only the first members of an empty group get the bootstrap event", () => {
@@ -145,7 +145,7 @@ Deno.test("only the first members of an empty group get the bootstrap event", ()
   world.kill(b);
   const again = world.start("b");
   assert.ok(world.runUntil(() => areTogether(a, again)));
-  const bootstraps = [a, b, again].map(({ told: events }) =>
+  const bootstraps = [a, b, again].map(({ events }) =>
     events.some(({ type }) => type === "bootstrap")
   );
   assert.deepEqual(bootstraps, [true, true, false]);

@@ -5,7 +5,7 @@
  */
 
 import assert from "node:assert/strict";
-import type { VirtualStandingOptions } from "../../multicast/protocol/standing/virtual_standing.ts";
+import type { VirtualNamedGroupOptions } from "../../multicast/protocol/standing/virtual_standing.ts";
 import type { VirtualProgram, VirtualPrograms } from "./virtual_programs.ts";
 
 /** Starts these, and waits until they are a group. */
@@ -29,7 +29,7 @@ export class Partition {
   #isCut = (_from: number, _to: number) => false;
 
   /** The options that put a world on this network. */
-  readonly network: Pick<VirtualStandingOptions, "isCut" | "fate"> = {
+  readonly network: Pick<VirtualNamedGroupOptions, "isCut" | "fate"> = {
     isCut: (from, to) => this.#isCut(from, to),
     fate: (from, to) => this.#isCut(from, to) ? [] : [1],
   };

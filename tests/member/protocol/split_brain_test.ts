@@ -36,7 +36,7 @@ function waiting({ group }: VirtualProgram, world: VirtualPrograms) {
   return [reason, ...waitingFor];
 }
 
-function failureOf({ told: events }: VirtualProgram): string | undefined {
+function failureOf({ events }: VirtualProgram): string | undefined {
   return events.find((event) => event.type === "failed")?.reason;
 }
 
@@ -111,7 +111,7 @@ Deno.test("a replacement waits for its unreachable predecessor until an operator
   assert.deepEqual(a.list, []);
   assert.deepEqual(waiting(replacements[0]!, world), ["name-conflict", "b"]);
   assert.ok(
-    replacements.every(({ told: events }) => !events.some(({ type }) => type === "warning")),
+    replacements.every(({ events }) => !events.some(({ type }) => type === "warning")),
   );
   for (const each of [b, c]) world.kill(each);
   assert.deepEqual(world.remove("b", [a]), ["removed"]);
@@ -132,7 +132,7 @@ Deno.test("an operator can't remove a member that is being heard, or one that do
 for (const isAddressForwarded of [false, true]) {
   const title = isAddressForwarded ? "a forwarded address proves nothing" : "its own port is proof";
   Deno.test(`a member that is restarted at the same address: ${title}`, () => {
-    const world = new VirtualPrograms({ names: ["a", "b"], hasLifelines: false }, {
+    const world = new VirtualPrograms({ names: ["a", "b"], hasLivenessConnections: false }, {
       isAddressForwarded,
     });
     const [a, b] = begin(world, "a", "b");
@@ -147,7 +147,7 @@ Deno.test("a survivor that was in contact up to the others' crash goes on, with 
   world.run(1000);
   for (const each of [a!, b!]) world.kill(each);
   assert.ok(world.runUntil(() => areTogether(c!), 200));
-  assert.ok(c!.told.some((event) => event.type === "warning" && event.isMinority));
+  assert.ok(c!.events.some((event) => event.type === "warning" && event.isMinority));
 });
 
 for (const absence of ["cut off", "paused"]) {

@@ -7,12 +7,12 @@ import type { Millis } from "../../../src/core/protocol/process.ts";
 import { type Program, ProgramGroup } from "../../../src/member/protocol/program_group.ts";
 import type { Snapshot } from "../../../src/member/protocol/replica_log.ts";
 import { stateCodec } from "../../../src/member/wire/replica_state.ts";
-import type { StandingNews } from "../../../src/multicast/protocol/standing/standing_news.ts";
+import type { NamedGroupEvent } from "../../../src/multicast/protocol/standing/standing_news.ts";
 import type { Member } from "../../../src/multicast/protocol/views/view.ts";
 import {
+  type VirtualNamedGroupOptions,
   VirtualProcess,
   VirtualStanding,
-  type VirtualStandingOptions,
 } from "../../multicast/protocol/standing/virtual_standing.ts";
 
 const encoder = new TextEncoder();
@@ -42,7 +42,7 @@ export class VirtualProgram extends VirtualProcess<ProgramGroup> {
   /** Its state. */
   list: string[] = [];
   readonly operations: Operation[] = [];
-  readonly told: StandingNews[] = [];
+  readonly events: NamedGroupEvent[] = [];
   /** How often it received a state, and how often it was asked for a snapshot. */
   restored = 0;
   asked = 0;
@@ -56,12 +56,12 @@ export class VirtualProgram extends VirtualProcess<ProgramGroup> {
         this.list = snapshot === null ? [] : JSON.parse(decoder.decode(snapshot.content));
         for (const operation of this.operations.slice(0, own)) this.#end(operation);
       },
-      wantSnapshot: () => {
+      requestSnapshot: () => {
         this.asked++;
         const content = encoder.encode(JSON.stringify(this.list));
         this.#snapshots.push({ isJson: true, content });
       },
-      news: (event) => this.told.push(event),
+      onEvent: (event) => this.events.push(event),
     };
     super(
       world,
@@ -79,14 +79,14 @@ export class VirtualProgram extends VirtualProcess<ProgramGroup> {
 
   /** The members of its latest view. */
   get members(): readonly string[] {
-    return this.told.findLast((event) => event.type === "view")?.members ?? [];
+    return this.events.findLast((event) => event.type === "view")?.members ?? [];
   }
 
   /** Multicasts a text, unless it is leaving. */
   say(text: string): void {
     if (this.isLeaving) return;
     this.operations.push({ text, start: this.#world.now, end: Infinity });
-    this.group.say(true, encoder.encode(text));
+    this.group.submit(true, encoder.encode(text));
   }
 
   leave(): void {
@@ -116,7 +116,7 @@ export class VirtualPrograms extends VirtualStanding<VirtualProgram> {
   /** The options of programs that start from now on. */
   settings: ProgramSettings;
 
-  constructor(options: VirtualStandingOptions = {}, settings: ProgramSettings = {}) {
+  constructor(options: VirtualNamedGroupOptions = {}, settings: ProgramSettings = {}) {
     super(options, (world, self) => {
       const programs = world as VirtualPrograms;
       return new VirtualProgram(programs, self, programs.settings);

@@ -7,7 +7,10 @@
 
 import assert from "node:assert/strict";
 import { parseOptions } from "../../../src/core/cli/parse_options.ts";
-import { findMemberViolations, planMembers } from "../../../src/member/cli/member_campaign.ts";
+import {
+  findMemberViolations,
+  planMemberCampaign,
+} from "../../../src/member/cli/member_campaign.ts";
 import { command } from "../../../src/member/cli/simulate_member_command.ts";
 import { finish } from "../../simulation/simulator/simulator_tests.ts";
 
@@ -88,7 +91,7 @@ const FOUND: Readonly<Record<string, string>> = {
 for (const [what, words] of Object.entries(FOUND)) {
   Deno.test(`nothing is violated if ${what}`, () => {
     const options = parseOptions(command, words.split(" "));
-    const plan = planMembers(options);
+    const plan = planMemberCampaign(options);
     const result = finish(plan.simulate(plan.run(options.seed!)));
     assert.deepEqual(findMemberViolations(result), [], `mpcomm simulate member ${words}`);
   });

@@ -31,7 +31,7 @@ MEMBER.testRepetition([1, 2, 3, 4]);
 
 for (const discovery of ["file", "manager"] as const) {
   Deno.test(`without faults, all programs deliver all messages: ${discovery}`, () => {
-    const { history } = MEMBER.keep({ ...plainMemberRun(1), discovery });
+    const { history } = MEMBER.runClean({ ...plainMemberRun(1), discovery });
     const count = (kind: string) => history.filter(({ event }) => event === kind).length;
     assert.ok(count("sent") > 10);
     assert.equal(count("delivered"), 3 * count("sent"));
@@ -39,7 +39,7 @@ for (const discovery of ["file", "manager"] as const) {
   });
 }
 
-MEMBER.testMistakes(MEMBER_BUGS, { from: 1, runs: 1000 }, ({ parts }) => ({ parts }), {
+MEMBER.testBugs(MEMBER_BUGS, { from: 1, runs: 1000 }, ({ parts }) => ({ parts }), {
   "refusal-is-proof": { witness: /which was still running/ },
   "same-name-is-proof": { witness: /which was still running/ },
   "outdated-continues": { witness: /no loss had been reported/ },

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { judge } from "../../../src/multicast/checkers/judge.ts";
+import { checkRun } from "../../../src/multicast/checkers/judge.ts";
 import {
-  type DigestJudgement,
-  judgeDigests,
+  checkDigests,
+  type DigestCheckResult,
 } from "../../../src/multicast/checkers/judge_digests.ts";
 import { type Outcome, type Property } from "../../../src/multicast/checkers/verdict.ts";
 import type { DigestSummary } from "../../../src/core/history/delivery_digest.ts";
@@ -35,7 +35,7 @@ const REPORTED = ["integrity", "validity", "agreement", "fifo", "causal", "total
 Deno.test("digests give each property the same verdict as logs, or none", () => {
   fc.assert(
     fc.property(runs, (sample) => {
-      const { verdicts } = judgeDigests(digestsOf(sample.run));
+      const { verdicts } = checkDigests(digestsOf(sample.run));
       const reference = new ReferenceRun(sample.run);
       for (const property of DELIVERY_PROPERTIES) {
         const verdict = verdicts[property];
@@ -68,7 +68,7 @@ const SHARE: Readonly<Partial<Record<DeliveryProperty, number>>> = {
 Deno.test("digests suffice for most verdicts", () => {
   const drawn = fc.sample(runs, { seed: 7, numRuns: 600 }).map(({ run }) => ({
     reference: new ReferenceRun(run),
-    verdicts: judgeDigests(digestsOf(run)).verdicts,
+    verdicts: checkDigests(digestsOf(run)).verdicts,
   }));
   for (const [property, share] of Object.entries(SHARE) as [DeliveryProperty, number][]) {
     const known = drawn.filter(({ reference }) =>
@@ -86,13 +86,13 @@ Deno.test("digests suffice for most verdicts", () => {
 Deno.test("by digests, the measures are what counting by hand gives, or null", () => {
   fc.assert(
     fc.property(runs, (sample) => {
-      const { measures } = judgeDigests(digestsOf(sample.run));
+      const { measures } = checkDigests(digestsOf(sample.run));
       const { compared, rounds, roundsOutOfOrder, lost, pending, duplicated } = referenceMeasures(
         new ReferenceRun(sample.run),
       );
       const expected = {
         compared,
-        messages: judge(sample.run).measures.messages,
+        messages: checkRun(sample.run).measures.messages,
         rounds,
         roundsOutOfOrder,
         lost,
@@ -112,8 +112,8 @@ Deno.test("by digests, the rate is that of the logs", () => {
   fc.assert(
     fc.property(runs, (sample) => {
       fc.pre([...sample.run.journals.values()].every(isTimed));
-      const { deliveredPerSecond } = judgeDigests(digestsOf(sample.run));
-      assert.equal(deliveredPerSecond, judge(sample.run).deliveredPerSecond);
+      const { deliveredPerSecond } = checkDigests(digestsOf(sample.run));
+      assert.equal(deliveredPerSecond, checkRun(sample.run).deliveredPerSecond);
     }),
     { numRuns: 300 },
   );
@@ -130,20 +130,20 @@ function change(actions: Action[][], process: number, edit: (log: Action[]) => A
 }
 
 /** The outcomes in the order of the report: h, v or i. */
-function outcomes({ verdicts }: DigestJudgement): string {
+function outcomes({ verdicts }: DigestCheckResult): string {
   return REPORTED.map((property) => verdicts[property].outcome[0]).join("");
 }
 
 function outcomesOf(run: Run): string {
-  return outcomes(judgeDigests(digestsOf(run)));
+  return outcomes(checkDigests(digestsOf(run)));
 }
 
 function witnessOf(run: Run, property: Property) {
-  return judgeDigests(digestsOf(run)).verdicts[property].witness;
+  return checkDigests(digestsOf(run)).verdicts[property].witness;
 }
 
 Deno.test("in a clean run in total order, all properties that need no logs hold, and the counts are known", () => {
-  const judgement = judgeDigests(digestsOf(runOfActions(cleanRun())));
+  const judgement = checkDigests(digestsOf(runOfActions(cleanRun())));
   assert.equal(outcomes(judgement), "hhhhih");
   assert.equal(judgement.verdicts.causal.reason, "no logs were kept");
   assert.deepEqual(judgement.measures, {
@@ -171,13 +171,13 @@ for (const position of [0, 17, 38]) {
         sentence,
         /^processes \d and \d delivered the same messages in different orders$/,
       );
-      const { roundsOutOfOrder, lost, duplicated } = judgeDigests(digestsOf(run)).measures;
+      const { roundsOutOfOrder, lost, duplicated } = checkDigests(digestsOf(run)).measures;
       assert.deepEqual([roundsOutOfOrder, lost, duplicated], [null, 0, 0]);
     });
 
     Deno.test(`without logs, a loss at ${position} of process ${process} shows`, () => {
       const run = change(cleanRun(), process, (log) => log.toSpliced(position, 1));
-      const judgement = judgeDigests(digestsOf(run));
+      const judgement = checkDigests(digestsOf(run));
       assert.equal(judgement.verdicts.agreement.outcome, "violated");
       assert.ok(judgement.verdicts.agreement.witness!.processes.includes(process));
       assert.equal(judgement.verdicts.integrity.outcome, "holds");
@@ -202,7 +202,7 @@ for (const position of [0, 17, 38]) {
         positions: [position + 1],
         messages: [`${sender}:${seq}`],
       });
-      const { duplicated, lost, rounds } = judgeDigests(digestsOf(run)).measures;
+      const { duplicated, lost, rounds } = checkDigests(digestsOf(run)).measures;
       assert.deepEqual([duplicated, lost, rounds], [1, 0, 41]);
     });
   }
@@ -228,7 +228,7 @@ Deno.test("without logs, an incomplete process isn't blamed", () => {
 });
 
 Deno.test("without logs, a missing digest leaves the properties that depend on it inconclusive", () => {
-  const { verdicts, measures } = judgeDigests(
+  const { verdicts, measures } = checkDigests(
     digestsOf(runOf(["m1 d0:1 d2:1", "d0:1 d2:1", null])),
   );
   assert.equal(verdicts.integrity.outcome, "inconclusive");
@@ -238,12 +238,12 @@ Deno.test("without logs, a missing digest leaves the properties that depend on i
   assert.match(verdicts.total.reason!, /process 2 left no digest/);
   assert.deepEqual([measures.messages, measures.lost], [2, 0]);
   // It is unknown whether 2:1 was ever multicast.
-  const gap = judgeDigests(digestsOf(runOf(["d2:2", "d2:2", null]))).measures;
+  const gap = checkDigests(digestsOf(runOf(["d2:2", "d2:2", null]))).measures;
   assert.deepEqual([gap.messages, gap.lost, gap.duplicated], [null, null, 0]);
 });
 
 Deno.test("without any digest nothing is known", () => {
-  const judgement = judgeDigests(digestsOf(runOf([null, null])));
+  const judgement = checkDigests(digestsOf(runOf([null, null])));
   assert.equal(outcomes(judgement), "iiiiii");
   assert.equal(judgement.deliveredPerSecond, null);
 });
@@ -264,7 +264,7 @@ Deno.test("without logs, late messages beyond the window make the affected prope
     firstSkip: { sender: 0, seq: multicast, position: 0 },
   });
   const judged = (summary: DigestSummary) =>
-    judgeDigests({ processes: 1, digests: new Map([[0, summary]]), incomplete: new Set() });
+    checkDigests({ processes: 1, digests: new Map([[0, summary]]), incomplete: new Set() });
   const late = judged(digest(multicast, 2));
   assert.equal(late.verdicts.integrity.outcome, "inconclusive");
   assert.match(late.verdicts.integrity.reason!, /delivered 2 messages so late/);
@@ -277,7 +277,7 @@ Deno.test("without logs, late messages beyond the window make the affected prope
 
 Deno.test("messages of one sender alone are in causal order if they are in sequence", () => {
   const one: Outcome = "holds";
-  const verdict = (run: Run) => judgeDigests(digestsOf(run)).verdicts.causal.outcome;
+  const verdict = (run: Run) => checkDigests(digestsOf(run)).verdicts.causal.outcome;
   assert.equal(verdict(runOf(["m1 d0:1 m2 d0:2", "d0:1 d0:2"])), one);
   assert.equal(verdict(runOf(["m1 d0:1 m2 d0:2", "d0:2 d0:1"])), "violated");
   assert.equal(verdict(runOf(["m1 d0:1 d1:1", "d0:1 m1 d1:1"])), "inconclusive");

@@ -6,18 +6,18 @@
 
 import assert from "node:assert/strict";
 import { Random } from "../../../src/core/protocol/random.ts";
-import { judgeLinearizability } from "../../../src/multicast/checkers/linearizability.ts";
+import { checkLinearizability } from "../../../src/multicast/checkers/linearizability.ts";
 import { findCounterConflict } from "../../../src/multicast/checkers/linear/counter_conflict.ts";
 import { hasOrder } from "../../../src/multicast/checkers/linear/find_order.ts";
 import { narrow } from "../../../src/multicast/checkers/linear/narrow.ts";
 import { findRegisterConflict } from "../../../src/multicast/checkers/linear/register_conflict.ts";
 import { findSmallestConflict } from "../../../src/multicast/checkers/linear/smallest_conflict.ts";
-import { stepsOf, SWAP } from "../../../src/multicast/checkers/linear/steps.ts";
+import { SWAP, toSteps } from "../../../src/multicast/checkers/linear/steps.ts";
 import type { Operation, OperationKind } from "../../../src/multicast/history/operation.ts";
 import { effort } from "../../effort.ts";
 import { firstSeed } from "../../seeds.ts";
 import { isLinearizable } from "./linear_reference.ts";
-import { type Mistake, MISTAKES, simulateStore } from "./simulated_store.ts";
+import { simulateStore, STORE_BUGS, type StoreBug } from "./simulated_store.ts";
 
 const AMPLE = { left: Infinity };
 
@@ -76,7 +76,7 @@ function tryHistories(
 
 Deno.test("the search finds an order where trying all of them does, and only there", () => {
   tryHistories(effort(10_000), (history, isRight) => {
-    assert.equal(hasOrder(stepsOf(history), AMPLE), isRight);
+    assert.equal(hasOrder(toSteps(history), AMPLE), isRight);
   });
 });
 
@@ -85,13 +85,13 @@ Deno.test("the search agrees on the first operations of correct and faulty store
   const counts = { right: 0, wrong: 0 };
   for (let i = 0; i < effort(300); i++) {
     const seed = (first + i) % 2 ** 32;
-    const bug = [null, ...MISTAKES][i % (MISTAKES.length + 1)]!;
+    const bug = [null, ...STORE_BUGS][i % (STORE_BUGS.length + 1)]!;
     const history = simulateStore(seed, bug).sort((a, b) => a.start - b.start);
     for (const key of ["x", "y", "hits"]) {
       const begun = history.filter((operation) => operation.key === key).slice(0, 16);
       const isRight = isLinearizable(begun);
       counts[isRight ? "right" : "wrong"]++;
-      assert.equal(hasOrder(stepsOf(begun), AMPLE), isRight, `seed ${seed}, ${bug}, ${key}`);
+      assert.equal(hasOrder(toSteps(begun), AMPLE), isRight, `seed ${seed}, ${bug}, ${key}`);
     }
   }
   assert.ok(Math.min(counts.right, counts.wrong) > effort(300) / 10, JSON.stringify(counts));
@@ -99,7 +99,7 @@ Deno.test("the search agrees on the first operations of correct and faulty store
 
 Deno.test("narrowing doesn't change whether a history is linearizable", () => {
   tryHistories(effort(2000), (history, isRight) => {
-    const steps = stepsOf(history);
+    const steps = toSteps(history);
     const narrowed = narrow(steps);
     if (narrowed === null) return assert.ok(!isRight);
     const operations = narrowed.map(({ operation, kind, start, end }) => {
@@ -114,7 +114,7 @@ Deno.test("narrowing doesn't change whether a history is linearizable", () => {
 Deno.test("a history with a simple conflict isn't linearizable", () => {
   let found = 0;
   tryHistories(effort(5000), (history, isRight) => {
-    const steps = stepsOf(history);
+    const steps = toSteps(history);
     const conflict = steps.hasAdds ? findCounterConflict(steps) : findRegisterConflict(steps);
     if (conflict !== null) found++;
     if (isRight) assert.equal(conflict, null);
@@ -125,7 +125,7 @@ Deno.test("a history with a simple conflict isn't linearizable", () => {
 Deno.test("a smallest conflict needs all of its answers, and no others", () => {
   tryHistories(effort(1000), (history, isRight) => {
     if (isRight) return;
-    const { operations, sentence } = findSmallestConflict(stepsOf(history), { left: 1e6 });
+    const { operations, sentence } = findSmallestConflict(toSteps(history), { left: 1e6 });
     assert.doesNotMatch(sentence, /undefined|NaN|Infinity/);
     const keep = (kept: readonly Operation[]) =>
       history.map((operation): Operation => {
@@ -146,14 +146,14 @@ Deno.test("a correct store passes, despite its crashes", () => {
     const seed = (first + i) % 2 ** 32;
     const history = simulateStore(seed);
     open += history.filter(({ end }) => end === Infinity).length;
-    assert.deepEqual(judgeLinearizability(history).violations, [], `seed ${seed}`);
-    assert.equal(judgeLinearizability(history).outcome, "holds", `seed ${seed}`);
+    assert.deepEqual(checkLinearizability(history).violations, [], `seed ${seed}`);
+    assert.equal(checkLinearizability(history).outcome, "holds", `seed ${seed}`);
   }
   assert.ok(open > effort(200), "some are never answered");
 });
 
 /** The explanations that each bug may produce. */
-const SENTENCES: Readonly<Record<Mistake, RegExp>> = {
+const SENTENCES: Readonly<Record<StoreBug, RegExp>> = {
   "stale-replica":
     /^c\d (read|found nothing at) .*, but c\d had (written|deleted|swapped|read|added|found)/,
   "answers-before-storing":
@@ -166,13 +166,13 @@ const SENTENCES: Readonly<Record<Mistake, RegExp>> = {
     /^c\d read hits = \d+ .*, but it can't have been more than \d+|nobody (wrote|deleted)/,
 };
 
-for (const bug of MISTAKES) {
+for (const bug of STORE_BUGS) {
   Deno.test(`a store with the bug ${bug} is caught, and the sentence explains it`, () => {
     const first = firstSeed();
     const runs = effort(40);
     const sentences: string[] = [];
     for (let i = 0; i < runs; i++) {
-      const { violations } = judgeLinearizability(simulateStore((first + i) % 2 ** 32, bug));
+      const { violations } = checkLinearizability(simulateStore((first + i) % 2 ** 32, bug));
       sentences.push(...violations.map(({ sentence }) => sentence));
     }
     assert.ok(sentences.length > runs / 4, `seed ${first}: only ${sentences.length}`);
@@ -191,7 +191,7 @@ function script(...lines: readonly string[]): Operation[] {
 }
 
 function sentenceOf(...lines: readonly string[]): string | undefined {
-  return judgeLinearizability(script(...lines)).violations[0]?.sentence;
+  return checkLinearizability(script(...lines)).violations[0]?.sentence;
 }
 
 Deno.test("a sentence names the operations, and what came between them", () => {
@@ -243,7 +243,7 @@ Deno.test("a sentence names the operations, and what came between them", () => {
 
 Deno.test("a write that failed and is read all the same is named", () => {
   const [write, read] = script("c1 put 7 1-2", "c2 get 7 3-4");
-  const { violations } = judgeLinearizability([{ ...write!, failed: true }, read!]);
+  const { violations } = checkLinearizability([{ ...write!, failed: true }, read!]);
   assert.equal(
     violations[0]?.sentence,
     "c2 read x = 7 from 3 to 4, but when c1 tried to write 7, that failed",
@@ -252,7 +252,7 @@ Deno.test("a write that failed and is read all the same is named", () => {
 
 Deno.test("two equal sums of a counter are a lost update", () => {
   const history = script("c1 add 1 1-2", "c2 add 1 1-2").map((each) => ({ ...each, result: 1 }));
-  assert.match(judgeLinearizability(history).violations[0]!.sentence, /: one of them was lost$/);
+  assert.match(checkLinearizability(history).violations[0]!.sentence, /: one of them was lost$/);
 });
 
 Deno.test("objects are equal whatever the order of their fields", () => {
@@ -260,16 +260,16 @@ Deno.test("objects are equal whatever the order of their fields", () => {
     'c1 put {"a":1,"b":[2,{"c":3,"d":4}]} 1-2',
     'c2 get {"b":[2,{"d":4,"c":3}],"a":1} 3-4',
   );
-  assert.equal(judgeLinearizability(history).outcome, "holds");
+  assert.equal(checkLinearizability(history).outcome, "holds");
   const other = script('c1 put {"a":[1,2]} 1-2', 'c2 get {"a":[2,1]} 3-4');
-  assert.equal(judgeLinearizability(other).outcome, "violated");
+  assert.equal(checkLinearizability(other).outcome, "violated");
 });
 
 Deno.test("an unread write without an answer explains a cas that found another value", () => {
   const [first, lost, cas] = script("c1 put 1 1-2", "c2 put 2 3-", "c1 cas 3 5-6");
   const missed = { ...cas!, old: 1, result: false };
-  assert.equal(judgeLinearizability([first!, lost!, missed]).outcome, "holds");
-  assert.equal(judgeLinearizability([first!, missed]).outcome, "violated");
+  assert.equal(checkLinearizability([first!, lost!, missed]).outcome, "holds");
+  assert.equal(checkLinearizability([first!, missed]).outcome, "violated");
 });
 
 /** Concurrent additions of many different amounts, and their sum: a subset-sum problem. */
@@ -279,7 +279,7 @@ function puzzle(sum: number): Operation[] {
 }
 
 Deno.test("a search that runs out of budget is inconclusive", () => {
-  const { outcome, violations, undecidedKeys } = judgeLinearizability(puzzle(10_000_001), {
+  const { outcome, violations, undecidedKeys } = checkLinearizability(puzzle(10_000_001), {
     effort: 200_000,
   });
   assert.deepEqual([outcome, violations, undecidedKeys], ["inconclusive", [], ["x"]]);
@@ -288,7 +288,7 @@ Deno.test("a search that runs out of budget is inconclusive", () => {
 Deno.test("a hard key doesn't keep the others from being checked", () => {
   const stale = script("c1 put 1 1-2", "c1 put 2 3-4", "c2 get 1 5-6")
     .map((operation) => ({ ...operation, key: "y" }));
-  const verdict = judgeLinearizability([...puzzle(10_000_001), ...stale], { effort: 200_000 });
+  const verdict = checkLinearizability([...puzzle(10_000_001), ...stale], { effort: 200_000 });
   assert.deepEqual(
     [verdict.outcome, verdict.violatedKeys, verdict.undecidedKeys],
     ["violated", ["y"], ["x"]],

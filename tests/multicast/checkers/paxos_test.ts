@@ -2,20 +2,20 @@ import assert from "node:assert/strict";
 import { findPaxosViolation } from "../../../src/multicast/checkers/paxos.ts";
 import type {
   Accepted,
+  BallotBody,
   BallotEvent,
-  BallotNews,
   Successor,
 } from "../../../src/multicast/history/ballot_log.ts";
 import { memberAt } from "../../../src/multicast/simulator/simulated_channels.ts";
 
 const MEMBERS = [0, 1, 2].map((id) => memberAt(id, id));
 
-const X: Successor = { members: MEMBERS, newcomers: [], left: [], cut: [0, 0, 0], time: 1 };
+const X: Successor = { members: MEMBERS, joiners: [], left: [], cut: [0, 0, 0], time: 1 };
 const Y: Successor = { ...X, cut: [1, 0, 0] };
 
 /** A message that is sent, and received by `to` if that is given. */
-function send(from: number, body: BallotNews, to?: number): BallotEvent[] {
-  const message = { group: 1, view: 1, from: MEMBERS[from]!, news: body };
+function send(from: number, body: BallotBody, to?: number): BallotEvent[] {
+  const message = { group: 1, view: 1, from: MEMBERS[from]!, body };
   const sent: BallotEvent = { kind: "sent", message };
   return to === undefined ? [sent] : [sent, { kind: "received", process: to, message }];
 }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { firstBroken, judge, promised } from "../../../src/multicast/checkers/judge.ts";
+import { checkRun, firstBroken, promised } from "../../../src/multicast/checkers/judge.ts";
 import {
   PROPERTIES,
   type Property,
@@ -38,7 +38,7 @@ function lose(actions: Action[][], process: number, position: number): void {
 
 /** The broken properties, each with a proof. */
 function broken(run: Run): Property[] {
-  const { verdicts } = judge(run);
+  const { verdicts } = checkRun(run);
   return PROPERTIES.filter((property) => {
     const { witness } = verdicts[property];
     if (witness !== null) assertProof(run, witness);
@@ -52,7 +52,7 @@ function sentence(verdict: Verdict): string | undefined {
 
 Deno.test("a clean run in total order keeps every property, and every measure of disorder is 0", () => {
   const run = runOfActions(cleanRun());
-  const { verdicts, measures } = judge(run);
+  const { verdicts, measures } = checkRun(run);
   for (const property of PROPERTIES) assert.equal(verdicts[property].outcome, "holds", property);
   assert.deepEqual(measures, {
     compared: PROCESSES,
@@ -78,7 +78,7 @@ for (const position of [0, 17, 38]) {
       const found = broken(run);
       assert.ok(found.includes("total") && found.includes("prefix"), found.join());
       assert.ok(!found.includes("agreement") && !found.includes("integrity"), found.join());
-      const { roundsOutOfOrder, inversions, moved, lost } = judge(run).measures;
+      const { roundsOutOfOrder, inversions, moved, lost } = checkRun(run).measures;
       // If process 0 is the odd one, the three others have each moved against it.
       const others = process === 0 ? LAST : 1;
       assert.deepEqual([roundsOutOfOrder, inversions, moved, lost], [2, others, others, 0]);
@@ -93,7 +93,7 @@ for (const position of [0, 17, 38]) {
       // Position 38 holds the last message of its sender: no later one shows the gap.
       assert.equal(found.includes("fifo"), position < 38);
       assert.ok(!found.includes("total") && !found.includes("integrity"), found.join());
-      const { roundsOutOfOrder, inversions, moved, lost } = judge(run).measures;
+      const { roundsOutOfOrder, inversions, moved, lost } = checkRun(run).measures;
       assert.deepEqual([roundsOutOfOrder, inversions, moved, lost], [40 - position, 0, 0, 1]);
     });
 
@@ -102,7 +102,7 @@ for (const position of [0, 17, 38]) {
       change(actions, process, (log) => log.toSpliced(position + 1, 0, log[position]!));
       const run = runOfActions(actions);
       assert.deepEqual(broken(run), ["integrity", "prefix"]);
-      assert.equal(judge(run).measures.duplicated, 1);
+      assert.equal(checkRun(run).measures.duplicated, 1);
     });
   }
 }
@@ -110,7 +110,7 @@ for (const position of [0, 17, 38]) {
 Deno.test("only the last process diverges, only in its last two deliveries", () => {
   const actions = cleanRun();
   change(actions, LAST, (log) => [...log.slice(0, -2), log.at(-1)!, log.at(-2)!]);
-  const { verdicts } = judge(runOfActions(actions));
+  const { verdicts } = checkRun(runOfActions(actions));
   assert.match(
     sentence(verdicts.total)!,
     /^process 0 delivered .*, but process 3 delivered \S+ first$/,
@@ -128,7 +128,7 @@ Deno.test("logs of different lengths are a loss, and no disorder", () => {
   for (const property of ["total", "prefix", "fifo", "causal"] as const) {
     assert.ok(!found.includes(property), property);
   }
-  const { rounds, roundsOutOfOrder, lost } = judge(run).measures;
+  const { rounds, roundsOutOfOrder, lost } = checkRun(run).measures;
   assert.deepEqual([rounds, roundsOutOfOrder, lost], [40, 15, 16]);
 });
 
@@ -140,7 +140,7 @@ Deno.test("an empty log of a process that came to its end breaks agreement", () 
 
 Deno.test("the cycle p: 1 2, q: 2 3, r: 3 1 passes every pair and is found", () => {
   const run = runOf(["m1 0:1 1:1", "m1 1:1 2:1", "m1 2:1 0:1"]);
-  const { verdicts } = judge(run);
+  const { verdicts } = checkRun(run);
   assert.equal(
     sentence(verdicts.total),
     "process 0 delivered 0:1 before 1:1, process 1 delivered 1:1 before 2:1, " +
@@ -157,14 +157,14 @@ Deno.test("a cycle is found between a clean beginning and a clean end", () => {
     "m1 3:1 4:1",
     "m1 3:1 4:1",
   ]);
-  const { witness } = judge(run).verdicts.total;
+  const { witness } = checkRun(run).verdicts.total;
   assert.equal(witness?.processes.length, 6);
   assertProof(run, witness);
 });
 
 Deno.test("messages that only wait behind a cycle are not part of the witness", () => {
   const run = runOf(["m1 0:1", "m1 1:1 2:1 0:1", "m1 2:1 3:1", "m1 3:1 1:1"]);
-  const { witness } = judge(run).verdicts.total;
+  const { witness } = checkRun(run).verdicts.total;
   assert.ok(!witness!.messages.includes("0:1") && witness!.messages.length === 6);
   assertProof(run, witness!);
 });
@@ -172,7 +172,7 @@ Deno.test("messages that only wait behind a cycle are not part of the witness", 
 Deno.test("the witness of an opposite pair reads as promised", () => {
   const run = runOf(["m1 0:1 1:1", "m1 1:1 0:1"]);
   assert.equal(
-    sentence(judge(run).verdicts.total),
+    sentence(checkRun(run).verdicts.total),
     "process 0 delivered 0:1 before 1:1, but process 1 delivered 1:1 first",
   );
 });
@@ -204,8 +204,8 @@ Deno.test("sorted by sender at the end: total and FIFO order hold, causal order 
 Deno.test("FIFO distinguishes a gap from a late arrival", () => {
   const late = runOf(["m1 m2 m3 0:1 0:2 0:3", "0:1 0:3 0:2"]);
   const gap = runOf(["m1 m2 m3 0:1 0:2 0:3", "0:1 0:3"]);
-  const lateVerdict = judge(late).verdicts.fifo;
-  const gapVerdict = judge(gap).verdicts.fifo;
+  const lateVerdict = checkRun(late).verdicts.fifo;
+  const gapVerdict = checkRun(gap).verdicts.fifo;
   const earlier = "which process 0 multicast earlier";
   assert.equal(sentence(lateVerdict), `process 1 delivered 0:3 before 0:2, ${earlier}`);
   assert.equal(sentence(gapVerdict), `process 1 delivered 0:3 but never 0:2, ${earlier}`);
@@ -217,7 +217,7 @@ Deno.test("causal order is broken where an answer is delivered before its questi
   const run = runOf(["m1 0:1 1:1", "0:1 m1 1:1", "1:1 0:1"]);
   assert.deepEqual(broken(run), ["causal", "total", "prefix"]);
   assert.equal(
-    sentence(judge(run).verdicts.causal),
+    sentence(checkRun(run).verdicts.causal),
     "process 2 delivered 1:1 before 0:1, which process 1 had delivered before it multicast 1:1",
   );
 });
@@ -229,20 +229,20 @@ Deno.test("an answer without its question breaks causal order and no FIFO order"
 
 Deno.test("a sender's journal defines its multicast order, even against the numbers", () => {
   for (const [deliveries, fault] of [["0:1", "but never"], ["0:1 0:2", "before"]]) {
-    const { fifo, causal } = judge(runOf(["m2 m1", deliveries!], [0])).verdicts;
+    const { fifo, causal } = checkRun(runOf(["m2 m1", deliveries!], [0])).verdicts;
     assert.deepEqual([fifo.outcome, causal.outcome], ["violated", "violated"]);
     assert.equal(
       sentence(fifo),
       `process 1 delivered 0:1 ${fault} 0:2, which process 0 multicast earlier`,
     );
   }
-  const inSequence = judge(runOf(["m2 m1", "0:2 0:1"], [0])).verdicts;
+  const inSequence = checkRun(runOf(["m2 m1", "0:2 0:1"], [0])).verdicts;
   assert.deepEqual([inSequence.fifo.outcome, inSequence.causal.outcome], ["holds", "holds"]);
 });
 
 Deno.test("a message that was received but held back is not a dependency", () => {
   const run = runOf(["m1 0:1 1:1", "r0:1 m1 1:1 0:1", "1:1 0:1"]);
-  assert.equal(judge(run).verdicts.causal.outcome, "holds");
+  assert.equal(checkRun(run).verdicts.causal.outcome, "holds");
 });
 
 Deno.test("a message that was never multicast violates integrity, whichever sender it names", () => {
@@ -251,11 +251,11 @@ Deno.test("a message that was never multicast violates integrity, whichever send
     runOf(["m1 0:1", "0:1 7:1"]),
   ];
   assert.equal(
-    sentence(judge(known).verdicts.integrity),
+    sentence(checkRun(known).verdicts.integrity),
     "process 1 delivered 0:2, which process 0 never multicast",
   );
   assert.equal(
-    sentence(judge(unknown).verdicts.integrity),
+    sentence(checkRun(unknown).verdicts.integrity),
     "process 1 delivered 7:1, but the group has no process 7",
   );
 });
@@ -269,7 +269,7 @@ Deno.test("a sender that forgets its own message breaks validity", () => {
   const run = runOf(["m1", "m1 1:1"]);
   assert.deepEqual(broken(run), ["validity", "agreement"]);
   assert.equal(
-    sentence(judge(run).verdicts.validity),
+    sentence(checkRun(run).verdicts.validity),
     "process 0 multicast 0:1 and never delivered it",
   );
 });
@@ -277,17 +277,17 @@ Deno.test("a sender that forgets its own message breaks validity", () => {
 Deno.test("a crashed process's deliveries bind the others, but its missing ones don't", () => {
   const delivered = runOf(["m1 0:1", "", "r0:1"], [0]);
   assert.equal(
-    sentence(judge(delivered).verdicts.agreement),
+    sentence(checkRun(delivered).verdicts.agreement),
     "process 0 delivered 0:1, but process 1 never did",
   );
-  const silent = judge(runOf(["m1 0:1", "0:1", null])).verdicts;
+  const silent = checkRun(runOf(["m1 0:1", "0:1", null])).verdicts;
   assert.equal(silent.agreement.outcome, "inconclusive");
   assert.equal(silent.agreement.reason, "there are no events of process 2");
   assert.equal(silent.total.outcome, "inconclusive", "it may have delivered them in another order");
 });
 
 Deno.test("a missing sender's messages are not said to be invented", () => {
-  const { verdicts } = judge(runOf([null, "0:1", "0:1"]));
+  const { verdicts } = checkRun(runOf([null, "0:1", "0:1"]));
   for (const property of PROPERTIES) {
     assert.equal(verdicts[property].outcome, "inconclusive", property);
   }
@@ -295,38 +295,38 @@ Deno.test("a missing sender's messages are not said to be invented", () => {
 
 Deno.test("a truncated log proves what it has, and rules nothing out", () => {
   const begun = { ...runOf(["m1 m2 0:1 0:2", "0:1"], [1]), cut: new Set([1]) };
-  const { verdicts } = judge(begun);
+  const { verdicts } = checkRun(begun);
   for (const property of promised("lamport")) {
     assert.equal(verdicts[property].outcome, "inconclusive", property);
   }
   assert.equal(verdicts.total.reason, "process 1's log is truncated");
   const gap = { ...runOf(["m1 m2 0:1 0:2", "0:2"], [1]), cut: new Set([1]) };
-  assert.equal(judge(gap).verdicts.fifo.outcome, "violated");
+  assert.equal(checkRun(gap).verdicts.fifo.outcome, "violated");
 });
 
 Deno.test("numbers may start at 0 and skip some, if the sender's log says so", () => {
   const noted = runOf(["m0 m3 m4 0:0 0:3 0:4 1:1", "m1 0:0 0:3 0:4 1:1"]);
-  assert.equal(judge(noted).verdicts.fifo.outcome, "holds");
+  assert.equal(checkRun(noted).verdicts.fifo.outcome, "holds");
   const skipped = runOf(["m0 m3 m4 0:0 0:3 0:4", "0:0 0:4"]);
   assert.equal(
-    sentence(judge(skipped).verdicts.fifo),
+    sentence(checkRun(skipped).verdicts.fifo),
     "process 1 delivered 0:4 but never 0:3, which process 0 multicast earlier",
   );
 });
 
 Deno.test("if only deliveries are logged, a message that no process delivered is no violation", () => {
-  assert.equal(judge(runOf(["0:1 0:2", "0:1 0:2"])).verdicts.fifo.outcome, "holds");
-  assert.equal(judge(runOf(["0:0 0:1", "0:0 0:1"])).verdicts.fifo.outcome, "holds");
+  assert.equal(checkRun(runOf(["0:1 0:2", "0:1 0:2"])).verdicts.fifo.outcome, "holds");
+  assert.equal(checkRun(runOf(["0:0 0:1", "0:0 0:1"])).verdicts.fifo.outcome, "holds");
   assert.equal(
-    sentence(judge(runOf(["0:3 0:7", "0:3 0:7"])).verdicts.fifo),
+    sentence(checkRun(runOf(["0:3 0:7", "0:3 0:7"])).verdicts.fifo),
     "nobody delivered 0:1, and no log says whether process 0 multicast it",
   );
-  assert.equal(judge(runOf(["0:1 0:2", "0:2"])).verdicts.fifo.outcome, "violated");
+  assert.equal(checkRun(runOf(["0:1 0:2", "0:2"])).verdicts.fifo.outcome, "violated");
 });
 
 Deno.test("a hole in a damaged journal is not a violation, a late delivery is", () => {
   const damaged = new Set([1]);
-  const { verdicts: hole, measures } = judge(
+  const { verdicts: hole, measures } = checkRun(
     runOf(["m1 m2 0:1 0:2", "0:2"]),
     { damaged },
   );
@@ -335,7 +335,7 @@ Deno.test("a hole in a damaged journal is not a violation, a late delivery is", 
   const outcomes = PROPERTIES.filter((property) => hole[property].outcome === "violated");
   assert.deepEqual(outcomes, []);
   assert.equal(hole.fifo.outcome, "inconclusive");
-  const late = judge(runOf(["m1 m2 0:1 0:2", "0:2 0:1"]), { damaged }).verdicts;
+  const late = checkRun(runOf(["m1 m2 0:1 0:2", "0:2 0:1"]), { damaged }).verdicts;
   assert.equal(late.fifo.outcome, "violated");
 });
 
@@ -359,7 +359,7 @@ Deno.test(
     ];
     for (const [expected, scripts] of cases) {
       const run = runOf(scripts);
-      const { clock } = judge(run).verdicts;
+      const { clock } = checkRun(run).verdicts;
       assert.equal(sentence(clock), expected);
       assertProof(run, clock.witness!);
     }
@@ -368,23 +368,23 @@ Deno.test(
 
 Deno.test("deliveries do not tick the clock", () => {
   const run = runOf(["m1@1 d0:1@1 m2@2 r1:1@4 d0:2@4 d1:1@4", "r0:1@2 m1@3 d0:1@3 d1:1@3"]);
-  assert.equal(judge(run).verdicts.clock.outcome, "holds");
+  assert.equal(checkRun(run).verdicts.clock.outcome, "holds");
 });
 
 Deno.test("without a clock the clock condition is inconclusive", () => {
   assert.equal(
-    sentence(judge(runOf(["m1 d0:1"])).verdicts.clock),
+    sentence(checkRun(runOf(["m1 d0:1"])).verdicts.clock),
     "no log records a logical clock",
   );
 });
 
 Deno.test("a single process satisfies every property, and an empty run proves nothing", () => {
   for (const script of ["", "m1@1 d0:1@1 m2@2 d0:2@2"]) {
-    const { verdicts } = judge(runOf([script]));
+    const { verdicts } = checkRun(runOf([script]));
     for (const property of promised("lamport")) assert.equal(verdicts[property].outcome, "holds");
   }
   for (const run of [runOf([]), runOf([null, null])]) {
-    const { verdicts, measures, latencyMs, deliveredPerSecond } = judge(run);
+    const { verdicts, measures, latencyMs, deliveredPerSecond } = checkRun(run);
     for (const property of PROPERTIES) assert.equal(verdicts[property].outcome, "inconclusive");
     assert.equal(measures.rounds, 0);
     assert.deepEqual([latencyMs, deliveredPerSecond], [null, null]);
@@ -392,7 +392,7 @@ Deno.test("a single process satisfies every property, and an empty run proves no
 });
 
 Deno.test("a run without messages keeps all that was promised", () => {
-  const { verdicts } = judge(runOf(["", "", ""]));
+  const { verdicts } = checkRun(runOf(["", "", ""]));
   for (const property of promised("lamport")) assert.equal(verdicts[property].outcome, "holds");
 });
 
@@ -400,7 +400,7 @@ Deno.test("sequence numbers of four billion cost no memory and hide nothing", ()
   const first = "m1 0:1 0:4294967295";
   const second = "0:1 0:4294967295 4294967295:4294967295";
   const run = runOf([first, second]);
-  const { verdicts } = judge(run);
+  const { verdicts } = checkRun(run);
   for (const property of ["integrity", "agreement"] as const) {
     assert.equal(verdicts[property].outcome, "violated", property);
   }
@@ -408,7 +408,7 @@ Deno.test("sequence numbers of four billion cost no memory and hide nothing", ()
 });
 
 Deno.test("firstBroken is the first promised property that is violated", () => {
-  const judgement = judge(runOf(["m1 0:1 1:1", "m1 1:1 0:1"]));
+  const judgement = checkRun(runOf(["m1 0:1 1:1", "m1 1:1 0:1"]));
   assert.equal(firstBroken(promised("lamport"), judgement)?.property, "total");
   assert.equal(firstBroken(promised("fifo"), judgement), null);
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { judge } from "../../../src/multicast/checkers/judge.ts";
+import { checkRun } from "../../../src/multicast/checkers/judge.ts";
 import { DELIVERY_PROPERTIES, REFERENCE, referenceMeasures, ReferenceRun } from "./reference.ts";
 import { describeSample, samples } from "./random_runs.ts";
 import { assertProof } from "./witness.ts";
@@ -10,7 +10,7 @@ Deno.test("each property is checked as its definition says, and its witness is a
   fc.assert(
     fc.property(samples, (sample) => {
       const { run, damaged } = sample;
-      const { verdicts, measures } = judge(run, { damaged });
+      const { verdicts, measures } = checkRun(run, { damaged });
       const reference = new ReferenceRun(run, damaged);
       for (const property of DELIVERY_PROPERTIES) {
         const verdict = verdicts[property];
@@ -44,6 +44,6 @@ Deno.test("the random runs produce all three outcomes of each property", () => {
 });
 
 Deno.test("the random runs produce cycles that no pair of processes shows", () => {
-  const sizes = DRAWN.map(({ run }) => judge(run).verdicts.total.witness?.processes.length ?? 0);
+  const sizes = DRAWN.map(({ run }) => checkRun(run).verdicts.total.witness?.processes.length ?? 0);
   assert.ok(sizes.filter((size) => size >= 6).length >= 5);
 });

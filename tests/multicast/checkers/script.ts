@@ -47,7 +47,7 @@ export function actionsOf(journal: Journal): Action[] {
     sender: journal.senderAt(i),
     seq: journal.seqAt(i),
     time: journal.timeAt(i),
-    at: journal.atAt(i),
+    at: journal.wallTimeAt(i),
   }));
 }
 

@@ -14,7 +14,7 @@ import { Random } from "../../../src/core/protocol/random.ts";
 import type { Operation, OperationKind } from "../../../src/multicast/history/operation.ts";
 
 /** The bugs that a store can have. */
-export const MISTAKES = [
+export const STORE_BUGS = [
   "stale-replica",
   "answers-before-storing",
   "forgets-at-crash",
@@ -22,7 +22,7 @@ export const MISTAKES = [
   "applies-twice",
 ] as const;
 
-export type Mistake = typeof MISTAKES[number];
+export type StoreBug = typeof STORE_BUGS[number];
 
 const CLIENTS = 5;
 const OPERATIONS = 120;
@@ -35,14 +35,14 @@ interface Request {
 }
 
 /** Returns the operations that the clients recorded. */
-export function simulateStore(seed: number, bug: Mistake | null = null): Operation[] {
+export function simulateStore(seed: number, bug: StoreBug | null = null): Operation[] {
   const world = new World(seed, bug);
   return world.run();
 }
 
 class World {
   readonly #random: Random;
-  readonly #bug: Mistake | null;
+  readonly #bug: StoreBug | null;
   readonly #history: Operation[] = [];
   readonly #events: { readonly at: number; readonly act: () => void }[] = [];
   readonly #store = new Map<string, unknown>();
@@ -56,7 +56,7 @@ class World {
   #incarnation = 0;
   #isUp = true;
 
-  constructor(seed: number, bug: Mistake | null) {
+  constructor(seed: number, bug: StoreBug | null) {
     this.#random = new Random([seed]);
     this.#bug = bug;
   }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import type { Run } from "../../../src/core/history/run.ts";
 import type { Departure, ViewRecord } from "../../../src/core/protocol/view_record.ts";
-import { judge, promised } from "../../../src/multicast/checkers/judge.ts";
+import { checkRun, promised } from "../../../src/multicast/checkers/judge.ts";
 import { effort } from "../../effort.ts";
 import {
   describeHistory,
@@ -16,7 +16,7 @@ import { assertProof } from "./witness.ts";
 
 /** Asserts that all that an order promises holds for a run. */
 function assertKept(order: string, run: Run, history: ViewHistory): void {
-  const { verdicts } = judge(run, { order });
+  const { verdicts } = checkRun(run, { order });
   for (const property of promised(order)) {
     const { outcome, witness, reason } = verdicts[property];
     const why = witness?.sentence ?? reason;
@@ -149,7 +149,7 @@ for (const [name, plant] of Object.entries(FAULTS)) {
         if (!plant(history)) return;
         planted++;
         const run = runOfHistory(history);
-        const { outcome, witness } = judge(run).verdicts.views;
+        const { outcome, witness } = checkRun(run).verdicts.views;
         assert.equal(outcome, "violated", describeHistory(history));
         assertProof(run, witness!);
       }),
@@ -183,13 +183,13 @@ Deno.test("a crashed process's deliveries bind the others only in a uniform orde
     [[[0, {}], [0, CRASHED]], [[0, {}], [0, CRASHED]], [[0, {}]]],
     [2],
   );
-  const { agreement } = judge(run, { order: "lamport" }).verdicts;
+  const { agreement } = checkRun(run, { order: "lamport" }).verdicts;
   assert.equal(
     agreement.witness?.sentence,
     "process 2 delivered 2:1, but process 0 never did",
   );
   for (const order of ["fifo", "causal"]) {
-    const { verdicts } = judge(run, { order });
+    const { verdicts } = checkRun(run, { order });
     for (const property of promised(order)) assert.equal(verdicts[property].outcome, "holds");
   }
 });
@@ -218,7 +218,7 @@ Deno.test("an answer may precede its question if only an excluded process had de
       ],
       [],
     );
-    return judge(run, { order: "causal" }).verdicts.causal;
+    return checkRun(run, { order: "causal" }).verdicts.causal;
   };
   assert.equal(verdictIf(0).outcome, "holds");
   assert.equal(
@@ -234,7 +234,7 @@ Deno.test("in a total order, an excluded process must have delivered a prefix", 
     [2],
   );
   assert.equal(
-    judge(run, { order: "lamport" }).verdicts.views.witness?.sentence,
+    checkRun(run, { order: "lamport" }).verdicts.views.witness?.sentence,
     "process 2, which was left behind in view 1, delivered 0:2 where process 0 delivered 0:1",
   );
 });
@@ -257,7 +257,7 @@ Deno.test("without a majority, only one of two continues, and only if the other 
     );
   };
   const witnessOf = (members: number[], why: Departure, size = 4) =>
-    judge(run(members, why, size)).verdicts.views.witness?.sentence;
+    checkRun(run(members, why, size)).verdicts.views.witness?.sentence;
   assert.equal(witnessOf([0, 1, 2], "silent"), undefined);
   assert.equal(witnessOf([0], "ended", 2), undefined);
   assert.equal(
@@ -284,7 +284,7 @@ Deno.test("a process that is killed before and after each rejoin is tracked to i
     ],
   ], [0, 2, 3]);
   const returns = new Map([[2, 0], [3, 2], [4, 3]]);
-  const { views } = judge({ ...run, returns }, { ended: new Set([0, 2, 4]) });
+  const { views } = checkRun({ ...run, returns }, { ended: new Set([0, 2, 4]) });
   assert.deepEqual(views?.departures, [
     { process: 0, why: "ended", view: 2, returned: 3 },
     { process: 3, why: "silent", view: 4, returned: 4 },
@@ -303,8 +303,8 @@ Deno.test("neither a crashed process nor a joiner's state distorts the measures"
     ],
     [2],
   );
-  const { measures, latencyMs, deliveredPerSecond, views } = judge(run);
-  const interrupted = judge({ ...run, incomplete: new Set([0, 1, 2, 3]) });
+  const { measures, latencyMs, deliveredPerSecond, views } = checkRun(run);
+  const interrupted = checkRun({ ...run, incomplete: new Set([0, 1, 2, 3]) });
   assert.deepEqual(interrupted.latencyMs, latencyMs);
   assert.equal(interrupted.latencyMessages, 2);
   const { compared, messages, roundsOutOfOrder, lost, pending } = measures;

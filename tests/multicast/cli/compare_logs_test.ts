@@ -114,12 +114,12 @@ ioTest("a report on logs without events claims nothing", () =>
       "event,process,sender,seq\nDeliver,1,1,1\nDeliver,2,1,1\n",
     );
     assert.equal((await runHere(["report", dir])).code, 1);
-    const { story, orders: [order] } = await readReport(`${dir}/report.html`);
+    const { summary, orders: [order] } = await readReport(`${dir}/report.html`);
     assert.match(
-      story[0]!,
+      summary[0]!,
       /^lamport: nothing can be checked: the events are called "Deliver" \(2\)/,
     );
-    assert.deepEqual(story.slice(1), [
+    assert.deepEqual(summary.slice(1), [
       "There are no events of these runs, so there are no diagrams.",
     ]);
     const reasons = order!.verdicts.map(({ outcome, reason }) => `${outcome}: ${reason}`);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { NO_PLAN } from "../../../src/core/protocol/fault_plan.ts";
-import { faultWords, messagesFor } from "../../../src/multicast/cli/fault_options.ts";
+import { formatFaultOptions, messagesToOutlast } from "../../../src/multicast/cli/fault_options.ts";
 import { assertRefused } from "../../core/cli/processes.ts";
 import { runHere } from "../../core/cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
@@ -8,11 +8,11 @@ import { ioTest } from "../../permissions.ts";
 const INTERVAL = { minMs: 5, maxMs: 15 };
 
 Deno.test("messages last until all is over that is planned", () => {
-  const faults = { ...NO_PLAN, patienceMs: 1000 };
-  assert.equal(messagesFor({ ...faults, interval: INTERVAL }), null);
+  const faults = { ...NO_PLAN, failureTimeoutMs: 1000 };
+  assert.equal(messagesToOutlast({ ...faults, interval: INTERVAL }), null);
   const crashes = [{ process: 2, atMs: 3000 }];
   // Three seconds, the failure timeout, and one more second.
-  assert.equal(messagesFor({ ...faults, crashes, interval: INTERVAL }), 500);
+  assert.equal(messagesToOutlast({ ...faults, crashes, interval: INTERVAL }), 500);
 });
 
 Deno.test("a plan can be written as options again", () => {
@@ -21,16 +21,16 @@ Deno.test("a plan can be written as options again", () => {
     restarts: [{ process: 2, atMs: 6000 }],
     stops: [{ process: 1, fromMs: 3000, untilMs: 5000 }],
     cuts: [{ parts: [[0, 1], [2]], fromMs: 500, untilMs: 8000 }],
-    patienceMs: 300,
+    failureTimeoutMs: 300,
   };
-  assert.deepEqual(faultWords(faults), {
+  assert.deepEqual(formatFaultOptions(faults), {
     "--crash": "2@3s",
     "--restart": "2@6s",
     "--stop": "1@3s-5s",
     "--cut": "0,1/2@500ms-8s",
     "--failure-timeout": "300ms",
   });
-  const defaults = Object.values(faultWords({ ...NO_PLAN, patienceMs: 1000 }));
+  const defaults = Object.values(formatFaultOptions({ ...NO_PLAN, failureTimeoutMs: 1000 }));
   assert.ok(defaults.every((value) => value === undefined));
 });
 

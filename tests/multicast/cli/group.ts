@@ -162,7 +162,7 @@ export const RUN_KEYS = [
 const UNUSUAL = ["overflowed", "paths", "slowest", "busyRates"];
 
 /** The keys of a run that each one has. */
-export function usualKeys(run: RunEvent): string[] {
+export function standardKeys(run: RunEvent): string[] {
   return Object.keys(run).filter((key) => !UNUSUAL.includes(key));
 }
 

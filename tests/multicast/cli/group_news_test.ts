@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { Terminal } from "../../../src/core/cli/terminal/terminal.ts";
-import { GroupTeller } from "../../../src/multicast/cli/group_news.ts";
-import type { RunNews } from "../../../src/multicast/host/run_news.ts";
+import { RunEventPrinter } from "../../../src/multicast/cli/group_news.ts";
+import type { GroupRunEvent } from "../../../src/multicast/host/run_news.ts";
 import { FakeStreams } from "../../core/cli/fake_streams.ts";
 
 /** What people read of these. */
-function linesOf(...events: RunNews[]): string[] {
+function linesOf(...events: GroupRunEvent[]): string[] {
   const streams = new FakeStreams();
   const terminal = new Terminal({ command: "mpcomm", color: false, streams });
-  const printer = new GroupTeller("fifo", ["a", "b", "c"], terminal);
-  for (const event of events) printer.tell(event, 1234);
+  const printer = new RunEventPrinter("fifo", ["a", "b", "c"], terminal);
+  for (const event of events) printer.print(event, 1234);
   return streams.out.trimEnd().split("\n").map((line) => line.replace("fifo, 1.2 s: ", ""));
 }
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { judgePath } from "../../../src/multicast/cli/judge_path.ts";
+import { checkPath } from "../../../src/multicast/cli/judge_path.ts";
 import type { PathState } from "../../../src/core/protocol/path_state.ts";
 import {
   type PathMeasures,
@@ -18,7 +18,7 @@ const GOOD: PathMeasures = {
   dropped: 0,
   repeated: 0,
   recoveredMs: null,
-  told: {
+  estimate: {
     roundTripMs: 40.3,
     bytesPerSecond: 5_900_000,
     lostRate: 0,
@@ -28,17 +28,17 @@ const GOOD: PathMeasures = {
 };
 
 /** What a process says, if it isn't the same. */
-const told = (more: Partial<PathState>) => ({ told: { ...GOOD.told!, ...more } });
+const told = (more: Partial<PathState>) => ({ estimate: { ...GOOD.estimate!, ...more } });
 
 /** What is said of a group on a path of 50 Mbit/s, with a round trip of 40 ms. */
 function judge(options: Partial<PathOptions>, measures: Partial<PathMeasures>): string[] {
   const path = { ...PLAIN_PATH, seed: 1, bytesPerSecond: 6_250_000, ...options };
-  const found = judgePath(path, { ...GOOD, ...measures });
+  const found = checkPath(path, { ...GOOD, ...measures });
   return found.map(({ property, witness }) => `${property}: ${witness}`);
 }
 
 const LOSSY = (lossRate: number) => ({ faults: { ...PLAIN_PATH.faults, lossRate } });
-const BESIDE_TCP = { beside: "tcp", lastsMs: 100_000 } as const;
+const BESIDE_TCP = { beside: "tcp", durationMs: 100_000 } as const;
 
 Deno.test("a good group violates nothing", () => {
   assert.deepEqual(judge({}, {}), []);
@@ -91,7 +91,7 @@ Deno.test("two flows get a third each at least, where TCP can hold its own", () 
   assert.deepEqual(judge(BESIDE_TCP, greedy), [complaint("TCP connection")]);
   const timid = { used: 0.2, usedByOther: 0.7 };
   assert.equal(judge(BESIDE_TCP, timid).length, 1);
-  assert.deepEqual(judge({ ...BESIDE_TCP, lastsMs: 20_000 }, greedy), []);
+  assert.deepEqual(judge({ ...BESIDE_TCP, durationMs: 20_000 }, greedy), []);
   // What is on its way there and back are 250,000 bytes.
   for (const [queueBytes, count] of [[2e5, 0], [25e4, 1], [1e6, 1], [2e6, 0]] as const) {
     assert.equal(judge({ ...BESIDE_TCP, queueBytes }, greedy).length, count, `${queueBytes}`);

@@ -1,12 +1,12 @@
-import { Door } from "../../../src/core/host/door.ts";
+import { Authenticator } from "../../../src/core/host/door.ts";
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers";
-import { LiveShow } from "../../../src/multicast/cli/live_show.ts";
+import { LivePage } from "../../../src/multicast/cli/live_show.ts";
 import { multicastReport } from "../../../src/multicast/cli/multicast_report.ts";
 import { Terminal, type TerminalOptions } from "../../../src/core/cli/terminal/terminal.ts";
 import type { RunProgress } from "../../../src/multicast/host/comparison.ts";
 import type { LiveMessage } from "../../../src/report/live_message.ts";
-import { runOver } from "../../report/page/live_feed.ts";
+import { finishedRun } from "../../report/page/live_feed.ts";
 import { News } from "../../news.ts";
 import { FakeStreams } from "../../core/cli/fake_streams.ts";
 import { look, ofType } from "./live_viewer.ts";
@@ -25,9 +25,9 @@ interface Setting extends Partial<Omit<TerminalOptions, "streams">> {
 async function open({ streams = new FakeStreams(), host, waitMs = 0, ...rest }: Setting = {}) {
   const terminal = new Terminal({ command: "mpcomm", color: false, streams, ...rest });
   const liveListen = host === undefined ? undefined : { host, port: 0 };
-  const show = await LiveShow.open(
+  const show = await LivePage.open(
     { live: true, liveListen, liveWaitMs: waitMs },
-    new Door(),
+    new Authenticator(),
     terminal,
   );
   const url = /http:\S+/.exec(streams.out)?.[0] ?? "";
@@ -39,12 +39,12 @@ type Seen = (type: LiveMessage["type"], count: number) => Promise<void>;
 
 /** The messages that a viewer receives from start to end. */
 async function untilReceived(
-  act: (show: LiveShow, seen: Seen) => void | Promise<void>,
+  act: (show: LivePage, seen: Seen) => void | Promise<void>,
 ): Promise<LiveMessage[]> {
   const { show, url } = await open();
   const received: LiveMessage[] = [];
   const changed = new News(() => JSON.stringify(received));
-  show.begin({ orders: ["fifo"], wanted: 2, messagesPerPeer: 5, senders: null });
+  show.startExperiment({ orders: ["fifo"], wanted: 2, messagesPerPeer: 5, senders: null });
   const looking = look(url, (message) => {
     received.push(message);
     changed.tell();
@@ -120,7 +120,7 @@ ioTest("viewers get the list of registered members whenever it changes", async (
     show.members([MEMBERS[0]!]);
     await seen("members", 1);
     show.members([MEMBERS[0]!]);
-    show.verdict(runOver("fifo", 2, 10), []);
+    show.verdict(finishedRun("fifo", 2, 10), []);
     await seen("verdict", 1);
     show.members([MEMBERS[1]!]);
     await seen("members", 2);
@@ -149,7 +149,7 @@ ioTest("viewers learn which processes share a clock, but no machine names", asyn
 
 ioTest("failures after the end aren't published", async () => {
   const messages = await untilReceived((show) => {
-    show.verdict(runOver("fifo", 2, 10), []);
+    show.verdict(finishedRun("fifo", 2, 10), []);
     show.report(multicastReport([], { version: "1.2.3", command: null, facts: [] }), true);
     show.failure("the file can't be written");
   });
@@ -190,7 +190,7 @@ ioTest("an attending user gets the Ctrl-C hint, even with --quiet", async () => 
   await using live = await open({ streams, quiet: true });
   const { show, url } = live;
   const stop = new AbortController();
-  const staying = show.stay(stop.signal);
+  const staying = show.keepServing(stop.signal);
   assert.equal(streams.err, `The report stays available at ${url} until Ctrl-C\n`);
   stop.abort();
   await staying;

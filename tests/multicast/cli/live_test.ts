@@ -75,7 +75,7 @@ ioTest("Ctrl-C stops a live run like any other, and viewers are notified", async
   const cut = /^interrupted before its end/;
   assert.match(ofType(messages, "verdict")[0]!.problems[0]!, cut);
   const { report } = ofType(messages, "report")[0]!;
-  assert.match(report.story[0]!, /^lamport: interrupted before its end/);
+  assert.match(report.summary[0]!, /^lamport: interrupted before its end/);
   assert.match(report.orders[0]!.problems![0]!, cut);
 });
 

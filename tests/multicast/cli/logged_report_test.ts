@@ -5,7 +5,7 @@ import { readRuns } from "../../../src/multicast/host/log_directory.ts";
 import type { ReportData } from "../../../src/report/report_data.ts";
 import { FakeStreams } from "../../core/cli/fake_streams.ts";
 import { inFolder } from "../../core/cli/reports.ts";
-import { judgeLogged } from "../../../src/multicast/cli/judge_run.ts";
+import { checkLoggedRun } from "../../../src/multicast/cli/judge_run.ts";
 import { ioTest } from "../../permissions.ts";
 
 /** Lines of a log: `m1` multicasts message 1, `d0:1` delivers message 1 of process 0; a number behind
@@ -34,7 +34,7 @@ async function reportOn(folder: string, files: Readonly<Record<string, string>>)
 async function report(folder: string, order?: string): Promise<ReportData> {
   const terminal = new Terminal({ command: "mpcomm report", streams: new FakeStreams() });
   const runs = (await readRuns(folder)).filter((run) => order === undefined || run.order === order);
-  return await loggedReport(runs.map((run) => judgeLogged(run)), terminal, { dir: folder });
+  return await loggedReport(runs.map((run) => checkLoggedRun(run)), terminal, { dir: folder });
 }
 
 ioTest(
@@ -53,13 +53,13 @@ ioTest(
   "messages missing from a damaged log are neither lost nor out of order",
   () =>
     inFolder(async (folder) => {
-      const { story, orders } = await reportOn(folder, {
+      const { summary, orders } = await reportOn(folder, {
         "0.jsonl": log(0, "m1 d0:1"),
         "1.jsonl": "garbage\n",
       });
       const [{ event, processes }] = orders as [typeof orders[0]];
       assert.deepEqual([event.lost, event.roundsOutOfOrder], [0, 0]);
-      assert.deepEqual(story, [
+      assert.deepEqual(summary, [
         "lamport: what p1 did is only partly known: its log has lines that can't be read, and messages " +
         "that may have been in them don't count as lost or out of order.",
       ]);
@@ -69,9 +69,12 @@ ioTest(
 
 ioTest("times that make no sense are remarked", () =>
   inFolder(async (folder) => {
-    const { story } = await reportOn(folder, { "0.jsonl": log(0, "m1+1000 d0:1+500") });
-    assert.match(story.join(" "), /delivered before they were multicast\. A clock was changed, or/);
-    const { story: sound } = await reportOn(folder, { "0.jsonl": log(0, "m1+1000 d0:1+1000") });
+    const { summary } = await reportOn(folder, { "0.jsonl": log(0, "m1+1000 d0:1+500") });
+    assert.match(
+      summary.join(" "),
+      /delivered before they were multicast\. A clock was changed, or/,
+    );
+    const { summary: sound } = await reportOn(folder, { "0.jsonl": log(0, "m1+1000 d0:1+1000") });
     assert.doesNotMatch(sound.join(" "), /clock/);
   }));
 
@@ -86,19 +89,19 @@ ioTest(
         [`${order}/0.jsonl`]: log(0, "m1 d0:1"),
         [`${order}/run.json`]: notes(order),
       });
-      const { made } = await reportOn(folder, { ...files("fifo"), ...files("lamport") });
+      const { provenance } = await reportOn(folder, { ...files("fifo"), ...files("lamport") });
       assert.deepEqual(
-        [made.command, made.facts],
+        [provenance.command, provenance.facts],
         [`${command} --report 'a b.html' --topology lan`, []],
       );
-      const part = (await report(folder, "fifo")).made;
+      const part = (await report(folder, "fifo")).provenance;
       assert.deepEqual(
         [part.command, part.facts],
         [`mpcomm report ${folder}`, [["The logs were made by", `${command} --topology lan`]]],
       );
       await Deno.writeTextFile(`${folder}/fifo/run.json`, notes("causal"));
       assert.equal(
-        (await report(folder)).made.command,
+        (await report(folder)).provenance.command,
         `mpcomm report ${folder}`,
         "another order was promised",
       );

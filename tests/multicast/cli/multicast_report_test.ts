@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { judge } from "../../../src/multicast/checkers/judge.ts";
+import { checkRun } from "../../../src/multicast/checkers/judge.ts";
 import { loggedReport } from "../../../src/multicast/cli/logged_report.ts";
 import {
   CUT_SHORT,
@@ -15,7 +15,7 @@ import type { OrderReport } from "../../../src/report/report_data.ts";
 import { runOf } from "../checkers/script.ts";
 import { FakeStreams } from "../../core/cli/fake_streams.ts";
 import { inFolder } from "../../core/cli/reports.ts";
-import { judgeLogged, runEvent } from "../../../src/multicast/cli/judge_run.ts";
+import { checkLoggedRun, runEvent } from "../../../src/multicast/cli/judge_run.ts";
 import { ioTest } from "../../permissions.ts";
 
 const MADE = { version: "1.2.3", command: null, facts: [] };
@@ -26,7 +26,7 @@ async function reportOn(
   problems: string[] = [],
   trace: NetworkTrace | null = null,
 ): Promise<[OrderReport, string[]]> {
-  const judgement = judge(run);
+  const judgement = checkRun(run);
   const event = runEvent({
     order: "lamport",
     peers: run.processes,
@@ -45,7 +45,7 @@ async function reportOn(
     delays: null,
     trace,
   });
-  return [order, [...multicastReport([order], MADE).story]];
+  return [order, [...multicastReport([order], MADE).summary]];
 }
 
 Deno.test("Lamport's clock condition is among the verdicts only if it is violated", async () => {
@@ -92,8 +92,8 @@ ioTest(
       const terminal = new Terminal({ command: "mpcomm report", streams: new FakeStreams() });
       const versionOf = async () => {
         const runs = await readRuns(folder);
-        const judged = runs.map((run) => judgeLogged(run));
-        return (await loggedReport(judged, terminal, { dir: folder })).made.version;
+        const judged = runs.map((run) => checkLoggedRun(run));
+        return (await loggedReport(judged, terminal, { dir: folder })).provenance.version;
       };
       const multicast = { event: "multicast", process: 0, seq: 1 };
       await Deno.writeTextFile(`${folder}/0.jsonl`, `${JSON.stringify(multicast)}\n`);
@@ -111,7 +111,7 @@ Deno.test("the report of an interrupted run says so, and doesn't summarize it as
   assert.match(same!, /^With lamport, both processes delivered/);
   const [cut, story] = await reportOn(kept, [CUT_SHORT]);
   assert.deepEqual(story, [cutShort]);
-  assert.deepEqual(multicastReport([first, cut], MADE).story, [same, cutShort]);
+  assert.deepEqual(multicastReport([first, cut], MADE).summary, [same, cutShort]);
   // That a promise was broken is true all the same.
   const broken = runOf(["m1+1 d0:1+2 r1:1+3 d1:1+3", "m1+1 d1:1+2 r0:1+3 d0:1+3"]);
   assert.deepEqual((await reportOn(broken, [CUT_SHORT]))[1], [

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { SECRET_VARIABLE } from "../../../src/core/cli/secret_option.ts";
 import { newSecret } from "../../../src/core/host/secret_file.ts";
-import { optionWords } from "../../../src/core/host/shell_quote.ts";
+import { optionArgs } from "../../../src/core/host/shell_quote.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { addressOf } from "./group.ts";
 import { type Machine, Machines, whyNoNamespaces } from "../../core/cli/network_namespaces.ts";
@@ -130,7 +130,7 @@ function startPeer(
   advertise?: string,
 ): RunningProcess {
   const args = ["--manager", manager, "--name", name, "--json"];
-  const more = optionWords({ "--listen": listen, "--advertise": advertise });
+  const more = optionArgs({ "--listen": listen, "--advertise": advertise });
   return RunningProcess.start(["peer", ...args, ...more], { prefix });
 }
 

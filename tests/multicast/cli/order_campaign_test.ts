@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { parseOptions } from "../../../src/core/cli/parse_options.ts";
 import { command } from "../../../src/multicast/cli/simulate_order_command.ts";
 import { OrderPlan } from "../../../src/multicast/cli/order_campaign.ts";
-import { drawSwarmRun } from "../../../src/multicast/simulator/order_swarm.ts";
-import { seedOf } from "../../../src/simulation/cli/campaign_plan.ts";
+import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
+import { nthSeed } from "../../../src/simulation/cli/campaign_plan.ts";
 import { simulationNotes } from "../../../src/multicast/cli/keep_simulation.ts";
 import { SimulationTally } from "../../../src/simulation/cli/simulation_tally.ts";
 import { noFaultCounts } from "../../../src/simulation/simulator/faults.ts";
@@ -31,10 +31,10 @@ async function runOf(line: string) {
 Deno.test("a command line can say exactly what a swarm has drawn", async () => {
   const { plan } = await planOf("mpcomm simulate order --swarm");
   for (let seed = 0; seed < 60; seed++) {
-    const drawn = drawSwarmRun(seed, "lamport");
+    const drawn = drawOrderRun(seed, "lamport");
     assert.deepEqual(plan.run(seed), drawn);
     assert.deepEqual(await runOf(replayCommand(plan, seed)), drawn);
-    const spelledOut = plan.spellOut(drawn);
+    const spelledOut = plan.explicitCommand(drawn);
     assert.ok(!spelledOut.includes("--swarm"));
     assert.deepEqual(await runOf(spelledOut), drawn, spelledOut);
   }
@@ -47,7 +47,7 @@ Deno.test("options beside --swarm count more than what is drawn, in the replay t
   );
   for (let seed = 10; seed < 20; seed++) {
     const run = plan.run(seed);
-    const drawn = withoutLimits(drawSwarmRun(seed, "none"));
+    const drawn = withoutLimits(drawOrderRun(seed, "none"));
     assert.deepEqual(run, {
       ...drawn,
       processes: 7,
@@ -64,7 +64,7 @@ Deno.test("options beside --swarm count more than what is drawn, in the replay t
     const replay = await planOf(replayCommand(plan, seed));
     assert.deepEqual(replay.plan.run(replay.seed), run);
     assert.deepEqual(replay.plan.demanded, ["total", "fifo"]);
-    assert.deepEqual(await runOf(plan.spellOut(run)), run);
+    assert.deepEqual(await runOf(plan.explicitCommand(run)), run);
   }
 });
 
@@ -86,7 +86,7 @@ Deno.test("without --swarm and with an option, all others have their defaults", 
   assert.deepEqual([run.faults.crashes, run.faults.lossRate, run.faults.delayMeanMs], [1, 0, 1]);
   assert.equal(run.faultPeriodMs, 12_500, "as long as there is something to multicast");
   assert.deepEqual(await runOf(replayCommand(plan, 3)), run);
-  assert.deepEqual(await runOf(plan.spellOut(run)), run);
+  assert.deepEqual(await runOf(plan.explicitCommand(run)), run);
 });
 
 Deno.test("a run lasts until all has happened that is planned", async () => {
@@ -94,7 +94,7 @@ Deno.test("a run lasts until all has happened that is planned", async () => {
   const run = plan.run(3);
   assert.equal(run.messages, 320, "for 3 s and the failure timeout, one every 12.5 ms");
   assert.deepEqual(await runOf(replayCommand(plan, 3)), run);
-  assert.deepEqual(await runOf(plan.spellOut(run)), run);
+  assert.deepEqual(await runOf(plan.explicitCommand(run)), run);
   const few = "mpcomm simulate order --crash 2@1s --messages 5";
   assert.equal((await runOf(few)).messages, 5, "if the user asks for it");
 });
@@ -122,7 +122,7 @@ Deno.test("a topology's delays stand alone unless more are asked for, and are re
     assert.equal(run.links?.(0, 1).delayMs, 36.25);
     assert.equal(run.links?.(9, 9).delayMs, 0.15, "regions are given out in turn");
     if (more === "") assert.deepEqual([run.faults.delayMinMs, run.faults.delayMeanMs], [0, 0]);
-    for (const line of [replayCommand(plan, 5), plan.spellOut(run)]) {
+    for (const line of [replayCommand(plan, 5), plan.explicitCommand(run)]) {
       const { links, ...again } = await runOf(line);
       assert.deepEqual({ ...again, links: null }, { ...run, links: null });
       assert.deepEqual(links?.(0, 1), run.links?.(0, 1));
@@ -133,7 +133,7 @@ Deno.test("a topology's delays stand alone unless more are asked for, and are re
 Deno.test("a run that has lost its topology is spelled out without it", async () => {
   const { plan } = await planOf("mpcomm simulate order --topology lan");
   const run = { ...plan.run(5), links: null };
-  const spelledOut = plan.spellOut(run);
+  const spelledOut = plan.explicitCommand(run);
   assert.ok(!spelledOut.includes("--topology"));
   assert.deepEqual(await runOf(spelledOut), run);
 });
@@ -148,7 +148,7 @@ Deno.test("a planted bug selects its order, and appears in the replay command", 
 });
 
 Deno.test("seeds wrap around where the option ends", () => {
-  assert.deepEqual([seedOf(7, 0), seedOf(7, 5), seedOf(2 ** 32 - 1, 2)], [7, 12, 1]);
+  assert.deepEqual([nthSeed(7, 0), nthSeed(7, 5), nthSeed(2 ** 32 - 1, 2)], [7, 12, 1]);
 });
 
 ioTest("names of files are quoted for the shell", async () => {

@@ -7,7 +7,7 @@ import { type Order, ORDERS } from "../../../src/core/protocol/process.ts";
 import { runsOf } from "../../core/cli/processes.ts";
 import { runHere } from "../../core/cli/run_here.ts";
 import { inFolder } from "../../core/cli/reports.ts";
-import { cleanRuns, Group, plain, RUN_KEYS, usualKeys } from "./group.ts";
+import { cleanRuns, Group, plain, RUN_KEYS, standardKeys } from "./group.ts";
 import { ioTest } from "../../permissions.ts";
 
 const ALL = ORDERS.join(",");
@@ -27,7 +27,7 @@ ioTest(
     const runs = cleanRuns(ending, 300);
     for (const run of Object.values(runs)) {
       // Where a message is lost, which some orders may, one key more says how many counted.
-      const keys = usualKeys(run).filter((key) => run.lost === 0 || key !== "latencyMessages");
+      const keys = standardKeys(run).filter((key) => run.lost === 0 || key !== "latencyMessages");
       assert.deepEqual(keys, RUN_KEYS);
       assert.equal(
         run.paths?.length ?? 0,

@@ -5,12 +5,12 @@
  */
 
 import assert from "node:assert/strict";
-import { judgePath } from "../../../src/multicast/cli/judge_path.ts";
+import { checkPath } from "../../../src/multicast/cli/judge_path.ts";
 import { type PathOptions, PLAIN_PATH } from "../../../src/multicast/simulator/path_options.ts";
 import { simulatePath } from "../../../src/multicast/simulator/path_simulation.ts";
 
 const LOSSY = { ...PLAIN_PATH.faults, lossRate: 0.01 };
-const BESIDE_TCP = { beside: "tcp", lastsMs: 100_000 } as const;
+const BESIDE_TCP = { beside: "tcp", durationMs: 100_000 } as const;
 
 /** Differences from a path of 20 Mbit/s with a round trip of 40 ms, which holds 100,000 bytes. */
 const PATHS: Readonly<Record<string, Partial<PathOptions>>> = {
@@ -23,7 +23,7 @@ const PATHS: Readonly<Record<string, Partial<PathOptions>>> = {
   "a path around the world": { delayMs: 125 },
   "a slow path": { bytesPerSecond: 250_000 },
   "a slow path next door": { bytesPerSecond: 750_000, delayMs: 1.5 },
-  "a fast path": { bytesPerSecond: 12_500_000, lastsMs: 10_000 },
+  "a fast path": { bytesPerSecond: 12_500_000, durationMs: 10_000 },
   "three processes": { processes: 3 },
   "short messages": { payloadBytes: 64, bytesPerSecond: 250_000 },
   "messages without acknowledgements to wait for": { order: "fifo" },
@@ -46,14 +46,14 @@ const PATHS: Readonly<Record<string, Partial<PathOptions>>> = {
     processes: 3,
     bytesPerSecond: 7_500_000,
     delayMs: 2,
-    lastsMs: 10_000,
+    durationMs: 10_000,
   },
   "a slow receiver next door": { bytesPerSecond: 3_375_000, delayMs: 1, busyMs: 1.8 },
   "a cut of 10 s on a long path, and three processes": {
     processes: 3,
     bytesPerSecond: 7_500_000,
     delayMs: 63,
-    lastsMs: 10_000,
+    durationMs: 10_000,
     cutMs: 10_000,
   },
 };
@@ -64,7 +64,7 @@ const UNMENDED: ReadonlySet<string> = new Set([
 ]);
 
 function judge(run: PathOptions) {
-  return judgePath(run, simulatePath(run).measures);
+  return checkPath(run, simulatePath(run).measures);
 }
 
 for (const [name, path] of Object.entries(PATHS)) {
@@ -83,7 +83,7 @@ for (const [name, path] of Object.entries(PATHS)) {
 }
 
 Deno.test("retransmissions to many receivers barely slow new messages", () => {
-  const lossy = { processes: 12, delayMs: 30, bytesPerSecond: 625_000, lastsMs: 8000 };
+  const lossy = { processes: 12, delayMs: 30, bytesPerSecond: 625_000, durationMs: 8000 };
   const faults = { ...PLAIN_PATH.faults, lossRate: 0.03 };
   const { used } = simulatePath({ ...PLAIN_PATH, seed: 3, ...lossy, faults }).measures;
   assert.ok(used > 0.7, `${used}`);

@@ -8,7 +8,7 @@ import { promised } from "../../../src/multicast/checkers/judge.ts";
 import type { RunEvent } from "../../../src/report/run_event.ts";
 import { assertClean, type Ending, runsOf } from "../../core/cli/processes.ts";
 import { runHere } from "../../core/cli/run_here.ts";
-import { Group, RUN_KEYS, usualKeys } from "./group.ts";
+import { Group, RUN_KEYS, standardKeys } from "./group.ts";
 import { ioTest } from "../../permissions.ts";
 
 /** Lets so many processes run, on a local network with these faults. */
@@ -155,7 +155,11 @@ ioTest(
     ]);
     const [event] = runsOf(ending);
     assertClean(event, 9000);
-    assert.deepEqual(usualKeys(event), [...RUN_KEYS.slice(0, -1), "deliveredPerSecond", "witness"]);
+    assert.deepEqual(standardKeys(event), [
+      ...RUN_KEYS.slice(0, -1),
+      "deliveredPerSecond",
+      "witness",
+    ]);
     assert.ok(event.deliveredPerSecond! > 100, `${event.deliveredPerSecond} a second`);
     assert.equal(ending.code, 0);
   },

@@ -5,7 +5,7 @@ import type { ComparedRun } from "../../../src/multicast/host/comparison.ts";
 import { readRuns, readTrace } from "../../../src/multicast/host/log_directory.ts";
 import { runOf } from "../checkers/script.ts";
 import { inFolder } from "../../core/cli/reports.ts";
-import { judgeLogged } from "../../../src/multicast/cli/judge_run.ts";
+import { checkLoggedRun } from "../../../src/multicast/cli/judge_run.ts";
 import { ioTest } from "../../permissions.ts";
 
 const EXPERIMENT: Experiment = {
@@ -71,7 +71,7 @@ async function keepAndRead(experiment: Experiment, compared: ComparedRun) {
   await inFolder(async (out) => {
     const manager = { host: "127.0.0.1", port: 7400 };
     const saved = new SavedRuns({ experiment, manager, out, report: undefined });
-    const { judgement, event } = judgeLogged({
+    const { judgement, event } = checkLoggedRun({
       order: "fifo",
       directory: out,
       run: compared.run,
@@ -83,11 +83,11 @@ async function keepAndRead(experiment: Experiment, compared: ComparedRun) {
       number: null,
       logNames: null,
       unseen: null,
-      nothing: null,
+      uncheckable: null,
       ignored: new Map(),
       notes: { corrupted: [], ended: [] } as never,
     });
-    await saved.keep({ order: "fifo", compared, judgement, event });
+    await saved.add({ order: "fifo", compared, judgement, event });
     read.push(...await readRuns(out));
     assert.deepEqual(await readTrace(`${out}/fifo`, 3), compared.trace);
   });

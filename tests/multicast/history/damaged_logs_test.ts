@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import type { Run } from "../../../src/core/history/run.ts";
-import { judgeLogged } from "../../../src/multicast/cli/judge_run.ts";
+import { checkLoggedRun } from "../../../src/multicast/cli/judge_run.ts";
 import { REPORTED_PROPERTIES } from "../../../src/report/run_event.ts";
 import { effort } from "../../effort.ts";
 import { describeSample, happenings } from "../checkers/random_runs.ts";
@@ -72,7 +72,7 @@ async function assertTrue(run: Run, texts: LogTexts, facts: string | null): Prom
   } catch {
     return; // Refused with a message: no verdict.
   }
-  const { event: { properties } } = judgeLogged(read[0]!);
+  const { event: { properties } } = checkLoggedRun(read[0]!);
   for (const property of REPORTED_PROPERTIES) {
     const described = properties[property];
     if (described === "inconclusive" || (described === "violated" && !isHonest)) continue;

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import type { Run } from "../../../src/core/history/run.ts";
-import { judgeLogged } from "../../../src/multicast/cli/judge_run.ts";
+import { checkLoggedRun } from "../../../src/multicast/cli/judge_run.ts";
 import { effort } from "../../effort.ts";
 import { happenings } from "../checkers/random_runs.ts";
 import { actionsOf, runOf } from "../checkers/script.ts";
@@ -74,8 +74,8 @@ for (const [way, write] of Object.entries(WAYS)) {
       fc.asyncProperty(wholes, async (run) => {
         const [plain] = await readTexts(textsOf(run));
         const [other] = await readTexts(new Map([write(rowsOf(run))]));
-        const expected = judgeLogged(plain!).event;
-        const event = judgeLogged(other!).event;
+        const expected = checkLoggedRun(plain!).event;
+        const event = checkLoggedRun(other!).event;
         assert.deepEqual(event.properties, expected.properties);
         assert.equal(event.roundsOutOfOrder, expected.roundsOutOfOrder);
       }),
@@ -88,7 +88,7 @@ for (const [way, write] of Object.entries(WAYS)) {
 async function judged(texts: Readonly<Record<string, string>>, facts: string | null = null) {
   const runs = await readTexts(new Map(Object.entries(texts)), facts);
   assert.equal(runs.length, 1);
-  return { run: runs[0]!, ...judgeLogged(runs[0]!) };
+  return { run: runs[0]!, ...checkLoggedRun(runs[0]!) };
 }
 
 const DISAGREEING = `process,sender,seq
@@ -184,7 +184,10 @@ Deno.test("numbers that each process gives to messages itself identify nothing",
       `sender,seq\n${[...each].map((sender, i) => `${sender},${i}\n`).join("")}`,
     ])));
   const swapped = await logs("0110", "0101", "0110");
-  assert.match(swapped.run.nothing!, /^each process numbers what it delivers, so the logs can't/);
+  assert.match(
+    swapped.run.uncheckable!,
+    /^each process numbers what it delivers, so the logs can't/,
+  );
   assert.deepEqual([...new Set(Object.values(swapped.event.properties))], ["inconclusive"]);
   // These may be the numbers of a sequencer.
   assert.equal((await logs("0110", "0110", "0110")).event.properties.total, "holds");
@@ -196,7 +199,7 @@ Deno.test("if no event is recognized, nothing holds, and the kinds found are lis
     '{"event":"send","process":0,"seq":1}\n{"event":"delivered","process":0,"seq":1}\n';
   const { run, event } = await judged({ "0.jsonl": strange, "1.jsonl": strange });
   assert.equal(
-    run.nothing,
+    run.uncheckable,
     'the events are called "send" (2), "delivered" (2), but only "multicast", "receive", "deliver" ' +
       'are read, as in {"event":"deliver","process":1,"sender":0,"seq":1}',
   );
@@ -206,7 +209,7 @@ Deno.test("if no event is recognized, nothing holds, and the kinds found are lis
 Deno.test("a run whose logs are all damaged doesn't hide other runs", async () => {
   const facts = '{"processes":1,"incomplete":[],"latencyOf":"own-delivery","events":[1]}';
   const { run } = await judged({ "0.jsonl": "\0\0\0\n" }, facts);
-  assert.match(run.nothing!, /^no line in logs is an event; only "multicast"/);
+  assert.match(run.uncheckable!, /^no line in logs is an event; only "multicast"/);
 });
 
 Deno.test("deliveries under another name are neither missing nor ruled out", async () => {
@@ -282,7 +285,7 @@ Deno.test("marked runs are checked one by one", async () => {
       END(1 - process);
     const runs = await readTexts(new Map([["x.jsonl", log(0)], ["y.jsonl", log(1)]]));
     assert.deepEqual(runs.map(({ order }) => order), ["fifo", "lamport"]);
-    const outcomes = runs.map((run) => judgeLogged(run).event.properties.total);
+    const outcomes = runs.map((run) => checkLoggedRun(run).event.properties.total);
     assert.deepEqual(outcomes, ["holds", "violated"]);
     assert.deepEqual(runs[0]!.notes.names, ["p0", "p1"]);
   }
@@ -293,17 +296,20 @@ Deno.test("runs without marks are separated by their clocks, or not checked", as
   const twice = new Map([...timed].map(([file, text]) => [file, text + text]));
   const runs = await readTexts(twice);
   assert.equal(runs.length, 2);
-  for (const run of runs) assert.equal(judgeLogged(run).event.properties.integrity, "holds");
+  for (const run of runs) assert.equal(checkLoggedRun(run).event.properties.integrity, "holds");
   const untimed = textsOf(runOf(["m1 0:1 m1 0:1", "0:1 0:1"]));
   const { run, event } = await judged(Object.fromEntries(untimed));
-  assert.match(run.nothing!, /^0\.jsonl has the same messages again, so it may hold several runs/);
+  assert.match(
+    run.uncheckable!,
+    /^0\.jsonl has the same messages again, so it may hold several runs/,
+  );
   assert.equal(event.properties.integrity, "inconclusive");
 });
 
 Deno.test("deliveries that all processes repeat may be another run's, others are duplicates", async () => {
   const outcomes = async (...scripts: string[]) => {
     const { run, event } = await judged(Object.fromEntries(textsOf(runOf(scripts))));
-    return [run.nothing === null, event.properties.integrity];
+    return [run.uncheckable === null, event.properties.integrity];
   };
   assert.deepEqual(await outcomes("0:1 1:1 0:1 1:1", "0:1 1:1 1:1 0:1"), [false, "inconclusive"]);
   assert.deepEqual(await outcomes("0:1 1:1 0:1 1:1", "0:1 1:1"), [true, "violated"]);

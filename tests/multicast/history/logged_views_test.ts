@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { formatJournal } from "../../../src/core/history/json_lines.ts";
 import { formatRunFacts, type Run } from "../../../src/core/history/run.ts";
-import { judge } from "../../../src/multicast/checkers/judge.ts";
-import { judgeLogged } from "../../../src/multicast/cli/judge_run.ts";
+import { checkRun } from "../../../src/multicast/checkers/judge.ts";
+import { checkLoggedRun } from "../../../src/multicast/cli/judge_run.ts";
 import { effort } from "../../effort.ts";
 import { runOfHistory, viewHistories } from "../checkers/view_runs.ts";
 import { readTexts } from "./log_texts.ts";
@@ -36,8 +36,8 @@ Deno.test("logs keep the views, and give the same verdicts as the run", async ()
       for (const [process, { views }] of run.journals) {
         assert.deepEqual(logged!.run.journals.get(process)!.views, views);
       }
-      const { verdicts, views } = judge(run);
-      const { judgement, event } = judgeLogged(logged!);
+      const { verdicts, views } = checkRun(run);
+      const { judgement, event } = checkLoggedRun(logged!);
       assert.deepEqual(judgement.verdicts, verdicts);
       assert.deepEqual(event.views ?? null, views);
     }),

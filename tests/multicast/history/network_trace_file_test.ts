@@ -6,7 +6,7 @@ import {
 } from "../../../src/multicast/history/network_trace_file.ts";
 import { NetworkRecorder } from "../../../src/multicast/simulator/network_recorder.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
-import { drawSwarmRun } from "../../../src/multicast/simulator/order_swarm.ts";
+import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
 
 const TRACE: NetworkTrace = {
   flights: [
@@ -63,7 +63,7 @@ Deno.test("traces round-trip, with all kinds of faults", () => {
   assert.deepEqual(readNetworkTrace(write(TRACE), 3), TRACE);
   let length = 0;
   for (let seed = 0; seed < 8; seed++) {
-    const options = { ...drawSwarmRun(seed, "lamport"), messages: 100 };
+    const options = { ...drawOrderRun(seed, "lamport"), messages: 100 };
     const recorder = new NetworkRecorder(options);
     const { run } = simulateOrder(options, recorder);
     const trace = recorder.trace();

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { judgeLogged } from "../../../src/multicast/cli/judge_run.ts";
+import { checkLoggedRun } from "../../../src/multicast/cli/judge_run.ts";
 import { readTexts } from "./log_texts.ts";
 
 /** Format 1, as `lab --peers 2 --messages 2 --out` of b6ae84b wrote it. */
@@ -40,7 +40,7 @@ Deno.test("the logs of b6ae84b are read, and give the same verdicts as then", as
   const [logged, ...others] = await readTexts(LOGS, FACTS);
   assert.deepEqual(others, []);
   assert.deepEqual(logged!.problems, []);
-  const { event } = judgeLogged(logged!);
+  const { event } = checkLoggedRun(logged!);
   assert.deepEqual(event, {
     event: "run",
     order: "lamport",

@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
-import { limitOf, type PathEnd, pathsOf } from "../../../src/multicast/history/run_paths.ts";
+import {
+  combinePaths,
+  findBottleneck,
+  type PathEnd,
+} from "../../../src/multicast/history/run_paths.ts";
 
 const IDLE = { busyRate: 0.2, droppedRate: 0, lostRate: 0.04 };
 
@@ -11,13 +15,15 @@ Deno.test("a limit between two processes is the receiver's if that one was too b
     [{ ...IDLE, droppedRate: 0.02 }, "receiver"],
     [{ ...IDLE, droppedRate: 0.01 }, "path"],
   ] as const;
-  for (const [receiver, expected] of cases) assert.equal(limitOf("path", receiver), expected);
+  for (const [receiver, expected] of cases) {
+    assert.equal(findBottleneck("path", receiver), expected);
+  }
 });
 
 Deno.test("a busy receiver doesn't explain a sender with nothing to send", () => {
   const busy = { busyRate: 1, droppedRate: 0.5, lostRate: 0.5 };
-  assert.equal(limitOf("sender", busy), "sender");
-  assert.equal(limitOf("receiver", IDLE), "receiver");
+  assert.equal(findBottleneck("sender", busy), "sender");
+  assert.equal(findBottleneck("receiver", IDLE), "receiver");
 });
 
 const PATH = {
@@ -38,14 +44,14 @@ Deno.test("a process's drops are compared with the traffic sent to it", () => {
     ({ ...PATH, to: q, lostRate, limitedBy: "path" }) as const;
   // 200 have come, and a tenth of what the others sent was lost.
   const limits = (dropped: number) =>
-    pathsOf([end(0, to(2, 0.05)), end(1, to(2, 0.15)), { ...end(2), dropped }], 3)
+    combinePaths([end(0, to(2, 0.05)), end(1, to(2, 0.15)), { ...end(2), dropped }], 3)
       .map(({ limitedBy }) => limitedBy);
   assert.deepEqual(limits(10), ["receiver", "receiver"]);
   assert.deepEqual(limits(9), ["path", "path"]);
 });
 
 Deno.test("paths from processes that only listened are omitted", () => {
-  const paths = pathsOf([
+  const paths = combinePaths([
     end(0, { ...PATH, to: 1, bytesPerSecond: 5000 }, { ...PATH, to: 2, bytesPerSecond: 4000 }),
     end(1, { ...PATH, to: 0, bytesPerSecond: 1 }),
   ], 3);
@@ -53,7 +59,7 @@ Deno.test("paths from processes that only listened are omitted", () => {
 });
 
 Deno.test("bottleneck paths sort first, then slow and long ones", () => {
-  const paths = pathsOf([
+  const paths = combinePaths([
     end(
       0,
       { ...PATH, to: 1, limitedBy: "sender" },
@@ -69,13 +75,16 @@ Deno.test("paths to unknown processes are ignored, and numbers are rounded", () 
   const path = { bytesPerSecond: 1234.56, lostRate: 1 / 3, datagramBytes: 1400 };
   const reported = (to: number, roundTripMs: number | null) =>
     ({ ...path, to, roundTripMs, limitedBy: "sender" }) as const;
-  assert.deepEqual(pathsOf([end(0, reported(0, 1), reported(1, 1 / 3), reported(2, null))], 2), [{
-    from: 0,
-    to: 1,
-    roundTripMs: 0.333,
-    bytesPerSecond: 1235,
-    lostRate: 0.33333,
-    datagramBytes: 1400,
-    limitedBy: "sender",
-  }]);
+  assert.deepEqual(
+    combinePaths([end(0, reported(0, 1), reported(1, 1 / 3), reported(2, null))], 2),
+    [{
+      from: 0,
+      to: 1,
+      roundTripMs: 0.333,
+      bytesPerSecond: 1235,
+      lostRate: 0.33333,
+      datagramBytes: 1400,
+      limitedBy: "sender",
+    }],
+  );
 });

@@ -26,7 +26,7 @@ const SPEC: RunSpec = {
   seed: 7,
   log: true,
   timeoutMs: 60_000,
-  patienceMs: 1000,
+  failureTimeoutMs: 1000,
   plan: NO_PLAN,
 };
 

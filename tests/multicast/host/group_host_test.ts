@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { type DatagramHandler, DatagramSocket } from "../../../src/core/host/datagram_socket.ts";
-import { Door } from "../../../src/core/host/door.ts";
+import { Authenticator } from "../../../src/core/host/door.ts";
 import { sealWith } from "../../../src/core/host/sealed_stream.ts";
 import { GroupHost } from "../../../src/multicast/host/group_host.ts";
 import { Payloads } from "../../../src/multicast/host/payload.ts";
@@ -81,13 +81,19 @@ async function runWithClient(secret: Uint8Array | null): Promise<void> {
   const changed = new News();
   const nodes = [new Node(changed), new Node(changed)];
   for (const node of nodes) {
-    const door = new Door(secret && sealWith(secret), assert.fail);
-    node.socket = await DatagramSocket.open(ANY, node, door);
+    const authenticator = new Authenticator(secret && sealWith(secret), assert.fail);
+    node.socket = await DatagramSocket.open(ANY, node, authenticator);
   }
   const socket = createSocket("udp4").bind(ANY.port, ANY.host);
   await once(socket, "listening");
   const ports = [...nodes.map((node) => node.socket.address.port), socket.address().port];
-  const members = ports.map((port, id) => ({ id, life: 0, name: `${id}`, host: ANY.host, port }));
+  const members = ports.map((port, id) => ({
+    id,
+    incarnation: 0,
+    name: `${id}`,
+    host: ANY.host,
+    port,
+  }));
   for (const [self, node] of nodes.entries()) {
     node.host = new GroupHost({
       run: RUN,

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { GroupNetwork } from "../../../src/multicast/host/group_network.ts";
-import { LastingGroup } from "../../../src/multicast/protocol/views/lasting_group.ts";
+import { ViewSyncGroup } from "../../../src/multicast/protocol/views/lasting_group.ts";
 import type { Member } from "../../../src/multicast/protocol/views/view.ts";
 import { encodeViewMessage } from "../../../src/multicast/wire/view_messages.ts";
 
 const GROUP = 77;
 const MEMBERS: readonly Member[] = [0, 1, 2].map((id) => ({
   id,
-  life: 0,
+  incarnation: 0,
   name: `${id}`,
   host: "10.0.0.1",
   port: 7000 + id,
@@ -16,7 +16,7 @@ const MEMBERS: readonly Member[] = [0, 1, 2].map((id) => ({
 /** Processes whose datagrams arrive at once, in the turn after they are sent. */
 class Wire {
   readonly #sent: { readonly to: number; readonly bytes: Uint8Array }[] = [];
-  readonly nodes: readonly { readonly group: LastingGroup; readonly network: GroupNetwork }[];
+  readonly nodes: readonly { readonly group: ViewSyncGroup; readonly network: GroupNetwork }[];
   readonly delivered: string[][] = MEMBERS.map(() => []);
   #now = 0;
 
@@ -27,16 +27,20 @@ class Wire {
         send: (to, bytes) => this.#sent.push({ to: to.id, bytes }),
       });
       const { fragmentBytes } = network;
-      const group = new LastingGroup(self, { order: "lamport", fragmentBytes, patienceMs: 1000 }, {
+      const group = new ViewSyncGroup(self, {
+        order: "lamport",
+        fragmentBytes,
+        failureTimeoutMs: 1000,
+      }, {
         open: (...channel) => network.open(...channel),
         close: (run) => network.close(run),
-        tell: (to, message) => network.tell(to, message),
+        sendViewMessage: (to, message) => network.sendViewMessage(to, message),
         multicasted() {},
         received() {},
         deliver: (sender, seq) => this.delivered[self.id]!.push(`${sender}:${seq}`),
         save: () => new Uint8Array(0),
         restore() {},
-        news() {},
+        onEvent() {},
       });
       return { group, network };
     });
@@ -63,7 +67,7 @@ class Wire {
 Deno.test("a group's messages, views and states all travel in datagrams", () => {
   const wire = new Wire();
   const [first, second, third] = wire.nodes;
-  for (const { group } of [first!, second!]) group.found(GROUP, MEMBERS.slice(0, 2), 0);
+  for (const { group } of [first!, second!]) group.create(GROUP, MEMBERS.slice(0, 2), 0);
   wire.runUntil(() => first!.group.writable);
   first!.group.multicast(new Uint8Array(5000), wire.now);
   wire.runUntil(() => second!.group.deliveredCount === 1);
@@ -78,9 +82,9 @@ Deno.test("a group's messages, views and states all travel in datagrams", () => 
 Deno.test("only undecodable datagrams count as malformed", () => {
   const wire = new Wire();
   const [{ group, network }] = wire.nodes as [(typeof wire.nodes)[number]];
-  group.found(GROUP, MEMBERS, 0);
+  group.create(GROUP, MEMBERS, 0);
   const alive = (of: number) =>
-    encodeViewMessage({ group: of, view: 1, from: MEMBERS[1]!, news: { type: "alive" } });
+    encodeViewMessage({ group: of, view: 1, from: MEMBERS[1]!, body: { type: "alive" } });
   network.receive(alive(GROUP), group, 0);
   network.receive(alive(GROUP - 1), group, 0); // left over from an earlier group
   assert.equal(network.malformed, 0);

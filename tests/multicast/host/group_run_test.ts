@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { type FaultPlan, NO_PLAN } from "../../../src/core/protocol/fault_plan.ts";
 import { Comparison } from "../../../src/multicast/host/comparison.ts";
-import { outdatedOf } from "../../../src/multicast/host/group_run.ts";
-import type { RunNews } from "../../../src/multicast/host/run_news.ts";
+import { findOutdated } from "../../../src/multicast/host/group_run.ts";
+import type { GroupRunEvent } from "../../../src/multicast/host/run_news.ts";
 import type { RunSpec } from "../../../src/multicast/host/run_spec.ts";
 import type { ControlReply, Progress } from "../../../src/multicast/wire/control_messages.ts";
 import type { Member } from "../../../src/multicast/wire/manager_messages.ts";
@@ -20,7 +20,7 @@ const SPEC: RunSpec = {
   intervalMaxMs: 10,
   log: true,
   timeoutMs: 60_000,
-  patienceMs: 50,
+  failureTimeoutMs: 50,
   plan: NO_PLAN,
 };
 
@@ -58,7 +58,7 @@ async function run(
   change: Partial<RunSpec> = {},
   others: FakePeer[] = [],
 ) {
-  const events: RunNews[] = [];
+  const events: GroupRunEvent[] = [];
   const { signal } = new AbortController();
   const members = peers.map(({ member }) => member);
   const comparison = await Comparison.connect(members, peers.length, signal);
@@ -67,10 +67,10 @@ async function run(
     signal,
     registered,
     onProgress: () => {},
-    onNews: (each) => void events.push(each),
+    onEvent: (each) => void events.push(each),
   });
   await comparison.close();
-  return { compared, news: events };
+  return { compared, events };
 }
 
 const WITH_VIEW_CHANGES: Partial<Member> = { lasting: true };
@@ -103,7 +103,7 @@ ioTest(
       await peers[2]![Symbol.asyncDispose]();
       gone.resolve();
     }]);
-    const { compared: { run: { journals, incomplete, cut }, problems }, news: events } = await run(
+    const { compared: { run: { journals, incomplete, cut }, problems }, events } = await run(
       peers,
     );
     assert.deepEqual(journals.get(2)!.length, 1);
@@ -154,7 +154,7 @@ Deno.test("an older manager doesn't report support for view changes", () => {
   const address = { host: "127.0.0.1", port: 1 };
   const member = { udp: address, control: address, region: null, ageMs: 0 };
   const outdated = (...members: (boolean | undefined)[]) =>
-    outdatedOf(members.map((lasting, p) => ({ ...member, name: `p${p}`, lasting })));
+    findOutdated(members.map((lasting, p) => ({ ...member, name: `p${p}`, lasting })));
   assert.equal(outdated(true, true), null);
   assert.equal(outdated(true, false), "p1");
   assert.equal(outdated(undefined, undefined), "the manager");
@@ -196,7 +196,7 @@ ioTest(
       crashes: [{ process: 2, atMs: 20 }],
       restarts: [{ process: 2, atMs: 40 }],
     };
-    const { compared, news: events } = await run(peers, { plan, messages: 5 }, [again!]);
+    const { compared, events } = await run(peers, { plan, messages: 5 }, [again!]);
     assert.deepEqual(compared.problems, []);
     assert.equal(compared.run.processes, 4);
     assert.deepEqual(compared.run.returns, new Map([[3, 2]]));
@@ -222,7 +222,7 @@ ioTest("planned faults are sent to the processes concerned", async () => {
     stops: [{ process: 1, fromMs: 5, untilMs: 10 }],
     cuts: [{ parts: [[0], [2]], fromMs: 5, untilMs: 10 }],
   };
-  const { news: events } = await run(peers, { plan });
+  const { events } = await run(peers, { plan });
   const asked = peers.map(({ requests }) => requests.filter((type) => /^(pause|cut)$/.test(type)));
   assert.deepEqual(asked, [["cut"], ["pause"], ["cut"]]);
   assert.deepEqual(events.map(({ type }) => type).sort(), ["cut", "stop"]);
@@ -240,7 +240,7 @@ ioTest("an excluded process isn't waited for once the others have finished", asy
     await peers[2]!.asked("finish");
     await say({ ...END, complete: false, waitingFor: [0, 1] });
   }]);
-  const { compared: { problems }, news: events } = await run(peers);
+  const { compared: { problems }, events } = await run(peers);
   const reason = "was outside the group when the run ended";
   assert.deepEqual(problems, [{ process: 2, name: "p2", reason, culprit: false }]);
   assert.ok(events.every(({ type }) => type !== "lost"), "the others have finished");
@@ -261,7 +261,7 @@ ioTest("a run without enough survivors ends soon, with an event", async () => {
     const crashes = [0, 1, 2].slice(0, dead).map((process) => ({ process, atMs: 10 }));
     // Those who are started again couldn't join.
     const restarts = [{ process: 0, atMs: 3_600_000 }];
-    const { news: events } = await run(peers, { plan: { ...NO_PLAN, crashes, restarts } });
+    const { events } = await run(peers, { plan: { ...NO_PLAN, crashes, restarts } });
     return events.filter(({ type }) => type === "lost");
   };
   assert.deepEqual(await survivors(2), [{ type: "lost", processes: [2] }]);

@@ -6,7 +6,7 @@ import {
   decodeControlReply,
   type Log,
   MAX_LOG_EVENTS,
-  type ViewBegun,
+  type ViewInstalled,
 } from "../../../src/multicast/wire/control_messages.ts";
 import { encodeFrame, FrameReader, MAX_FRAME_BYTES } from "../../../src/core/wire/framing.ts";
 import { decodeValue } from "../../../src/core/wire/msgpack.ts";
@@ -181,7 +181,7 @@ class Receiver {
   readonly accept: ((ok: boolean) => void)[] = [];
   #sent = Promise.withResolvers<void>();
 
-  send(part: Log | ViewBegun): Promise<boolean> {
+  send(part: Log | ViewInstalled): Promise<boolean> {
     // A copy, as a connection makes one: the journal may grow afterwards.
     if (part.type === "log") appendChunk(this.journal, structuredClone(part), limits);
     else appendView(this.journal, part, limits);
@@ -206,7 +206,7 @@ Deno.test("the streamed events and the rest add up to the journal", async () => 
   const journal = new Journal(1);
   const receiver = new Receiver();
   const transfer = new JournalTransfer(journal, receiver);
-  const live = transfer.sendAlong(100);
+  const live = transfer.stream(100);
   grow(journal, 3);
   await receiver.untilSent(1);
   assert.deepEqual(receiver.journal.columns(), journal.columns());
@@ -244,7 +244,7 @@ Deno.test("streaming pauses while the previous batch is pending", async () => {
   const journal = new Journal(1);
   const receiver = new Receiver();
   using clock = byHand();
-  const live = new JournalTransfer(journal, receiver).sendAlong(100);
+  const live = new JournalTransfer(journal, receiver).stream(100);
   grow(journal, 3);
   clock.tick();
   grow(journal, 4);
@@ -263,7 +263,7 @@ Deno.test("no more is sent along than is wanted", async () => {
   const journal = new Journal(1);
   const receiver = new Receiver();
   const transfer = new JournalTransfer(journal, receiver);
-  const live = transfer.sendAlong(5);
+  const live = transfer.stream(5);
   grow(journal, 9);
   await receiver.untilSent(1);
   receiver.accept[0]!(true);
@@ -278,7 +278,7 @@ Deno.test("no more is sent along than is wanted", async () => {
 });
 
 /** A view that begins now. */
-function beginView(journal: Journal, number: number): ViewBegun {
+function beginView(journal: Journal, number: number): ViewInstalled {
   const left = [{ process: 2, why: "ended" }] as const;
   const view = {
     after: journal.length,
@@ -301,7 +301,7 @@ Deno.test("views follow their preceding events, whenever those are sent", async 
   grow(journal, 3);
   beginView(journal, 2);
   beginView(journal, 3);
-  const live = transfer.sendAlong(5);
+  const live = transfer.stream(5);
   await receiver.untilSent(4);
   for (const accept of receiver.accept.splice(0)) accept(true);
   assert.deepEqual(receiver.lengths, [0, 3, 3, 3]);
@@ -321,7 +321,7 @@ Deno.test("a view that can't be is refused, and the field is named", () => {
   const journal = new Journal(1);
   grow(journal, 2);
   const view = beginView(new Journal(1), 2);
-  const cases: [Partial<ViewBegun>, RegExp][] = [
+  const cases: [Partial<ViewInstalled>, RegExp][] = [
     [{}, /^Field after must be 2/],
     [{ after: 3 }, /^Field after must be 2/],
     [{ after: 2, restored: 3 }, /^Field restored/],
@@ -339,7 +339,7 @@ Deno.test("a journal of which nothing is wanted early is sent afterwards", async
   const journal = new Journal(1);
   const receiver = new Receiver();
   const transfer = new JournalTransfer(journal, receiver);
-  transfer.sendAlong(0);
+  transfer.stream(0);
   grow(journal, 2);
   const rest = transfer.sendRest();
   receiver.accept[0]!(true);

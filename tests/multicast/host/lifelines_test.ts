@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Lifelines } from "../../../src/multicast/host/lifelines.ts";
+import { LivenessMonitor } from "../../../src/multicast/host/lifelines.ts";
 import type { Member } from "../../../src/multicast/protocol/views/view.ts";
 import { ownIdentity, type ProcessIdentity } from "../../../src/core/host/process_identity.ts";
 import { connectTcp } from "../../../src/core/host/tcp_client.ts";
@@ -9,41 +9,41 @@ import { News } from "../../news.ts";
 import { ioTest } from "../../permissions.ts";
 
 const GROUP = 5;
-const SELF: Member = { id: 0, life: 0, name: "a", host: "127.0.0.1", port: 1 };
+const SELF: Member = { id: 0, incarnation: 0, name: "a", host: "127.0.0.1", port: 1 };
 
 function memberAt(port: number): Member {
-  return { id: 1, life: 0, name: "b", host: "127.0.0.1", port };
+  return { id: 1, incarnation: 0, name: "b", host: "127.0.0.1", port };
 }
 
 /** Process 0, which watches, and what it has found out. */
 class Watcher implements AsyncDisposable {
   readonly suspected: Member[] = [];
   readonly ended: Member[] = [];
-  readonly news = new News();
-  readonly lifelines = new Lifelines({
+  readonly changed = new News();
+  readonly liveness = new LivenessMonitor({
     onSuspect: (member) => this.#note(this.suspected, member),
     onExit: (member) => this.#note(this.ended, member),
   });
 
   watch(...members: readonly Member[]): void {
-    this.lifelines.watch(GROUP, SELF, [SELF, ...members]);
+    this.liveness.watch(GROUP, SELF, [SELF, ...members]);
   }
 
   async untilEnded(member: Member): Promise<void> {
-    await this.news.until("death", () => this.ended.includes(member));
+    await this.changed.until("death", () => this.ended.includes(member));
   }
 
   async untilSuspected(times: number): Promise<void> {
-    await this.news.until("suspicion", () => this.suspected.length >= times);
+    await this.changed.until("suspicion", () => this.suspected.length >= times);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    return this.lifelines.close();
+    return this.liveness.close();
   }
 
   #note(list: Member[], member: Member): void {
     list.push(member);
-    this.news.tell();
+    this.changed.tell();
   }
 }
 
@@ -171,21 +171,21 @@ ioTest(
 ioTest("a process answers a watcher once it is the requested member", async () => {
   const member = memberAt(freePort());
   await using watched = new Watcher();
-  await watched.lifelines.listen(member);
+  await watched.liveness.listen(member);
   const ask = async (group: number) => {
     const connection = await connectTcp("member", member);
     void connection.send({ type: "watch", group, id: member.id });
     return connection;
   };
   using early = await ask(GROUP);
-  watched.lifelines.watch(GROUP + 1, member, [member]);
+  watched.liveness.watch(GROUP + 1, member, [member]);
   using other = await ask(GROUP + 1);
   const here = { type: "here", identity: ownIdentity() };
   assert.deepEqual(await other.receive(), here);
   let isMeant = false;
   const answer = early.receive().then((message) => ({ message, isMeant }));
   isMeant = true;
-  watched.lifelines.watch(GROUP, member, [member]);
+  watched.liveness.watch(GROUP, member, [member]);
   assert.deepEqual(await answer, { message: here, isMeant: true });
   using confused = await connectTcp("member", member);
   void confused.send({ type: "start" });
@@ -198,11 +198,11 @@ ioTest("a process whose port number another program has on TCP works without it"
   const address = { host: "127.0.0.1", port: freePort() };
   const other = Deno.listen({ hostname: address.host, port: address.port });
   await using watcher = new Watcher();
-  const socket = await watcher.lifelines.open(address, handler);
+  const socket = await watcher.liveness.open(address, handler);
   assert.deepEqual(socket.address, address);
   await socket.close();
   other.close();
-  const any = await watcher.lifelines.open({ ...address, port: 0 }, handler);
+  const any = await watcher.liveness.open({ ...address, port: 0 }, handler);
   using _connection = await connectTcp("process", any.address);
   await any.close();
 });

@@ -340,7 +340,7 @@ ioTest("a port that is taken is named, and IPv6 addresses have their brackets", 
 });
 
 ioTest("in a closed group, the page and its events require the link's token", async () => {
-  const server = await LiveServer.open(LOOPBACK, "<p>the page</p>", { isClosed: true });
+  const server = await LiveServer.open(LOOPBACK, "<p>the page</p>", { requiresToken: true });
   const { origin, pathname } = new URL(server.url);
   assert.match(pathname, /^\/[\w-]{22}\/$/);
   assert.equal(await (await fetch(server.url)).text(), "<p>the page</p>");

@@ -111,12 +111,12 @@ ioTest("a failure to write is reported once, and the next request tries again", 
   const { lease } = await register(manager, "g/a", 1);
   await register(manager, "g/b", 2);
   assert.match(warnings.join("\n"), /^Cannot write .*a second group.*--state$/);
-  assert.equal(manager.figures.isUnsaved, true);
+  assert.equal(manager.stats.isUnsaved, true);
 
   Deno.removeSync(`${folder}/blocked`);
   await askManager(manager.address, { type: "renew", name: "g/a", lease });
   assert.match(warnings[1]!, /is up to date again/);
-  assert.equal(manager.figures.isUnsaved, false);
+  assert.equal(manager.stats.isUnsaved, false);
   assert.equal(stateFile(path).load()[0]!.processes.length, 2);
 });
 

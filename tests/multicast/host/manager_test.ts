@@ -11,7 +11,7 @@ import {
   ManagerServer,
   type MembershipChange,
 } from "../../../src/multicast/host/manager_server.ts";
-import { outwardHosts } from "../../../src/core/host/own_addresses.ts";
+import { externalHosts } from "../../../src/core/host/own_addresses.ts";
 import { TcpServer } from "../../../src/core/host/tcp_server.ts";
 import type { Address } from "../../../src/core/protocol/address.ts";
 import { encodeFrame } from "../../../src/core/wire/framing.ts";
@@ -257,7 +257,7 @@ ioTest("a manager on all addresses sees IPv4 visitors as such", async () => {
 });
 
 ioTest("a member with an unreachable address is warned once", async () => {
-  const own = outwardHosts(4)[0]; // Machines without a network have none.
+  const own = externalHosts(4)[0]; // Machines without a network have none.
   const cases = [
     ["127.0.0.1", { reachedAt: "192.0.2.1" }, /can't reach 127.0.0.1: .* --manager 192.0.2.1:\d+$/],
     [

@@ -121,7 +121,7 @@ export class PeerGroup implements AsyncDisposable {
   readonly #start: Omit<Start, "type" | "process" | "members">;
   readonly #runs: Promise<void>[] = [];
   readonly peers: PeerProcess[] = [];
-  readonly news = new News(() => this.#describe());
+  readonly changed = new News(() => this.#describe());
 
   private constructor(start: Partial<Start>) {
     this.#start = {
@@ -148,7 +148,7 @@ export class PeerGroup implements AsyncDisposable {
     const group = new PeerGroup(start);
     const names = Array.from({ length: size }, (_, i) => `p${i}`);
     group.peers.push(
-      ...await Promise.all(names.map((name) => PeerProcess.start(name, group.news))),
+      ...await Promise.all(names.map((name) => PeerProcess.start(name, group.changed))),
     );
     for (const process of group.peers.keys()) group.#run(process, {});
     return group;
@@ -156,7 +156,7 @@ export class PeerGroup implements AsyncDisposable {
 
   /** Starts another process, which asks the others to let it in. */
   async join(name: string): Promise<PeerProcess> {
-    const peer = await PeerProcess.start(name, this.news);
+    const peer = await PeerProcess.start(name, this.changed);
     this.#run(this.peers.push(peer) - 1, { joins: true });
     return peer;
   }
@@ -169,7 +169,7 @@ export class PeerGroup implements AsyncDisposable {
   }
 
   async until(what: string, condition: () => boolean): Promise<void> {
-    await this.news.until(what, condition);
+    await this.changed.until(what, condition);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -4,7 +4,7 @@ import type { RunFacts } from "../../../src/core/history/run.ts";
 import { readRuns } from "../../../src/multicast/host/log_directory.ts";
 import {
   beginRun,
-  checkRoom,
+  checkRunFolder,
   roundFolder,
   writeRun,
 } from "../../../src/multicast/host/run_folder.ts";
@@ -42,7 +42,7 @@ ioTest("a log that isn't ours is named before a run, and stays", async () => {
   const folder = await write(`${dir}`, 3);
   const own = await Deno.readTextFile(`${folder}/1.jsonl`);
   await Deno.writeTextFile(`${folder}/notes.txt`, "mine");
-  await checkRoom(`${dir}`, ["fifo"]);
+  await checkRunFolder(`${dir}`, ["fifo"]);
   const foreign = [
     ["5.jsonl", '{"event":"deliver","sender":0,"seq":1}\n'],
     ["ada.jsonl", ""],
@@ -52,16 +52,16 @@ ioTest("a log that isn't ours is named before a run, and stays", async () => {
   for (const [name, text] of foreign) {
     const before = await Deno.readTextFile(`${folder}/${name}`).catch(() => null);
     await Deno.writeTextFile(`${folder}/${name}`, text);
-    await checkRoom(`${dir}`, ["lamport"]);
+    await checkRunFolder(`${dir}`, ["lamport"]);
     const refusal = (error: Error) => error.message.startsWith(`${folder}/${name} isn't as mpcomm`);
-    await assert.rejects(checkRoom(`${dir}`, ["lamport", "fifo"]), refusal);
+    await assert.rejects(checkRunFolder(`${dir}`, ["lamport", "fifo"]), refusal);
     await assert.rejects(write(`${dir}`, 1), refusal);
     assert.equal(await Deno.readTextFile(`${folder}/${name}`), text);
     await Deno.remove(`${folder}/${name}`);
     if (before !== null) await Deno.writeTextFile(`${folder}/${name}`, before);
   }
   // The run that had nowhere to go takes its place now.
-  await checkRoom(`${dir}`, ["fifo"]);
+  await checkRunFolder(`${dir}`, ["fifo"]);
   await beginRun(`${dir}`, "fifo");
   assert.deepEqual(filesIn(folder), ["0.jsonl", "notes.txt", "run.json"]);
 });
@@ -71,7 +71,10 @@ ioTest("a folder with a run.json that a person wrote is left alone", async () =>
   await Deno.mkdir(`${dir}/fifo`);
   await Deno.writeTextFile(`${dir}/fifo/0.jsonl`, '{"event":"multicast","seq":1}\n');
   await Deno.writeTextFile(`${dir}/fifo/run.json`, '{"processes":1,"events":[1]}');
-  await assert.rejects(checkRoom(`${dir}`, ["fifo"]), /fifo\/0\.jsonl isn't as mpcomm wrote it/);
+  await assert.rejects(
+    checkRunFolder(`${dir}`, ["fifo"]),
+    /fifo\/0\.jsonl isn't as mpcomm wrote it/,
+  );
 });
 
 ioTest("a run that b6ae84b wrote is replaced, unless its logs have changed", async () => {
@@ -81,10 +84,10 @@ ioTest("a run that b6ae84b wrote is replaced, unless its logs have changed", asy
   delete facts.files;
   await Deno.writeTextFile(`${folder}/run.json`, JSON.stringify(facts));
   await Deno.writeTextFile(`${folder}/2.jsonl`, "{}\n", { append: true });
-  await assert.rejects(checkRoom(`${dir}`, ["fifo"]), /fifo\/2\.jsonl isn't/);
+  await assert.rejects(checkRunFolder(`${dir}`, ["fifo"]), /fifo\/2\.jsonl isn't/);
   facts.events[2]++;
   await Deno.writeTextFile(`${folder}/run.json`, JSON.stringify(facts));
-  await checkRoom(`${dir}`, ["fifo"]);
+  await checkRunFolder(`${dir}`, ["fifo"]);
   await write(`${dir}`, 1);
   assert.deepEqual(filesIn(folder), ["0.jsonl", "run.json"]);
 });
@@ -117,7 +120,7 @@ ioTest(
     using dir = new TemporaryFolder();
     await Promise.all([
       ...[1, 2, 3, 4].map((processes) => write(`${dir}`, processes, 500)),
-      ...[1, 2, 3, 4].map(() => checkRoom(`${dir}`, ["fifo"])),
+      ...[1, 2, 3, 4].map(() => checkRunFolder(`${dir}`, ["fifo"])),
     ]);
     const [{ run, problems }] = await readRuns(`${dir}`) as [
       Awaited<ReturnType<typeof readRuns>>[0],
@@ -150,7 +153,7 @@ ioTest("wherever a process is killed while it replaces a run, one of both is who
         assert.equal(found, process === 0 ? 2 * length : length);
       }
     }
-    await checkRoom(`${dir}`, ["fifo"]);
+    await checkRunFolder(`${dir}`, ["fifo"]);
     await beginRun(`${dir}`, "fifo");
     const [{ run }] = await readRuns(`${dir}`) as [Awaited<ReturnType<typeof readRuns>>[0]];
     assert.equal(run.journals.size, run.processes);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { LinkFate } from "../../../src/core/host/links/link_fate.ts";
+import { LinkModel } from "../../../src/core/host/links/link_fate.ts";
 import {
   leastDelayMs,
   type LinkSpec,
@@ -7,10 +7,10 @@ import {
   PERFECT_LINK,
 } from "../../../src/core/host/links/link_spec.ts";
 import {
-  delaysOf,
-  linksOf,
+  buildLinks,
   type LinkSource,
-  placeOf,
+  minDelays,
+  ownRegion,
 } from "../../../src/multicast/host/run_links.ts";
 import { createTopology } from "../../../src/core/host/links/topology.ts";
 import { Random } from "../../../src/core/protocol/random.ts";
@@ -22,7 +22,7 @@ const topology = createTopology("t", [
 const emulated: LinkSource = { topology, region: null, link: null };
 
 function delays(source: LinkSource, self: number, regions: (string | null)[]) {
-  return delaysOf(linksOf(source, self, regions), self, regions.length);
+  return minDelays(buildLinks(source, self, regions), self, regions.length);
 }
 
 Deno.test("a process reports the minimum delays of its links", () => {
@@ -35,7 +35,7 @@ Deno.test("a process reports the minimum delays of its links", () => {
 Deno.test("no link delays a datagram by less than it is known to", () => {
   for (const text of ["delay=3ms,jitter=2ms", "delay=3ms,jitter=4ms,reorder=50%,duplicate=50%"]) {
     const link: LinkSpec = { ...PERFECT_LINK, ...parseLinkSpec(text) };
-    const fate = new LinkFate(link, new Random([7]));
+    const fate = new LinkModel(link, new Random([7]));
     const drawn = Array.from({ length: 2000 }, () => Math.min(...fate.next()));
     const known = leastDelayMs(link);
     assert.ok(drawn.every((ms) => ms >= known), text);
@@ -53,7 +53,7 @@ Deno.test("no delays are reported if no link has one", () => {
 });
 
 Deno.test("a process is in its own region, or in one assigned in turn", () => {
-  assert.equal(placeOf(emulated, 3), "us");
-  assert.equal(placeOf({ ...emulated, region: "eu" }, 3), "eu");
-  assert.equal(placeOf({ topology: null, region: null, link: null }, 3), null);
+  assert.equal(ownRegion(emulated, 3), "us");
+  assert.equal(ownRegion({ ...emulated, region: "eu" }, 3), "eu");
+  assert.equal(ownRegion({ topology: null, region: null, link: null }, 3), null);
 });

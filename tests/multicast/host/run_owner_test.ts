@@ -42,7 +42,7 @@ async function start(connection: TcpConnection, more: object = {}): Promise<unkn
     const { type, reason } = message as Record<string, unknown>;
     if (type !== "progress" && type !== "log" && type !== "end") return reason ?? type;
   }
-  return connection.ending;
+  return connection.closeReason;
 }
 
 ioTest("a comparison server that stops sending its heartbeats loses its run", async () => {
@@ -53,7 +53,7 @@ ioTest("a comparison server that stops sending its heartbeats loses its run", as
   assert.equal(await start(next), "accepted");
   // Its connection ends, so that it learns of it if it was only suspended.
   for await (const _ of silent);
-  assert.equal(silent.ending, "closed by the other side");
+  assert.equal(silent.closeReason, "closed by the other side");
 });
 
 ioTest(
@@ -110,7 +110,7 @@ ioTest(
         intervalMaxMs: 0,
         log: true,
         timeoutMs: 60_000,
-        patienceMs: 1000,
+        failureTimeoutMs: 1000,
         plan: NO_PLAN,
       },
       { signal, onProgress: () => {} },

@@ -94,7 +94,7 @@ Deno.test("nearby and low-traffic members get everything at the main port", asyn
 
 Deno.test("repairs always go to the main port", () => {
   const members = [OWN, MAIN].map(({ hostname: host, port }, id) => {
-    return { id, life: 0, name: `${id}`, host, port };
+    return { id, incarnation: 0, name: `${id}`, host, port };
   });
   const ports: number[] = [];
   const links = new MemberLinks({

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { outwardHosts } from "../../../src/core/host/own_addresses.ts";
+import { externalHosts } from "../../../src/core/host/own_addresses.ts";
 import { pause } from "../../../src/core/host/pause.ts";
 import { ownIdentity } from "../../../src/core/host/process_identity.ts";
 import { TcpServer } from "../../../src/core/host/tcp_server.ts";
@@ -7,15 +7,15 @@ import type { Address } from "../../../src/core/protocol/address.ts";
 import { isProvenDead } from "../../../src/multicast/host/death_proof.ts";
 import {
   askManager,
+  defaultListenAddress,
   forgetMember,
   readList,
-  usualAddress,
 } from "../../../src/multicast/host/manager_client.ts";
 import { type ManagerOptions, ManagerServer } from "../../../src/multicast/host/manager_server.ts";
 import {
   type GroupList,
-  StandingRegistration,
-  type StandingRegistrationOptions,
+  GroupRegistration,
+  type GroupRegistrationOptions,
 } from "../../../src/multicast/host/standing_registration.ts";
 import type { Registrant } from "../../../src/multicast/wire/manager_messages.ts";
 import { freePort } from "../../free_ports.ts";
@@ -38,7 +38,12 @@ function udpOf(id: number): Address {
 }
 
 function viewOf(number: number, members: Record<string, number>) {
-  const all = Object.entries(members).map(([name, id]) => ({ name, id, life: 0, ...udpOf(id) }));
+  const all = Object.entries(members).map(([name, id]) => ({
+    name,
+    id,
+    incarnation: 0,
+    ...udpOf(id),
+  }));
   return { group: 1, number, members: all };
 }
 
@@ -46,18 +51,18 @@ async function open(
   manager: Address,
   name: string,
   id: number,
-  options: Partial<StandingRegistrationOptions> = {},
+  options: Partial<GroupRegistrationOptions> = {},
 ) {
   return disposable(
-    await StandingRegistration.open({
+    await GroupRegistration.open({
       manager,
-      door: undefined,
+      authenticator: undefined,
       name,
       title: "g",
       id,
       udp: udpOf(id),
       controlHost: "127.0.0.1",
-      onTrouble: () => {},
+      onWarning: () => {},
       ...options,
     }),
   );
@@ -121,7 +126,7 @@ ioTest("a replaced member keeps reporting, and deregisters when it exits", async
   await using manager = await listen({ leaseMs: 60, now: () => 0 });
   const replaced = Promise.withResolvers<void>();
   await using a = await open(manager.address, "a", 1, {
-    onTrouble: (line) => line.includes("in place of") && replaced.resolve(),
+    onWarning: (line) => line.includes("in place of") && replaced.resolve(),
   });
   await register(manager.address, "a", 2);
   await replaced.promise;
@@ -178,7 +183,7 @@ ioTest(
       );
     assert.equal(at("203.0.113.1", false), false);
     assert.equal(at("127.0.0.1", false), true);
-    const [host] = outwardHosts();
+    const [host] = externalHosts();
     if (host === undefined || ownIdentity() === null) return;
     assert.equal(at(host, false), true);
     assert.equal(at(host, true), false);
@@ -243,7 +248,7 @@ ioTest("a member of a group of programs waits for its manager, with one warning"
     warnings.push(line);
     warned.resolve();
   };
-  const opening = open(address, "a", 1, { signal, onTrouble: onWarning });
+  const opening = open(address, "a", 1, { signal, onWarning });
   await warned.promise;
   await using manager = await listen({}, address);
   await using _a = await opening;
@@ -255,18 +260,18 @@ ioTest(
   "the wait for a manager stops at the signal, or if another program has the port",
   async () => {
     const stop = new AbortController();
-    const retry = { signal: stop.signal, onTrouble: () => stop.abort(new Error("stopped")) };
+    const retry = { signal: stop.signal, onWarning: () => stop.abort(new Error("stopped")) };
     await using other = disposable(
       await TcpServer.listen(LOOPBACK, async (connection) => {
         for await (const _ of connection) await connection.send({ type: "hello" });
       }, { deadlineMs: BOUND_MS }),
     );
     await assert.rejects(
-      usualAddress(other.address, { retry }),
+      defaultListenAddress(other.address, { retry }),
       /like a manager|No manager at .* but/,
     );
     await assert.rejects(
-      usualAddress({ host: "127.0.0.1", port: freePort() }, { retry }),
+      defaultListenAddress({ host: "127.0.0.1", port: freePort() }, { retry }),
       /stopped/,
     );
   },

@@ -1,7 +1,7 @@
 /** Attackers flood the ports of a group, in bounded loops, while the group keeps working. */
 
 import assert from "node:assert/strict";
-import { Door } from "../../../src/core/host/door.ts";
+import { Authenticator } from "../../../src/core/host/door.ts";
 import { sealWith } from "../../../src/core/host/sealed_stream.ts";
 import { NO_PLAN } from "../../../src/core/protocol/fault_plan.ts";
 import { Comparison } from "../../../src/multicast/host/comparison.ts";
@@ -20,7 +20,7 @@ const SPEC = {
   seed: 23,
   log: true,
   timeoutMs: 60_000,
-  patienceMs: 30_000,
+  failureTimeoutMs: 30_000,
   plan: NO_PLAN,
 } as const;
 
@@ -59,16 +59,16 @@ for (const isClosed of [true, false]) {
   ioTest(
     `${isClosed ? "a closed" : "an open"} group works while attackers flood its ports`,
     async () => {
-      const open = () => new Door(isClosed ? sealWith(new Uint8Array(32).fill(7)) : null);
-      const doors = [open(), open(), open()];
-      const peers = await Promise.all(doors.map((door) =>
+      const open = () => new Authenticator(isClosed ? sealWith(new Uint8Array(32).fill(7)) : null);
+      const authenticators = [open(), open(), open()];
+      const peers = await Promise.all(authenticators.map((authenticator) =>
         PeerHost.open({
           listen: { host: "127.0.0.1", port: 0 },
           controlPort: 0,
           topology: null,
           region: null,
           link: null,
-          door,
+          authenticator,
         })
       ));
       const members = peers.map(({ udp, control }, p): Member => ({
@@ -89,7 +89,7 @@ for (const isClosed of [true, false]) {
       await comparison.close();
       for (const attacker of attackers) attacker.close();
       for (const peer of peers) await peer.close();
-      for (const { refused } of doors) {
+      for (const { refused } of authenticators) {
         // Both kinds of datagrams and connections are counted.
         const { open = 0, foreign = 0, flood = 0, sealed = 0 } = refused;
         if (isClosed) assert.ok(open > 0 && foreign + flood > 0, JSON.stringify(refused));

@@ -15,9 +15,9 @@ import { GroupProcess } from "../../../src/multicast/protocol/group_process.ts";
 import { writePositions } from "../../../src/multicast/protocol/positions.ts";
 import type { Order, ProcessId } from "../../../src/core/protocol/process.ts";
 import {
+  bestEffortFrame,
   dataFrame,
   helloFrame,
-  looseFrame,
   type Segment,
   stopPayload,
 } from "../wire/datagram_fixture.ts";
@@ -33,9 +33,9 @@ function readyProcess(order: Order): GroupProcess {
 
 Deno.test("contradictory fragments are not reassembled", () => {
   const process = readyProcess("none");
-  process.receive(looseFrame(1, Uint8Array.of(1), 5, 6), 1);
-  process.receive(looseFrame(1, Uint8Array.of(1), 0, 2), 2);
-  process.receive(looseFrame(1, Uint8Array.of(1), 1, 2), 3);
+  process.receive(bestEffortFrame(1, Uint8Array.of(1), 5, 6), 1);
+  process.receive(bestEffortFrame(1, Uint8Array.of(1), 0, 2), 2);
+  process.receive(bestEffortFrame(1, Uint8Array.of(1), 1, 2), 3);
   assert.equal(process.deliveredCount, 0);
 });
 

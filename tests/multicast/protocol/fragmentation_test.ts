@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { fragmentsOf, Reassembler } from "../../../src/multicast/protocol/fragmentation.ts";
+import { Reassembler, splitIntoFragments } from "../../../src/multicast/protocol/fragmentation.ts";
 import { MAX_MESSAGE_BYTES, SegmentKind } from "../../../src/multicast/protocol/frame.ts";
 
 const { last, more } = SegmentKind;
@@ -11,7 +11,7 @@ function bytes(length: number): Uint8Array {
 }
 
 function fragments(payload: Uint8Array, fragmentBytes: number): Uint8Array[] {
-  return [...fragmentsOf(payload, fragmentBytes)];
+  return [...splitIntoFragments(payload, fragmentBytes)];
 }
 
 /** What comes out when a message goes in fragment by fragment: nothing before the last. */

@@ -380,7 +380,7 @@ Deno.test(
 
 Deno.test("none: a run with losses ends by itself, and what is lost stays lost", () => {
   const fate: Fate = (from, to, _now, bytes) =>
-    from === 0 && to === 1 && peek(bytes, to, 2).kind === FrameKind.loose ? [] : [1];
+    from === 0 && to === 1 && peek(bytes, to, 2).kind === FrameKind.bestEffort ? [] : [1];
   const group = runAndJudge({ size: 2, order: "none", fate }, { messages: 4 }, "none");
   assert.deepEqual(deliveries(group)[1], ["1:1", "1:2", "1:3", "1:4"]);
 });
@@ -435,9 +435,9 @@ Deno.test("a finished process is not complete before all others have finished", 
 Deno.test("none: messages that the stop marker overtook are awaited until no more arrive", () => {
   // Each message takes 80 ms more than the one before; the last is lost.
   const fate: Fate = (_from, to, _now, bytes) => {
-    const { kind, looseSeq } = peek(bytes, to, 2);
-    if (kind !== FrameKind.loose) return [1];
-    return looseSeq === 6 ? [] : [80 * looseSeq];
+    const { kind, bestEffortSeq } = peek(bytes, to, 2);
+    if (kind !== FrameKind.bestEffort) return [1];
+    return bestEffortSeq === 6 ? [] : [80 * bestEffortSeq];
   };
   const group = new VirtualGroup({ size: 2, order: "none", fate });
   const processes = group.members.map((m) => m.process);

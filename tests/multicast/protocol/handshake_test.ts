@@ -59,7 +59,7 @@ class Hands {
   }
 }
 
-const { replyWanted, done } = FrameFlag;
+const { replyRequested, done } = FrameFlag;
 
 Deno.test("a process alone is ready from the start", () => {
   const { processes: [alone] } = new Hands(1);
@@ -74,7 +74,7 @@ Deno.test("two processes need a hello and an answer each way, and measure the ro
   assert.equal(a.deadline, -Infinity, "the first hello goes out at once");
   a.tick(100);
   const [hello] = hands.take();
-  assert.deepEqual(hello, { from: 0, to: 1, flags: replyWanted, at: 100, echo: -1 });
+  assert.deepEqual(hello, { from: 0, to: 1, flags: replyRequested, at: 100, echo: -1 });
   assert.equal(a.deadline, 120);
 
   // b has heard from all now: it answers, and asks whether a has.
@@ -82,7 +82,7 @@ Deno.test("two processes need a hello and an answer each way, and measure the ro
   const answers = hands.take();
   assert.deepEqual(answers, [
     { from: 1, to: 0, flags: done, at: 5000, echo: 100 },
-    { from: 1, to: 0, flags: done | replyWanted, at: 5000, echo: -1 },
+    { from: 1, to: 0, flags: done | replyRequested, at: 5000, echo: -1 },
   ]);
   assert.equal(b.done, false, "b does not know that a can hear it");
   assert.deepEqual(b.awaited, [0]);
@@ -128,14 +128,14 @@ Deno.test("hellos are repeated with backoff, and only to processes that aren't r
 Deno.test("data counts as a hello of a process that is ready", () => {
   const hands = new Hands(3);
   const [a] = hands.processes as [Handshake];
-  a.heardData(1);
+  a.receiveData(1);
   assert.deepEqual(a.awaited, [2]);
   assert.equal(a.done, false);
-  a.heardData(2);
+  a.receiveData(2);
   assert.ok(a.done);
   a.tick(0);
   assert.deepEqual(hands.take(), []);
-  a.heardData(2);
+  a.receiveData(2);
   assert.ok(a.done);
 });
 

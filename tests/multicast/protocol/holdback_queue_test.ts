@@ -19,7 +19,7 @@ function take(queue: HoldbackQueue): Held | null {
   const sender = queue.head();
   if (sender === -1) return null;
   const { seq, kind, payload } = queue.of(sender);
-  const held = { sender, seq, time: queue.timeOf(sender), kind, payload };
+  const held = { sender, seq, time: queue.headTime(sender), kind, payload };
   queue.pop(sender);
   return held;
 }
@@ -32,7 +32,7 @@ Deno.test("an empty queue has no head", () => {
   const queue = new HoldbackQueue(3, 64);
   assert.equal(queue.head(), -1);
   assert.equal(queue.of(1).count, 0);
-  assert.equal(queue.timeOf(1), Infinity);
+  assert.equal(queue.headTime(1), Infinity);
 });
 
 Deno.test("the lowest stamp is the head, whatever came first", () => {

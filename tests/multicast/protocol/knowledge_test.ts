@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { Knowledge } from "../../../src/multicast/protocol/knowledge.ts";
+import { AckMatrix } from "../../../src/multicast/protocol/knowledge.ts";
 
 Deno.test("a process's own vector has the segments that it has multicast or accepted", () => {
-  const matrix = new Knowledge(0, 3);
+  const matrix = new AckMatrix(0, 3);
   matrix.multicasted(1);
   matrix.multicasted(2);
   matrix.accept(2, 1, 10);
@@ -11,33 +11,33 @@ Deno.test("a process's own vector has the segments that it has multicast or acce
 });
 
 Deno.test("a sender has its own segments without acknowledging them", () => {
-  const matrix = new Knowledge(0, 3);
+  const matrix = new AckMatrix(0, 3);
   assert.ok(matrix.has(1, 1, 5));
   assert.equal(matrix.has(2, 1, 5), false);
 });
 
 Deno.test("a segment is stable when all others are known to have it", () => {
-  const matrix = new Knowledge(0, 3);
+  const matrix = new AckMatrix(0, 3);
   for (let seq = 1; seq <= 5; seq++) matrix.multicasted(seq);
   assert.equal(matrix.stable(0), 0);
-  matrix.learn(1, Uint32Array.of(4, 0, 0), 0, 0);
+  matrix.merge(1, Uint32Array.of(4, 0, 0), 0, 0);
   assert.equal(matrix.stable(0), 0);
-  matrix.learn(2, Uint32Array.of(3, 0, 0), 0, 0);
+  matrix.merge(2, Uint32Array.of(3, 0, 0), 0, 0);
   assert.equal(matrix.stable(0), 3);
 });
 
 Deno.test("an older vector that comes late takes nothing back", () => {
-  const matrix = new Knowledge(0, 3);
-  matrix.learn(1, Uint32Array.of(4, 2, 7), 2, 20);
-  matrix.learn(1, Uint32Array.of(3, 1, 9), 1, 15);
+  const matrix = new AckMatrix(0, 3);
+  matrix.merge(1, Uint32Array.of(4, 2, 7), 2, 20);
+  matrix.merge(1, Uint32Array.of(3, 1, 9), 1, 15);
   assert.equal(matrix.acknowledged(1, 0), 4);
   assert.equal(matrix.acknowledged(1, 2), 9);
 });
 
 Deno.test("a merged frame is new only if one of its values is higher than all before", () => {
-  const matrix = new Knowledge(0, 3);
+  const matrix = new AckMatrix(0, 3);
   const learn = (acks: number[], sent: number, clock: number) =>
-    matrix.learn(1, Uint32Array.from(acks), sent, clock);
+    matrix.merge(1, Uint32Array.from(acks), sent, clock);
   assert.ok(learn([1, 2, 0], 2, 20));
   assert.equal(learn([1, 2, 0], 2, 20), false, "the same again");
   assert.equal(learn([0, 1, 0], 1, 10), false, "an older one");
@@ -48,29 +48,29 @@ Deno.test("a merged frame is new only if one of its values is higher than all be
 
 Deno.test("an acknowledgement before its data doesn't count for order", () => {
   // q's frame overtakes q's earlier segment, which may have a lower stamp.
-  const matrix = new Knowledge(0, 2);
-  matrix.learn(1, Uint32Array.of(0, 1), 1, 30);
-  matrix.settle(1);
+  const matrix = new AckMatrix(0, 2);
+  matrix.merge(1, Uint32Array.of(0, 1), 1, 30);
+  matrix.applyPendingClock(1);
   assert.equal(matrix.isPast(1, 1), false);
   matrix.accept(1, 1, 12);
   assert.ok(matrix.isPast(1, 12), "the segment itself shows that its sender is past its stamp");
   assert.equal(matrix.isPast(1, 13), false);
-  matrix.settle(1);
+  matrix.applyPendingClock(1);
   assert.ok(matrix.isPast(1, 30));
   assert.equal(matrix.isPast(1, 31), false);
 });
 
 Deno.test("a clock counts immediately if all earlier segments have arrived", () => {
-  const matrix = new Knowledge(0, 2);
+  const matrix = new AckMatrix(0, 2);
   matrix.accept(1, 1, 12);
-  matrix.learn(1, Uint32Array.of(0, 1), 2, 40);
-  matrix.learn(1, Uint32Array.of(0, 1), 1, 15); // Sent earlier, came later.
+  matrix.merge(1, Uint32Array.of(0, 1), 2, 40);
+  matrix.merge(1, Uint32Array.of(0, 1), 1, 15); // Sent earlier, came later.
   assert.ok(matrix.isPast(1, 15));
   assert.equal(matrix.isPast(1, 40), false);
 });
 
 Deno.test("a group of one is past everything and has everything", () => {
-  const matrix = new Knowledge(0, 1);
+  const matrix = new AckMatrix(0, 1);
   matrix.multicasted(1);
   assert.equal(matrix.allPast(), Infinity);
   assert.equal(matrix.stable(0), 1);
@@ -173,7 +173,7 @@ Deno.test("the ack matrix agrees with a naive one, in whatever order frames arri
   });
   fc.assert(fc.property(fc.array(step, { maxLength: 200, size: "max" }), (steps) => {
     const senders = Array.from({ length: SIZE }, () => new Sender(SIZE));
-    const matrix = new Knowledge(SELF, SIZE);
+    const matrix = new AckMatrix(SELF, SIZE);
     const naive = new NaiveAckMatrix(SELF, SIZE, senders);
     for (const { act, process, elapsed, pick } of steps) {
       const { stamps, said } = senders[process]!;
@@ -182,20 +182,20 @@ Deno.test("the ack matrix agrees with a naive one, in whatever order frames arri
       else if (act === "say") senders[process]!.say(process, elapsed - 1, pick);
       else if (act === "accept" && received < stamps.length) {
         matrix.accept(process, received + 1, stamps[received]!);
-        matrix.settle(process);
+        matrix.applyPendingClock(process);
         naive.accept(process);
       } else if (act === "hear" && said.length > 0) {
         // Mostly a late one, sometimes an old one, sometimes one again.
         const heard = said[Math.max(0, said.length - 1 - pick % 4)]!;
-        matrix.learn(process, heard.acks, heard.sent, heard.clock);
-        matrix.settle(process);
+        matrix.merge(process, heard.acks, heard.sent, heard.clock);
+        matrix.applyPendingClock(process);
         naive.hear(process, heard);
       }
       assertSame(matrix, naive);
     }
   }));
 
-  function assertSame(matrix: Knowledge, naive: NaiveAckMatrix): void {
+  function assertSame(matrix: AckMatrix, naive: NaiveAckMatrix): void {
     const pasts: number[] = [];
     for (let q = 0; q < SIZE; q++) {
       for (let p = 0; p < SIZE; p++) {

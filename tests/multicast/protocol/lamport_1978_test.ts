@@ -12,7 +12,7 @@
 import assert from "node:assert/strict";
 import { FrameKind, SegmentKind } from "../../../src/multicast/protocol/frame.ts";
 import { HoldbackQueue } from "../../../src/multicast/protocol/holdback_queue.ts";
-import { Knowledge } from "../../../src/multicast/protocol/knowledge.ts";
+import { AckMatrix } from "../../../src/multicast/protocol/knowledge.ts";
 import { LamportClock } from "../../../src/multicast/protocol/logical_clocks.ts";
 import { LamportOrdering } from "../../../src/multicast/protocol/ordering/lamport.ts";
 import type { SegmentSink } from "../../../src/multicast/protocol/ordering/ordering.ts";
@@ -65,8 +65,8 @@ function* pairs(events: readonly SpaceTimeEvent[]): Generator<[SpaceTimeEvent, S
 
 /** The ordering of a single process. The test supplies its segments and acknowledgements. */
 class LoneOrdering implements SegmentSink {
-  readonly isSated = false;
-  readonly knowledge: Knowledge;
+  readonly isBudgetSpent = false;
+  readonly ackMatrix: AckMatrix;
   readonly ordering: LamportOrdering;
   readonly delivered: ProcessId[] = [];
   readonly #sent: number[];
@@ -74,17 +74,17 @@ class LoneOrdering implements SegmentSink {
 
   constructor(self: ProcessId, size: number) {
     const network = { send() {}, multicast() {} };
-    this.knowledge = new Knowledge(self, size);
-    const link = new ReliableMulticast(self, size, this.knowledge, network);
+    this.ackMatrix = new AckMatrix(self, size);
+    const transport = new ReliableMulticast(self, size, this.ackMatrix, network);
     this.ordering = new LamportOrdering({
       self,
       size,
       limit: 64,
       positionLimit: 8,
-      isLasting: false,
+      hasViewChanges: false,
       time: 0,
-      knowledge: this.knowledge,
-      link,
+      ackMatrix: this.ackMatrix,
+      transport,
       sink: this,
     });
     this.#sent = new Array(size).fill(0);
@@ -98,7 +98,7 @@ class LoneOrdering implements SegmentSink {
   /** A request of `sender`, stamped `time`, comes in. */
   request(sender: ProcessId, time: number): void {
     const seq = ++this.#sent[sender]!;
-    this.knowledge.accept(sender, seq, time);
+    this.ackMatrix.accept(sender, seq, time);
     this.ordering.accept(sender, seq, time, SegmentKind.last, NOTHING);
     this.ordering.advance();
   }
@@ -111,8 +111,8 @@ class LoneOrdering implements SegmentSink {
 
   /** A message of `from` comes in that was sent at `clock`. */
   hear(from: ProcessId, clock: number): void {
-    this.knowledge.learn(from, this.#acks[from]!, this.#sent[from]!, clock);
-    this.knowledge.settle(from);
+    this.ackMatrix.merge(from, this.#acks[from]!, this.#sent[from]!, clock);
+    this.ackMatrix.applyPendingClock(from);
     this.ordering.advance();
   }
 
@@ -243,7 +243,7 @@ Deno.test("Ordering the Events Totally, (i) and (ii): by time, and equal times b
     for (const [time, p] of stamps) queue.push(p, ++seqs[p]!, time, SegmentKind.last, NOTHING);
     const taken: [time: number, process: ProcessId][] = [];
     for (let p = queue.head(); p !== -1; p = queue.head()) {
-      taken.push([queue.timeOf(p), p]);
+      taken.push([queue.headTime(p), p]);
       queue.pop(p);
     }
     assert.deepEqual(taken, stamps.toSorted(([t, p], [u, q]) => t - u || p - q));
@@ -351,7 +351,7 @@ Deno.test(
     assert.deepEqual(lone.delivered, [1], "1's own request needs no answer of 1");
     lone.request(1, 9);
     assert.deepEqual(lone.delivered, [1], "a later message of 1 would do for the order");
-    assert.ok(lone.knowledge.isPast(1, 8));
+    assert.ok(lone.ackMatrix.isPast(1, 8));
     // Beyond the paper: a delivery is uniform, so 1 must be known to have the request.
     lone.acknowledge(1, 0, 1);
     assert.deepEqual(lone.delivered, [1, 0, 1]);

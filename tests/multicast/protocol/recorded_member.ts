@@ -13,7 +13,7 @@ import {
   type GroupParts,
   GroupProcess,
 } from "../../../src/multicast/protocol/group_process.ts";
-import { DatagramReader, type Reading } from "../../../src/multicast/wire/datagram_reader.ts";
+import { DatagramReader, type ReadResult } from "../../../src/multicast/wire/datagram_reader.ts";
 import { DatagramWriter, headerBytes } from "../../../src/multicast/wire/datagram_writer.ts";
 import {
   Frame,
@@ -72,7 +72,7 @@ export class RecordedMember implements GroupOutbox {
   }
 
   /** Takes a datagram in. Returns what it was; `refused` is one that no member can have sent. */
-  receive(bytes: Uint8Array): Reading | "refused" {
+  receive(bytes: Uint8Array): ReadResult | "refused" {
     const frame = new Frame(this.#world.members.length);
     const reading = this.#reader.read(bytes, frame);
     if (reading !== "frame") return reading;

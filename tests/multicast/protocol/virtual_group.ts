@@ -8,7 +8,7 @@ import type { Run } from "../../../src/core/history/run.ts";
 import { DueQueue } from "../../../src/core/protocol/due_queue.ts";
 import type { Millis, Order, ProcessId } from "../../../src/core/protocol/process.ts";
 import { Random } from "../../../src/core/protocol/random.ts";
-import { judge, promised } from "../../../src/multicast/checkers/judge.ts";
+import { checkRun, promised } from "../../../src/multicast/checkers/judge.ts";
 import { Frame } from "../../../src/multicast/protocol/frame.ts";
 import { DatagramReader } from "../../../src/multicast/wire/datagram_reader.ts";
 import { type MemberWorld, RecordedMember } from "./recorded_member.ts";
@@ -218,7 +218,7 @@ export function runAndJudge(
   const group = options instanceof VirtualGroup ? options : new VirtualGroup(options);
   assert.ok(runLoad(group, load), `stuck: ${group.members.map((m) => m.process.state)}`);
   assert.deepEqual(group.violations, []);
-  const { verdicts } = judge(runOf(group));
+  const { verdicts } = checkRun(runOf(group));
   for (const property of promised(order)) {
     const { outcome, witness } = verdicts[property];
     assert.equal(outcome, "holds", `${order}: ${property}: ${witness?.sentence}`);

@@ -26,7 +26,7 @@ Deno.test("a run's latencies are those of the definition", () => {
       const report = latencyReport({
         run: sample.run,
         latencyOf: "last-delivery",
-        places: Array.from({ length: Math.max(6, sample.run.processes) }, (_, p) => `p${p}`),
+        locations: Array.from({ length: Math.max(6, sample.run.processes) }, (_, p) => `p${p}`),
         delays: null,
       });
       for (const [of, steps] of [["last-delivery", report?.last], ["own-delivery", report?.own]]) {
@@ -45,7 +45,7 @@ Deno.test("a sender's own deliveries are separate from the others in its locatio
   const report = latencyReport({
     run,
     latencyOf: "last-delivery",
-    places: ["eu", "us", "us"],
+    locations: ["eu", "us", "us"],
     delays: [[null, 41, 30], [2, null, 1], [30, 7, null]],
   });
   const pairs = report!.pairs.map(({ from, to, count, quantiles, oneWayMs }) => [
@@ -73,7 +73,7 @@ Deno.test("the floor depends only on the senders", () => {
     latencyReport({
       run: runOf(lines),
       latencyOf: "last-delivery",
-      places: ["a", "b", "c"],
+      locations: ["a", "b", "c"],
       delays,
     })!
       .floorMs;
@@ -84,23 +84,24 @@ Deno.test("the floor depends only on the senders", () => {
 
 Deno.test("there are no pairwise latencies with more than 20 locations", () => {
   const crowd = runOf(["m1+0 d0:1+1", ...Array.from({ length: 20 }, () => "r0:1+2 d0:1+3")]);
-  const pairsOf = (places: string[]) =>
-    latencyReport({ run: crowd, latencyOf: "last-delivery", places, delays: null })!.pairs.length;
+  const pairsOf = (locations: string[]) =>
+    latencyReport({ run: crowd, latencyOf: "last-delivery", locations, delays: null })!.pairs
+      .length;
   const own = Array.from({ length: 21 }, (_, process) => `p${process}`);
   assert.equal(pairsOf(own), 0);
   assert.equal(pairsOf(own.with(20, "p19")), 20);
 });
 
 Deno.test("across machines, only latencies on a single clock are reported", () => {
-  const places = ["p0", "p1", "p2"];
-  const report = latencyReport({ run, latencyOf: "own-delivery", places, delays: null });
+  const locations = ["p0", "p1", "p2"];
+  const report = latencyReport({ run, latencyOf: "own-delivery", locations, delays: null });
   assert.equal(report!.last, null);
   assert.deepEqual([report!.own![0], report!.own![100]], [0, 10]);
   assert.deepEqual(report!.pairs, []);
   assert.equal(report!.floorMs, null);
   const untimed = runOf(["m1 d0:1", "r0:1 d0:1"]);
   assert.equal(
-    latencyReport({ run: untimed, latencyOf: "last-delivery", places, delays: null }),
+    latencyReport({ run: untimed, latencyOf: "last-delivery", locations, delays: null }),
     null,
   );
 });

@@ -136,6 +136,6 @@ Deno.test("of a long run whose group changes, the first change is in the report"
   assert.equal((await report(run)).views, undefined);
   run.journals.get(0)!.view(change);
   const { views, log } = await report({ ...run, returns: new Map([[1, 0]]) });
-  const { place } = views![1]!.starts[0]!;
-  assert.ok(log!.first > 0 && log!.first < place && place < log!.first + log!.count);
+  const { position } = views![1]!.starts[0]!;
+  assert.ok(log!.first > 0 && log!.first < position && position < log!.first + log!.count);
 });

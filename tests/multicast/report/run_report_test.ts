@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { RunPath } from "../../../src/core/protocol/path_state.ts";
 import type { ReportedProperty, RunEvent } from "../../../src/report/run_event.ts";
-import { tellRuns } from "../../../src/multicast/report/run_story.ts";
+import { summarizeRuns } from "../../../src/multicast/report/run_story.ts";
 import { formatRuns } from "../../../src/report/run_table.ts";
 
 const PLAIN = { bold: same, dim: same, red: same, green: same };
@@ -151,18 +151,21 @@ Deno.test("values that are unknown without logs are shown as a dash, and left ou
   }
   assert.match(table, /; - unknown without logs$/);
   assert.doesNotMatch(formatRuns([run("fifo")], PLAIN), /without logs/);
-  assert.deepEqual(tellRuns([run("fifo", unknown)]), []);
+  assert.deepEqual(summarizeRuns([run("fifo", unknown)]), []);
 });
 
 Deno.test("messages that were lost with a crashed process don't spoil the order of the others", () => {
   const crash = { process: 2, why: "ended", view: 2, returned: null } as const;
   const views = { count: 2, departures: [crash], longestStandstillMs: 20, longestWaitMs: 20 };
-  assert.match(tellRuns([run("lamport", { rounds: 28, views })])[0]!, / the same 28 messages in /);
-  assert.deepEqual(tellRuns([run("lamport", { rounds: 28 })]), []);
+  assert.match(
+    summarizeRuns([run("lamport", { rounds: 28, views })])[0]!,
+    / the same 28 messages in /,
+  );
+  assert.deepEqual(summarizeRuns([run("lamport", { rounds: 28 })]), []);
 });
 
 Deno.test("the summary describes the disorder, the order, and its price", () => {
-  assert.deepEqual(tellRuns([DISORDER, run("lamport")]), [
+  assert.deepEqual(summarizeRuns([DISORDER, run("lamport")]), [
     "Without coordination (none), the 3 processes disagreed in 21 of 30 rounds: 4 deliveries are " +
     "missing, and each process delivered the messages in its own order.",
     "With lamport, all 3 processes delivered the same 30 messages in the same order.",
@@ -174,7 +177,7 @@ Deno.test("the summary describes the disorder, the order, and its price", () => 
 
 Deno.test("runs of different groups have a sentence for each size", () => {
   const rounds = [3, 4, 3].map((peers, i) => run("lamport", { peers, run: i + 1 }));
-  assert.deepEqual(tellRuns(rounds), [
+  assert.deepEqual(summarizeRuns(rounds), [
     "With lamport (1) and lamport (3), all 3 processes delivered the same 30 messages in the same order.",
     "With lamport (2), all 4 processes delivered the same 30 messages in the same order.",
   ]);
@@ -184,7 +187,7 @@ Deno.test("the summary of all orders explains each result and each price", () =>
   const disorder = (order: string) => ({ ...DISORDER, order, lost: 0 });
   const sequencer = run("sequencer", { latencyMs: { p50: 9.96, p99: 11, max: 12 } });
   const runs = [disorder("none"), disorder("fifo"), disorder("causal"), run("lamport"), sequencer];
-  assert.deepEqual(tellRuns(runs), [
+  assert.deepEqual(summarizeRuns(runs), [
     "Without coordination (none), the 3 processes disagreed in 21 of 30 rounds: each process " +
     "delivered the messages in its own order.",
     "With fifo, the 3 processes disagreed in 21 of 30 rounds: each sender's messages came in order, " +
@@ -198,7 +201,7 @@ Deno.test("the summary of all orders explains each result and each price", () =>
   ]);
   const slow = { ...sequencer, latencyMs: { p50: 60, p99: 80, max: 90 } };
   assert.equal(
-    tellRuns([...runs.slice(1, 4), slow]).at(-1),
+    summarizeRuns([...runs.slice(1, 4), slow]).at(-1),
     "That is the price of order: median latency was 80 ms with lamport and 60 ms with sequencer, " +
       "and 40 ms with fifo. lamport waits until no earlier message can arrive, and until everybody " +
       "is known to have the message. sequencer waits for the decision of one process on every message.",
@@ -207,7 +210,7 @@ Deno.test("the summary of all orders explains each result and each price", () =>
 
 Deno.test("fifo is blamed for answers before questions only where there were any", () => {
   const properties = { ...DISORDER.properties, causal: "violated" as const };
-  const [sentence] = tellRuns([{ ...DISORDER, order: "fifo", lost: 1, properties }]);
+  const [sentence] = summarizeRuns([{ ...DISORDER, order: "fifo", lost: 1, properties }]);
   assert.equal(
     sentence,
     "With fifo, the 3 processes disagreed in 21 of 30 rounds: 1 delivery is missing, and each " +
@@ -218,7 +221,7 @@ Deno.test("fifo is blamed for answers before questions only where there were any
 
 Deno.test("missing deliveries in an otherwise total order are described as such", () => {
   const properties = { ...DISORDER.properties, total: "holds" as const };
-  const [sentence] = tellRuns([{ ...DISORDER, order: "lamport", lost: 21, properties }]);
+  const [sentence] = summarizeRuns([{ ...DISORDER, order: "lamport", lost: 21, properties }]);
   assert.equal(
     sentence,
     "With lamport, the 3 processes disagreed in 21 of 30 rounds: 21 deliveries are missing, and what " +
@@ -234,7 +237,7 @@ Deno.test("deliveries that were pending at the end aren't called lost", () => {
   assert.match(table, /^still undelivered +20 +0$/m);
   assert.doesNotMatch(formatRuns([run("fifo")], PLAIN), /undelivered/);
   assert.match(
-    tellRuns([cut])[0]!,
+    summarizeRuns([cut])[0]!,
     /: 1 delivery is missing, and 20 deliveries were still due when the run ended, and what was /,
   );
 });
@@ -251,26 +254,26 @@ Deno.test("a violation comes first, and disorder isn't explained by the order th
         ...Object.fromEntries(names.map((name) => [name, "violated" as const])),
       },
     });
-  assert.deepEqual(tellRuns([broken("lamport", "total")]), [
+  assert.deepEqual(summarizeRuns([broken("lamport", "total")]), [
     "With lamport, a promised property was violated: total.",
     "With lamport, the 3 processes disagreed in 2 of 16,667 rounds.",
   ]);
-  assert.deepEqual(tellRuns([broken("fifo", "fifo", "causal")]), [
+  assert.deepEqual(summarizeRuns([broken("fifo", "fifo", "causal")]), [
     "With fifo, promised properties were violated: fifo and causal.",
     "With fifo, the 3 processes disagreed in 2 of 16,667 rounds.",
   ]);
   const views = run("lamport", { properties: { ...run("lamport").properties, views: "violated" } });
-  assert.equal(tellRuns([views])[0], "With lamport, a promised property was violated: views.");
-  const [first, second] = tellRuns([{ ...DISORDER, demanded: ["total"] }]);
+  assert.equal(summarizeRuns([views])[0], "With lamport, a promised property was violated: views.");
+  const [first, second] = summarizeRuns([{ ...DISORDER, demanded: ["total"] }]);
   assert.equal(first, "With none, a checked property was violated: total.");
   assert.match(second!, /in its own order\.$/, "which is what it promises");
-  assert.deepEqual(tellRuns([{ ...broken("none", "total"), demanded: ["fifo"] }]).length, 1);
+  assert.deepEqual(summarizeRuns([{ ...broken("none", "total"), demanded: ["fifo"] }]).length, 1);
 });
 
 Deno.test("the summary says how many messages a latency covers, if not all", () => {
   const some = { ...DISORDER, messages: 30_000, latencyMessages: 6343 };
   assert.equal(
-    tellRuns([some, run("lamport")]).at(-1),
+    summarizeRuns([some, run("lamport")]).at(-1),
     "For none, this counts only the 6,343 of 30,000 messages that everybody delivered.",
   );
   assert.match(
@@ -281,15 +284,18 @@ Deno.test("the summary says how many messages a latency covers, if not all", () 
 
 Deno.test("large numbers are grouped, and one is no plural", () => {
   const many = { messages: 16_667, rounds: 16_667, roundsOutOfOrder: 0 };
-  assert.deepEqual(tellRuns([run("lamport", many)]), [
+  assert.deepEqual(summarizeRuns([run("lamport", many)]), [
     "With lamport, all 3 processes delivered the same 16,667 messages in the same order.",
   ]);
   assert.match(formatRuns([run("lamport", many)], PLAIN), /^rounds +16,667$/m);
   const one = { messages: 1, rounds: 1, messagesPerPeer: 1 };
-  assert.deepEqual(tellRuns([run("lamport", one)]), [
+  assert.deepEqual(summarizeRuns([run("lamport", one)]), [
     "With lamport, all 3 processes delivered the only message.",
   ]);
-  assert.match(tellRuns([{ ...DISORDER, ...one, roundsOutOfOrder: 1 }])[0]!, /in the only round: /);
+  assert.match(
+    summarizeRuns([{ ...DISORDER, ...one, roundsOutOfOrder: 1 }])[0]!,
+    /in the only round: /,
+  );
 });
 
 Deno.test("a run without messages keeps all promises, and the summary says that this proves nothing", () => {
@@ -297,8 +303,8 @@ Deno.test("a run without messages keeps all promises, and the summary says that 
   const sentences = [
     "Nothing was multicast, so there was nothing to order, and no promise could be broken.",
   ];
-  assert.deepEqual(tellRuns([run("none", nothing), run("lamport", nothing)]), sentences);
-  assert.deepEqual(tellRuns([run("lamport", { ...nothing, messagesPerPeer: 3 })]), []);
+  assert.deepEqual(summarizeRuns([run("none", nothing), run("lamport", nothing)]), sentences);
+  assert.deepEqual(summarizeRuns([run("lamport", { ...nothing, messagesPerPeer: 3 })]), []);
 });
 
 Deno.test("the cost per message counts the messages that were multicast, by any number of senders", () => {
@@ -310,12 +316,16 @@ Deno.test("the cost per message counts the messages that were multicast, by any 
 });
 
 Deno.test("the summary makes no false claims", () => {
-  assert.deepEqual(tellRuns([run("lamport", { peers: 1, rounds: 10, messages: 10 })]), []);
-  assert.deepEqual(tellRuns([run("lamport", { lost: 1 })]), []);
-  assert.deepEqual(tellRuns([run("lamport", { messages: 31 })]), [], "nobody delivered the 31st");
+  assert.deepEqual(summarizeRuns([run("lamport", { peers: 1, rounds: 10, messages: 10 })]), []);
+  assert.deepEqual(summarizeRuns([run("lamport", { lost: 1 })]), []);
+  assert.deepEqual(
+    summarizeRuns([run("lamport", { messages: 31 })]),
+    [],
+    "nobody delivered the 31st",
+  );
   for (const property of ["total", "agreement"]) {
     const properties = { ...run("x").properties, [property]: "inconclusive" as const };
-    assert.deepEqual(tellRuns([run("lamport", { properties })]), []);
+    assert.deepEqual(summarizeRuns([run("lamport", { properties })]), []);
   }
 });
 

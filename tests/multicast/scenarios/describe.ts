@@ -1,6 +1,6 @@
 /** Formats datagrams, messages and verdicts for transcripts. */
 
-import { judge } from "../../../src/multicast/checkers/judge.ts";
+import { checkRun } from "../../../src/multicast/checkers/judge.ts";
 import { type Outcome, PROPERTIES } from "../../../src/multicast/checkers/verdict.ts";
 import { Journal } from "../../../src/core/history/journal.ts";
 import type { Run } from "../../../src/core/history/run.ts";
@@ -14,7 +14,7 @@ import {
 } from "../../../src/multicast/protocol/frame.ts";
 import { positionsOf } from "../protocol/ordering/lone_process.ts";
 import type { Millis, Order, ProcessId } from "../../../src/core/protocol/process.ts";
-import { DatagramReader, type Reading } from "../../../src/multicast/wire/datagram_reader.ts";
+import { DatagramReader, type ReadResult } from "../../../src/multicast/wire/datagram_reader.ts";
 import type { GroupSettings } from "../protocol/recorded_member.ts";
 
 /** A payload is shown as text up to this length, and by its length beyond. */
@@ -37,7 +37,7 @@ export function readDatagram(
   bytes: Uint8Array,
   to: ProcessId,
   { run, size, order }: GroupSettings,
-): [Reading, Frame] {
+): [ReadResult, Frame] {
   const frame = new Frame(size);
   return [new DatagramReader(run, to, size, highestSegmentKind(order)).read(bytes, frame), frame];
 }
@@ -53,7 +53,7 @@ export function describeDatagram(
   switch (frame.kind) {
     case FrameKind.hello:
       return describeHello(frame);
-    case FrameKind.loose:
+    case FrameKind.bestEffort:
       return describeBestEffort(frame);
     default:
       return describeData(frame, settings.order);
@@ -62,12 +62,12 @@ export function describeDatagram(
 
 function describeHello({ flags }: Frame): string {
   const said = flags & FrameFlag.done ? "hello, I have heard from all" : "hello";
-  return flags & FrameFlag.replyWanted ? `${said}; and you?` : said;
+  return flags & FrameFlag.replyRequested ? `${said}; and you?` : said;
 }
 
-function describeBestEffort({ looseSeq, fragment, fragments, payloads }: Frame): string {
+function describeBestEffort({ bestEffortSeq, fragment, fragments, payloads }: Frame): string {
   const part = fragments === 1 ? "" : ` fragment ${fragment + 1} of ${fragments}`;
-  return `message ${looseSeq}${part} ${describePayload(payloads[0]!)}`;
+  return `message ${bestEffortSeq}${part} ${describePayload(payloads[0]!)}`;
 }
 
 /** `segment 1 "a" ⟨1,0⟩ | clock 1, sent 1, has [1 0 0], asks for 3 to 4, answer wanted` */
@@ -77,7 +77,7 @@ function describeData(frame: Frame, order: Order): string {
     parts.push(`asks for ${describeRange(frame.gaps[i]!, frame.gaps[i + 1]!)}`);
   }
   if (frame.flags & FrameFlag.done) parts.push("finished");
-  if (frame.flags & FrameFlag.replyWanted) parts.push("answer wanted");
+  if (frame.flags & FrameFlag.replyRequested) parts.push("answer wanted");
   const acks = parts.join(", ");
   if (frame.times.length === 0) return acks;
   return `${frame.times.map((_, i) => describeSegment(frame, i, order)).join(", ")} | ${acks}`;
@@ -113,7 +113,7 @@ function describePositions(payload: Uint8Array, order: Order): string {
 
 /** The verdicts in a few lines, a witness for each violation. */
 export function describeVerdicts(run: Run): string[] {
-  const { verdicts } = judge(run);
+  const { verdicts } = checkRun(run);
   const lines = (["holds", "inconclusive"] as const).flatMap((outcome) => {
     const named = PROPERTIES.filter((property) =>
       // A scenario has a single view.

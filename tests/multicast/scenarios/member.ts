@@ -2,7 +2,7 @@
 
 import type { ProcessId } from "../../../src/core/protocol/process.ts";
 import { GROUP_PARTS } from "../../../src/multicast/protocol/group_process.ts";
-import type { Knowledge } from "../../../src/multicast/protocol/knowledge.ts";
+import type { AckMatrix } from "../../../src/multicast/protocol/knowledge.ts";
 import type { Ordering } from "../../../src/multicast/protocol/ordering/ordering.ts";
 import { type GroupSettings, RecordedMember } from "../protocol/recorded_member.ts";
 import { describePayload } from "./describe.ts";
@@ -17,16 +17,16 @@ export class Member extends RecordedMember {
   readonly log: string[] = [];
   health: Health = "up";
   readonly #world: World;
-  readonly #ackMatrix: Knowledge;
+  readonly #ackMatrix: AckMatrix;
   readonly #ordering: Ordering;
   #receivedCount = 0;
 
   constructor(world: World, self: ProcessId, settings: GroupSettings) {
     // The real parts; a scenario's `status` looks at two of them.
-    let [ackMatrix, ordering]: [Knowledge?, Ordering?] = [];
+    let [ackMatrix, ordering]: [AckMatrix?, Ordering?] = [];
     super(world, self, settings, {
       ...GROUP_PARTS,
-      makeKnowledge: (...args) => ackMatrix = GROUP_PARTS.makeKnowledge(...args),
+      makeAckMatrix: (...args) => ackMatrix = GROUP_PARTS.makeAckMatrix(...args),
       makeOrdering: (...args) => ordering = GROUP_PARTS.makeOrdering(...args),
     });
     this.#world = world;

@@ -16,7 +16,7 @@
  */
 
 import { diff } from "node:util";
-import { firstBroken, judge, promised } from "../../../src/multicast/checkers/judge.ts";
+import { checkRun, firstBroken, promised } from "../../../src/multicast/checkers/judge.ts";
 import type { World } from "./world.ts";
 import { Interpreter } from "./commands.ts";
 import { type Block, formatTranscript, parseTranscript } from "./transcript.ts";
@@ -73,7 +73,7 @@ function assertPromises(name: string, line: number, world: World | null): void {
     if (process.inconsistencies === 0) continue;
     throw new Error(`${name}:${line}: a stop marker overtook messages at process ${self}`);
   }
-  const broken = firstBroken(promised(world.settings.order), judge(world.run));
+  const broken = firstBroken(promised(world.settings.order), checkRun(world.run));
   if (broken === null) return;
   throw new Error(`${name}:${line}: ${broken.property} was violated: ${broken.witness!.sentence}`);
 }

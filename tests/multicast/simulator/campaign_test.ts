@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { judge } from "../../../src/multicast/checkers/judge.ts";
+import { checkRun } from "../../../src/multicast/checkers/judge.ts";
 import { PROPERTIES, type Property } from "../../../src/multicast/checkers/verdict.ts";
 import { findViolations } from "../../../src/multicast/cli/judge_simulation.ts";
 import { type Order, ORDERS } from "../../../src/core/protocol/process.ts";
@@ -14,7 +14,7 @@ import {
   noFaultCounts,
 } from "../../../src/simulation/simulator/faults.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
-import { drawSwarmRun } from "../../../src/multicast/simulator/order_swarm.ts";
+import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
 import { effort } from "../../effort.ts";
 import { firstSeed } from "../../seeds.ts";
 
@@ -34,11 +34,11 @@ function runSwarm(order: Order, from: number, runs: number): SwarmTotals {
   const violated = new Set<Property>();
   for (let i = 0; i < runs; i++) {
     const seed = (from + i) % 2 ** 32;
-    const result = simulateOrder(drawSwarmRun(seed, order));
+    const result = simulateOrder(drawOrderRun(seed, order));
     addFaultCounts(faults, result.faults);
     const replay = `mpcomm simulate order --seed ${seed} --order ${order} --swarm`;
     assert.deepEqual(findViolations(order, result), [], replay);
-    const { verdicts } = judge(result.run, { order });
+    const { verdicts } = checkRun(result.run, { order });
     for (const property of PROPERTIES) {
       if (verdicts[property].outcome === "violated") violated.add(property);
     }

@@ -7,7 +7,7 @@ import { parseOptions } from "../../../src/core/cli/parse_options.ts";
 import { OrderPlan } from "../../../src/multicast/cli/order_campaign.ts";
 import { command } from "../../../src/multicast/cli/simulate_order_command.ts";
 import { simulateRun } from "../../../src/simulation/cli/finished_run.ts";
-import { Turns } from "../../../src/simulation/cli/turns.ts";
+import { Yielder } from "../../../src/simulation/cli/turns.ts";
 import { ioTest } from "../../permissions.ts";
 
 const REGRESSIONS: Readonly<Record<string, string>> = {
@@ -32,7 +32,7 @@ for (const [what, args] of Object.entries(REGRESSIONS)) {
   ioTest(`nothing is violated if ${what}`, async () => {
     const options = parseOptions(command, args.split(" "));
     const plan = await OrderPlan.from(options);
-    const turns = new Turns(new AbortController().signal, () => {});
+    const turns = new Yielder(new AbortController().signal, () => {});
     const run = await simulateRun(plan, plan.run(options.seed!), turns);
     assert.deepEqual(run!.verdict.violations, [], `mpcomm simulate order ${args}`);
   });

@@ -4,15 +4,15 @@ import assert from "node:assert/strict";
 import { findViolations } from "../../../src/multicast/cli/judge_simulation.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import type {
-  SimulationOptions,
-  SimulationResult,
+  OrderSimulationOptions,
+  OrderSimulationResult,
 } from "../../../src/multicast/simulator/order_simulation_options.ts";
 import { ORDER_BUGS } from "../../../src/multicast/simulator/order_bugs.ts";
 import { NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
 import { CALM } from "./runs.ts";
 
 /** A group that multicasts for longer than its faults last. */
-const BUSY: SimulationOptions = {
+const BUSY: OrderSimulationOptions = {
   ...CALM,
   messages: 10,
   intervalMinMs: 200,
@@ -22,13 +22,13 @@ const BUSY: SimulationOptions = {
 
 const SEEDS = [1, 2, 3, 4, 5, 6];
 
-function simulateClean(options: Partial<SimulationOptions>): SimulationResult {
+function simulateClean(options: Partial<OrderSimulationOptions>): OrderSimulationResult {
   const result = simulateOrder({ ...BUSY, ...options });
   assert.deepEqual(findViolations("lamport", result), []);
   return result;
 }
 
-function unfinishedOf({ unfinished }: SimulationResult): number[] {
+function unfinishedOf({ unfinished }: OrderSimulationResult): number[] {
   return unfinished.map(({ process }) => process);
 }
 
@@ -81,11 +81,11 @@ Deno.test("liveness is violated if the majority waits for a process behind such 
 
 Deno.test("interruptions make coordinators compete, and messages arrive in later ballots", () => {
   const crash = { processes: 5, crashPlan: [{ process: 4, atMs: 100 }], faultPeriodMs: 4000 };
-  const countBallots = ({ ballots }: SimulationResult) =>
+  const countBallots = ({ ballots }: OrderSimulationResult) =>
     new Set(
       ballots.flatMap((event) =>
-        event.kind === "sent" && event.message.news.type === "freeze"
-          ? [event.message.news.ballot]
+        event.kind === "sent" && event.message.body.type === "freeze"
+          ? [event.message.body.ballot]
           : []
       ),
     ).size;

@@ -10,29 +10,29 @@ import { type Millis, type Order, ORDERS } from "../../../src/core/protocol/proc
 import { type FaultCounts, NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
 import type { Fault } from "../../../src/simulation/simulator/fault_schedule.ts";
 import type {
-  CopyFate,
-  Passage,
+  CopyOutcome,
   SentDatagram,
+  TransmitOutcome,
 } from "../../../src/simulation/simulator/simulated_network.ts";
 import {
   type GroupObserver,
   NetworkRecorder,
 } from "../../../src/multicast/simulator/network_recorder.ts";
 import {
-  LASTING,
+  DEFAULT_CHANGES,
   NO_CHANGES,
-  type SimulationOptions,
-  type SimulationResult,
+  type OrderSimulationOptions,
+  type OrderSimulationResult,
   withoutLimits,
 } from "../../../src/multicast/simulator/order_simulation_options.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
 import { SIMULATED_RUN } from "../../../src/multicast/simulator/simulated_process.ts";
-import { drawSwarmRun } from "../../../src/multicast/simulator/order_swarm.ts";
+import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
 import { DatagramWriter } from "../../../src/multicast/wire/datagram_writer.ts";
 import { decodeValue } from "../../../src/core/wire/msgpack.ts";
 import { withOverrides } from "../../../src/simulation/simulator/with_overrides.ts";
 import { actionsOf } from "../checkers/script.ts";
-import { CALM, everything } from "./runs.ts";
+import { CALM, comparableResult } from "./runs.ts";
 
 const SEEDS = Array.from({ length: 22 }, (_, seed) => seed);
 
@@ -40,14 +40,14 @@ const SEEDS = Array.from({ length: 22 }, (_, seed) => seed);
  * A run with fixed membership and unfragmented messages, few enough that their first byte
  * identifies them.
  */
-function drawRun(seed: number, order: Order): SimulationOptions {
-  const drawn = drawSwarmRun(seed, order);
+function drawRun(seed: number, order: Order): OrderSimulationOptions {
+  const drawn = drawOrderRun(seed, order);
   const messages = Math.min(drawn.messages, 150);
   return { ...drawn, ...NO_CHANGES, messages, payloadBytes: 8 };
 }
 
 /** Runs in which messages reach a crashed process and a full buffer. */
-function overflowRuns(order: Order): SimulationOptions[] {
+function overflowRuns(order: Order): OrderSimulationOptions[] {
   const faults = { ...NO_FAULTS, crashes: 1, slow: 1, slowMs: 20, bufferBytes: 500 };
   const run = { ...CALM, order, messages: 100, faults, faultPeriodMs: 500, livenessMs: 1000 };
   return [1, 2, 3].map((seed) => ({ ...run, seed }));
@@ -55,7 +55,7 @@ function overflowRuns(order: Order): SimulationOptions[] {
 
 /** The outcome of one copy of a datagram. */
 interface CopyResult {
-  readonly fate: CopyFate;
+  readonly fate: CopyOutcome;
   readonly now: Millis;
 }
 
@@ -68,7 +68,7 @@ interface ObserverLog {
 }
 
 /** Simulates a run with a recorder, and logs every call to it. */
-function observe(options: SimulationOptions) {
+function observe(options: OrderSimulationOptions) {
   const log: ObserverLog = { datagrams: [], endings: new Map(), faults: [] };
   const recorder = new NetworkRecorder(options);
   const observer = withOverrides<GroupObserver>(recorder, {
@@ -80,20 +80,20 @@ function observe(options: SimulationOptions) {
       log.endings.getOrInsert(number, [])[isDuplicate ? 1 : 0] = { fate, now };
       recorder.settled(number, isDuplicate, fate, now);
     },
-    struck(fault) {
+    faultStarted(fault) {
       log.faults.push(fault);
-      recorder.struck(fault);
+      recorder.faultStarted(fault);
     },
   });
   const result = simulateOrder(options, observer);
-  return { notes: log, result, trace: recorder.trace() };
+  return { log, result, trace: recorder.trace() };
 }
 
 /** Returns the numbers of the messages in a datagram, decoded from their payloads. */
 function messagesIn({ from, bytes }: SentDatagram): number[] {
   const [, kind, , , , ...rest] = decodeValue(bytes) as unknown[];
   const messageOf = (payload: unknown) => (((payload as Uint8Array)[0]! - 31 * from) * 183) & 0xff; // 7 times 183 is 1.
-  if (kind === FrameKind.loose) return [messageOf(rest[3])];
+  if (kind === FrameKind.bestEffort) return [messageOf(rest[3])];
   if (kind !== FrameKind.data) return [];
   const segments = rest[5] as unknown[];
   return segments.flatMap((payload, i) =>
@@ -106,15 +106,15 @@ function referenceFlights({ datagrams, endings }: ObserverLog): Flight[] {
   const flights: Flight[] = [];
   const before = new Set<string>();
   for (const datagram of datagrams) {
-    const { number, from, to, now: sentAt, passage } = datagram;
+    const { number, from, to, now: sentAt, outcome } = datagram;
     const seqs = messagesIn(datagram);
     for (const seq of seqs) {
       const name = `${from} ${to} ${seq}`;
       const flight = { from, to, sender: from, seq, sentAt, isRetransmission: before.has(name) };
       before.add(name);
-      for (let copy = 0; copy < (passage === "doubled" ? 2 : 1); copy++) {
+      for (let copy = 0; copy < (outcome === "doubled" ? 2 : 1); copy++) {
         const { fate, now } = endings.get(number)?.[copy] ??
-          { fate: passage === "cut" || passage === "lost" ? passage : "underway", now: NaN };
+          { fate: outcome === "cut" || outcome === "lost" ? outcome : "underway", now: NaN };
         const arrivedAt = fate === "arrived" || fate === "unheard" ? now : null;
         flights.push({ ...flight, arrivedAt, fate, isDuplicate: copy === 1 });
       }
@@ -125,7 +125,8 @@ function referenceFlights({ datagrams, endings }: ObserverLog): Flight[] {
 
 /** Counts the logged faults as the simulator does. */
 function countFaults({ datagrams, endings, faults }: ObserverLog): Partial<FaultCounts> {
-  const passed = (wanted: Passage) => datagrams.filter(({ passage }) => passage === wanted).length;
+  const passed = (wanted: TransmitOutcome) =>
+    datagrams.filter(({ outcome }) => outcome === wanted).length;
   const struck = (wanted: Fault["kind"]) => faults.filter(({ kind }) => kind === wanted).length;
   const overflows = [...endings.values()].flat().filter((each) => each?.fate === "overflowed");
   return {
@@ -147,7 +148,7 @@ Deno.test("flights and fault counts match a naive scan of all datagrams", () => 
     // Without size probes, all datagrams are msgpack, and there are no parity datagrams.
     const drawn = SEEDS.map((seed) => ({ ...drawRun(seed, order), mtuBytes: undefined }));
     for (const options of [...drawn, ...overflowRuns(order)]) {
-      const { notes: log, result, trace } = observe(options);
+      const { log, result, trace } = observe(options);
       assert.deepEqual(trace.flights, referenceFlights(log), `${order} ${options.seed}`);
       const counts = countFaults(log);
       assert.deepEqual({ ...result.faults, ...counts }, result.faults);
@@ -166,10 +167,10 @@ Deno.test("flights and fault counts match a naive scan of all datagrams", () => 
 Deno.test("a recorder doesn't affect the run", () => {
   for (const order of ORDERS) {
     for (const seed of SEEDS.slice(0, 5)) {
-      const options = drawSwarmRun(seed, order);
+      const options = drawOrderRun(seed, order);
       assert.deepEqual(
-        everything(simulateOrder(options, new NetworkRecorder(options))),
-        everything(simulateOrder(options)),
+        comparableResult(simulateOrder(options, new NetworkRecorder(options))),
+        comparableResult(simulateOrder(options)),
       );
     }
   }
@@ -207,7 +208,7 @@ Deno.test("without an order, a message is received when its first flight arrives
  * Yields each receive event with its expected time on FIFO links: when the message and all earlier
  * ones have arrived.
  */
-function* receipts(result: SimulationResult, flights: readonly Flight[]) {
+function* receipts(result: OrderSimulationResult, flights: readonly Flight[]) {
   const arrivals = firstArrivals(flights);
   for (const journal of result.run.journals.values()) {
     const latest: number[] = [];
@@ -240,7 +241,13 @@ Deno.test("in every view, a message is received after a flight of it has arrived
   let received = 0;
   for (const seed of SEEDS) {
     const drawn = drawRun(seed, "lamport");
-    const { result, trace } = observe({ ...drawn, ...LASTING, restarts: 1, joins: 1, leaves: 1 });
+    const { result, trace } = observe({
+      ...drawn,
+      ...DEFAULT_CHANGES,
+      restarts: 1,
+      joins: 1,
+      leaves: 1,
+    });
     const arrivals = firstArrivals(trace.flights);
     for (const { process, views } of result.run.journals.values()) {
       const journal = result.run.journals.get(process)!;
@@ -285,9 +292,14 @@ class RecordedLink {
   }
 
   /** Sends segments numbered from `first`, and returns the number of their datagram. */
-  send(now: Millis, first: number, kinds: (keyof typeof SegmentKind)[], passage: Passage): number {
+  send(
+    now: Millis,
+    first: number,
+    kinds: (keyof typeof SegmentKind)[],
+    passage: TransmitOutcome,
+  ): number {
     const frame = new Frame(2);
-    frame.row = 1;
+    frame.stripe = 1;
     frame.firstSeq = first;
     frame.sent = first + kinds.length - 1;
     for (const kind of kinds) {
@@ -299,21 +311,25 @@ class RecordedLink {
 
   /** Sends a parity datagram for everything sent so far. */
   sendParity(now: Millis, parity = 0): number {
-    const frame = Object.assign(new Frame(2), { kind: FrameKind.parity, row: 1, parity });
+    const frame = Object.assign(new Frame(2), { kind: FrameKind.parity, stripe: 1, parity });
     return this.#send(now, frame, "passed");
   }
 
-  sendLoose(now: Millis, seq: number, fragment: number, fragments: number): number {
+  sendBestEffort(now: Millis, seq: number, fragment: number, fragments: number): number {
     const frame = new Frame(2);
-    frame.kind = FrameKind.loose;
+    frame.kind = FrameKind.bestEffort;
     frame.payloads.push(new Uint8Array(1));
-    return this.#send(now, Object.assign(frame, { looseSeq: seq, fragment, fragments }), "passed");
+    return this.#send(
+      now,
+      Object.assign(frame, { bestEffortSeq: seq, fragment, fragments }),
+      "passed",
+    );
   }
 
-  #send(now: Millis, frame: Frame, passage: Passage): number {
+  #send(now: Millis, frame: Frame, outcome: TransmitOutcome): number {
     const number = ++this.#number;
     this.#writer.write(frame, (written) => {
-      this.recorder.sent({ number, from: 0, to: 1, bytes: written.slice(), passage }, now);
+      this.recorder.sent({ number, from: 0, to: 1, bytes: written.slice(), outcome }, now);
     });
     return number;
   }
@@ -407,10 +423,10 @@ Deno.test("two lost datagrams need two parity datagrams", () => {
 
 Deno.test("best-effort fragments form one flight too", () => {
   const link = new RecordedLink("none");
-  const first = link.sendLoose(1, 7, 0, 3);
+  const first = link.sendBestEffort(1, 7, 0, 3);
   link.recorder.settled(first, false, "arrived", 2);
-  const others = [1, 2].map((fragment) => link.sendLoose(3, 7, fragment, 3));
-  link.sendLoose(3, 8, 0, 1);
+  const others = [1, 2].map((fragment) => link.sendBestEffort(3, 7, fragment, 3));
+  link.sendBestEffort(3, 8, 0, 1);
   assert.deepEqual(link.flights, ["7 at 1: underway", "8 at 3: underway"]);
   for (const number of others) link.recorder.settled(number, false, "arrived", 10 + number);
   assert.deepEqual(link.flights, ["7 at 1: arrived at 13", "8 at 3: underway"]);
@@ -428,8 +444,8 @@ Deno.test("faults have spans, during which the affected process does nothing", (
   let stopped = 0;
   let healed = 0;
   for (const seed of SEEDS) {
-    const options = drawSwarmRun(seed, "lamport");
-    const { notes: log, result, trace } = observe(options);
+    const options = drawOrderRun(seed, "lamport");
+    const { log, result, trace } = observe(options);
     const { faults, healedAt } = trace;
     assert.ok(healedAt === null || healedAt === options.faultPeriodMs);
     if (healedAt !== null) healed++;

@@ -7,14 +7,14 @@ import assert from "node:assert/strict";
 import { promised } from "../../../src/multicast/checkers/judge.ts";
 import { findViolations } from "../../../src/multicast/cli/judge_simulation.ts";
 import { type Bug, ORDER_BUGS, withParts } from "../../../src/multicast/simulator/order_bugs.ts";
-import { SortingOrdering } from "../../../src/multicast/simulator/buggy_orderings.ts";
+import { SortAtEndOrdering } from "../../../src/multicast/simulator/buggy_orderings.ts";
 import {
-  type Changes,
+  type MembershipChanges,
   NO_CHANGES,
-  type SimulationResult,
+  type OrderSimulationResult,
 } from "../../../src/multicast/simulator/order_simulation_options.ts";
 import { simulateOrder } from "../../../src/multicast/simulator/order_simulation.ts";
-import { drawSwarmRun } from "../../../src/multicast/simulator/order_swarm.ts";
+import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
 import { VIEW_BUGS } from "../../../src/multicast/simulator/view_bugs.ts";
 import type { FoundViolation } from "../../../src/report/simulated_run.ts";
 import { actionsOf } from "../checkers/script.ts";
@@ -66,12 +66,12 @@ const SEEN_ON: ReadonlyMap<string, number> = new Map([
 const DEFECT_FREE_SEEDS = 8;
 
 interface CheckedRun {
-  readonly result: SimulationResult;
+  readonly result: OrderSimulationResult;
   readonly violations: readonly FoundViolation[];
 }
 
-function simulate(seed: number, bug: Bug, changes: Partial<Changes> = {}): CheckedRun {
-  const drawn = drawSwarmRun(seed, bug.order);
+function simulate(seed: number, bug: Bug, changes: Partial<MembershipChanges> = {}): CheckedRun {
+  const drawn = drawOrderRun(seed, bug.order);
   const result = simulateOrder({
     ...drawn,
     ...changes,
@@ -82,7 +82,7 @@ function simulate(seed: number, bug: Bug, changes: Partial<Changes> = {}): Check
 }
 
 function simulateReal(seed: number, { order }: Bug): CheckedRun {
-  const result = simulateOrder(drawSwarmRun(seed, order));
+  const result = simulateOrder(drawOrderRun(seed, order));
   return { result, violations: findViolations(order, result) };
 }
 
@@ -107,7 +107,7 @@ function bugNamed(name: string): Bug {
   return bug;
 }
 
-function countDeliveries({ run }: SimulationResult, process: number): number {
+function countDeliveries({ run }: OrderSimulationResult, process: number): number {
   return actionsOf(run.journals.get(process)!).filter(({ kind }) => kind === "deliver").length;
 }
 
@@ -152,10 +152,10 @@ Deno.test("with fixed membership, no bug shows up as a malformed datagram or a b
 });
 
 Deno.test("sort-at-end leaves equal logs behind although the deliveries differ", () => {
-  const orderings: SortingOrdering[] = [];
+  const orderings: SortAtEndOrdering[] = [];
   const makeGroup = withParts({
     makeOrdering: (_, context) => {
-      const ordering = new SortingOrdering(context);
+      const ordering = new SortAtEndOrdering(context);
       orderings.push(ordering);
       return ordering;
     },

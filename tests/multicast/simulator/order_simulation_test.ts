@@ -2,18 +2,18 @@ import assert from "node:assert/strict";
 import { ORDERS } from "../../../src/core/protocol/process.ts";
 import { NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
 import {
-  LASTING,
-  type SimulationOptions,
-  type SimulationResult,
+  DEFAULT_CHANGES,
+  type OrderSimulationOptions,
+  type OrderSimulationResult,
 } from "../../../src/multicast/simulator/order_simulation_options.ts";
 import {
   OrderSimulation,
   simulateOrder,
 } from "../../../src/multicast/simulator/order_simulation.ts";
-import { drawSwarmRun } from "../../../src/multicast/simulator/order_swarm.ts";
+import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
 import { findViolations } from "../../../src/multicast/cli/judge_simulation.ts";
 import { actionsOf } from "../checkers/script.ts";
-import { CALM, everything } from "./runs.ts";
+import { CALM, comparableResult } from "./runs.ts";
 import { effort } from "../../effort.ts";
 
 Deno.test("the same seed gives the same run, and another seed a different one", () => {
@@ -21,9 +21,9 @@ Deno.test("the same seed gives the same run, and another seed a different one", 
     const hashes = new Set<string>();
     const runs = effort(10);
     for (let seed = 0; seed < runs; seed++) {
-      const options = drawSwarmRun(seed, order);
+      const options = drawOrderRun(seed, order);
       const result = simulateOrder(options);
-      assert.deepEqual(everything(simulateOrder(options)), everything(result));
+      assert.deepEqual(comparableResult(simulateOrder(options)), comparableResult(result));
       hashes.add(result.traceHash);
     }
     assert.equal(hashes.size, runs);
@@ -31,19 +31,19 @@ Deno.test("the same seed gives the same run, and another seed a different one", 
 });
 
 Deno.test("splitting a run into slices doesn't change it", () => {
-  const options = drawSwarmRun(4, "lamport");
+  const options = drawOrderRun(4, "lamport");
   const whole = simulateOrder(options);
   const pieces = new OrderSimulation(options);
   let events = 0;
   while (!pieces.advance(1)) events++;
-  assert.deepEqual(everything(pieces.result()), everything(whole));
+  assert.deepEqual(comparableResult(pieces.result()), comparableResult(whole));
   assert.ok(events > 100 && events < whole.events);
   assert.equal(pieces.advance(1000), true, "nothing happens after the end");
   assert.equal(pieces.result().events, whole.events);
 });
 
 Deno.test("interleaved runs don't affect each other", () => {
-  const options = [drawSwarmRun(8, "lamport"), drawSwarmRun(9, "none")];
+  const options = [drawOrderRun(8, "lamport"), drawOrderRun(9, "none")];
   const alone = options.map((each) => simulateOrder(each).traceHash);
   const worlds = options.map((each) => new OrderSimulation(each));
   for (let isAny = true; isAny;) isAny = worlds.filter((world) => !world.advance(7)).length > 0;
@@ -97,7 +97,7 @@ Deno.test("a crash causes no incorrect delivery, and processes that wait for the
 });
 
 /** Returns the deliveries of each process that completes the run. */
-function completeLogs({ run }: SimulationResult): string[] {
+function completeLogs({ run }: OrderSimulationResult): string[] {
   return [...run.journals].filter(([process]) => !run.incomplete.has(process)).map(([, journal]) =>
     actionsOf(journal).flatMap(({ kind, sender, seq }) =>
       kind === "deliver" ? [`${sender}:${seq}`] : []
@@ -105,7 +105,7 @@ function completeLogs({ run }: SimulationResult): string[] {
   );
 }
 
-const STEADY = { ...CALM, ...LASTING, processes: 5, messages: 100, intervalMinMs: 20 };
+const STEADY = { ...CALM, ...DEFAULT_CHANGES, processes: 5, messages: 100, intervalMinMs: 20 };
 
 for (
   const [name, changes, views] of [
@@ -175,19 +175,19 @@ Deno.test("datagrams too small for the group's header still carry messages", () 
  * what the swarm draws.
  */
 const REGRESSIONS: readonly {
-  readonly story: string;
-  readonly options: Partial<SimulationOptions>;
+  readonly title: string;
+  readonly options: Partial<OrderSimulationOptions>;
 }[] = [
   {
     // Swarm seed 1190: messages that waited for the window counted as acknowledged, and were
     // discarded.
-    story: "a group of one may multicast more than its window at once",
+    title: "a group of one may multicast more than its window at once",
     options: { processes: 1, messages: 39, payloadBytes: 4165, intervalMaxMs: 0 },
   },
   {
     // When an acknowledgement was lost, the next one was sampled, seconds later. Timeouts grew to
     // ten seconds on a path of 40 ms, and the last message arrived 23 s late.
-    story: "lost acknowledgements don't distort the round-trip estimate",
+    title: "lost acknowledgements don't distort the round-trip estimate",
     options: {
       seed: 107,
       messages: 30,
@@ -200,7 +200,7 @@ const REGRESSIONS: readonly {
   },
   {
     // Until a round trip had been measured, a retransmission counted as in flight forever.
-    story: "a retransmission that is lost before the first round-trip sample is repeated",
+    title: "a retransmission that is lost before the first round-trip sample is repeated",
     options: {
       seed: 1_000_000_549,
       processes: 3,
@@ -229,7 +229,7 @@ const REGRESSIONS: readonly {
   },
   {
     // Its round trip seemed to be 71 s, so the others sent it one segment per hour.
-    story: "a process that was paused during the handshake doesn't set the pace",
+    title: "a process that was paused during the handshake doesn't set the pace",
     options: {
       seed: 1_000_001_391,
       processes: 4,
@@ -237,7 +237,7 @@ const REGRESSIONS: readonly {
       intervalMaxMs: 67.123,
       payloadBytes: 51,
       sharedBufferBytes: 1024,
-      rememberedLimit: 64,
+      dedupWindow: 64,
       bytesPerSecond: 25_000,
       queueBytes: 3702,
       aims: ["starts"],
@@ -260,7 +260,7 @@ const REGRESSIONS: readonly {
   },
   {
     // At the end, its peer waited minutes for messages that might have been lost.
-    story: "a process that was paused during the handshake doesn't delay the end",
+    title: "a process that was paused during the handshake doesn't delay the end",
     options: {
       seed: 500_627,
       processes: 2,
@@ -268,9 +268,9 @@ const REGRESSIONS: readonly {
       intervalMaxMs: 106.449,
       payloadBytes: 11,
       holdbackLimit: 4,
-      aheadLimit: 32,
+      reorderLimit: 32,
       positionLimit: 1,
-      rememberedLimit: 64,
+      dedupWindow: 64,
       aims: ["repairs"],
       faults: {
         ...NO_FAULTS,
@@ -290,7 +290,7 @@ const REGRESSIONS: readonly {
   },
   {
     // In causal order, it requested its missing messages once, and then only after half a minute.
-    story: "a process requests missing messages at the normal rate after a long pause",
+    title: "a process requests missing messages at the normal rate after a long pause",
     options: {
       seed: 708_014,
       processes: 4,
@@ -299,7 +299,7 @@ const REGRESSIONS: readonly {
       payloadBytes: 529,
       maxDatagramBytes: 455,
       gapLimit: 3,
-      rememberedLimit: 32,
+      dedupWindow: 32,
       aims: ["relapses"],
       faults: {
         ...NO_FAULTS,
@@ -319,7 +319,7 @@ const REGRESSIONS: readonly {
     },
   },
   {
-    story: "the time limit allows for many messages with a small hold-back limit",
+    title: "the time limit allows for many messages with a small hold-back limit",
     options: {
       seed: 1_000_004_699,
       processes: 4,
@@ -332,7 +332,7 @@ const REGRESSIONS: readonly {
   },
 ];
 
-for (const { story: title, options } of REGRESSIONS) {
+for (const { title, options } of REGRESSIONS) {
   for (const order of ORDERS) {
     Deno.test(`${order}: ${title}`, () => {
       const result = simulateOrder({ ...CALM, messages: 10, intervalMaxMs: 10, ...options, order });
@@ -346,17 +346,17 @@ for (const { story: title, options } of REGRESSIONS) {
 const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
   {
     // Replies to old decisions were replied to, and each reply triggered another join request.
-    story: "replies don't trigger replies forever",
+    title: "replies don't trigger replies forever",
     options: {
       seed: 216,
       processes: 5,
       messages: 15,
       intervalMaxMs: 360.121,
       payloadBytes: 62,
-      aheadLimit: 16,
+      reorderLimit: 16,
       sharedBufferBytes: 1024,
       gapLimit: 4,
-      rememberedLimit: 64,
+      dedupWindow: 64,
       patienceMs: 438.55,
       restarts: 2,
       restartMaxMs: 2881.341,
@@ -377,7 +377,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
   },
   {
     // The last member wanted to leave, and waited for a successor.
-    story: "the last member can leave, though others are dead",
+    title: "the last member can leave, though others are dead",
     options: {
       seed: 225,
       processes: 2,
@@ -409,7 +409,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
   {
     // The others asked a coordinator for messages that it didn't have, because it wasn't in the
     // next view.
-    story: "the member that decides a view's cut has its messages",
+    title: "the member that decides a view's cut has its messages",
     options: {
       seed: 56,
       messages: 22,
@@ -432,7 +432,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
   {
     // In Lamport order, a coordinator that wasn't in the next view waited for messages that no
     // member keeps.
-    story: "an excluded coordinator can still end the view",
+    title: "an excluded coordinator can still end the view",
     options: {
       seed: 1324,
       messages: 16,
@@ -441,7 +441,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
       maxDatagramBytes: 517,
       gapLimit: 1,
       positionLimit: 1,
-      rememberedLimit: 16,
+      dedupWindow: 16,
       patienceMs: 195.232,
       aims: ["acknowledgements"],
       faults: {
@@ -457,14 +457,14 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
   },
   {
     // It kept asking the coordinator, which had left.
-    story: "a member fetches the missing messages of a decided view from the surviving members",
+    title: "a member fetches the missing messages of a decided view from the surviving members",
     options: {
       seed: 303,
       processes: 5,
       messages: 2,
       intervalMaxMs: 45.404,
       payloadBytes: 33,
-      aheadLimit: 8,
+      reorderLimit: 8,
       gapLimit: 4,
       patienceMs: 636.833,
       joins: 2,
@@ -483,7 +483,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
   },
   {
     // The others were two views ahead, and had discarded the messages.
-    story: "a member that can no longer flush a view rejoins",
+    title: "a member that can no longer flush a view rejoins",
     options: {
       seed: 344,
       processes: 4,
@@ -491,7 +491,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
       intervalMaxMs: 1748.99,
       payloadBytes: 28,
       holdbackLimit: 8,
-      aheadLimit: 32,
+      reorderLimit: 32,
       sharedBufferBytes: 1024,
       gapLimit: 2,
       patienceMs: 1322.99,
@@ -514,7 +514,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
   },
   {
     // There was no room for the stop marker after the last message.
-    story: "a sender with a full window sends its stop marker a little later",
+    title: "a sender with a full window sends its stop marker a little later",
     options: {
       seed: 70_042,
       processes: 8,
@@ -532,7 +532,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
   {
     // It forgot the messages that only it had delivered when it was excluded again before the
     // others had them.
-    story: "a member that is excluded twice delivers nothing twice",
+    title: "a member that is excluded twice delivers nothing twice",
     options: {
       seed: 20_243,
       processes: 5,
@@ -559,7 +559,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
   },
   {
     // Two members were excluded, and the one that had replied to the other rejoined first.
-    story: "a reply's sender may rejoin before the question's",
+    title: "a reply's sender may rejoin before the question's",
     options: {
       seed: 21_461,
       processes: 5,
@@ -583,7 +583,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
   },
   {
     // Its clock was ahead of the others' when they excluded it.
-    story: "a rejoining member's clock doesn't go back",
+    title: "a rejoining member's clock doesn't go back",
     options: {
       seed: 20_828,
       processes: 4,
@@ -607,7 +607,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
   },
   {
     // The others excluded it before they had its message, and it treated that as a graceful leave.
-    story: "a member that is excluded while leaving rejoins with its messages",
+    title: "a member that is excluded while leaving rejoins with its messages",
     options: {
       seed: 20_335,
       messages: 1,
@@ -620,7 +620,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
   },
   {
     // It was already excluded when it wanted to leave, and exited immediately.
-    story: "a member that wants to leave after being excluded rejoins with its messages",
+    title: "a member that wants to leave after being excluded rejoins with its messages",
     options: {
       seed: 20_699,
       messages: 1,
@@ -634,7 +634,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
   },
   {
     // The coordinator had to exclude a live member, and a member of the next view died just then.
-    story: "a member that has died since isn't proposed again",
+    title: "a member that has died since isn't proposed again",
     options: {
       seed: 102_050,
       messages: 1,
@@ -650,7 +650,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
   },
   {
     // It asked a dead member, because the others had moved on to the next view and seemed absent.
-    story: "a member fetches the missing messages of a view from the members of the next one",
+    title: "a member fetches the missing messages of a view from the members of the next one",
     options: {
       seed: 103_893,
       processes: 5,
@@ -674,7 +674,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
   {
     // They waited for a majority of the next view's members, although only some of those were
     // alive.
-    story: "a view ends although some members of the next one are dead",
+    title: "a view ends although some members of the next one are dead",
     options: {
       seed: 61_125,
       processes: 5,
@@ -699,7 +699,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
   },
   {
     // Its sending rate was based on what had arrived so far, which was nothing.
-    story: "a joiner recovers when its first datagrams are lost at a slow link",
+    title: "a joiner recovers when its first datagrams are lost at a slow link",
     options: {
       seed: 77,
       messages: 17,
@@ -724,7 +724,7 @@ const MEMBERSHIP_REGRESSIONS: readonly (typeof REGRESSIONS)[number][] = [
   },
 ];
 
-for (const { story: title, options } of MEMBERSHIP_REGRESSIONS) {
+for (const { title, options } of MEMBERSHIP_REGRESSIONS) {
   for (const order of ORDERS) {
     Deno.test(`${order}: ${title}`, () => {
       const result = simulateOrder({ ...CALM, ...options, order });

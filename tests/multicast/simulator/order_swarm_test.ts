@@ -3,11 +3,11 @@ import { ORDERS } from "../../../src/core/protocol/process.ts";
 import type { Faults } from "../../../src/simulation/simulator/faults.ts";
 import { GROUP_LIMITS } from "../../../src/multicast/protocol/limits.ts";
 import { AIMS } from "../../../src/multicast/simulator/aims.ts";
-import type { SimulationOptions } from "../../../src/multicast/simulator/order_simulation_options.ts";
-import { trackOf } from "../../../src/multicast/simulator/order_tracks.ts";
-import { drawSwarmRun } from "../../../src/multicast/simulator/order_swarm.ts";
+import type { OrderSimulationOptions } from "../../../src/multicast/simulator/order_simulation_options.ts";
+import { findTrack } from "../../../src/multicast/simulator/order_tracks.ts";
+import { drawOrderRun } from "../../../src/multicast/simulator/order_swarm.ts";
 
-const RUNS = Array.from({ length: 2000 }, (_, seed) => drawSwarmRun(seed, "lamport"));
+const RUNS = Array.from({ length: 2000 }, (_, seed) => drawOrderRun(seed, "lamport"));
 
 Deno.test("each kind of fault is on in some runs and off in others", () => {
   const kinds: Readonly<Record<string, (faults: Faults) => boolean>> = {
@@ -39,7 +39,7 @@ Deno.test("each membership fault is on in some runs", () => {
 
 Deno.test("faults stay within their ranges, and get close to both ends", () => {
   const range = (of: (faults: Faults) => number) => {
-    const values = RUNS.filter((run) => trackOf(run) === null).map(({ faults }) => of(faults));
+    const values = RUNS.filter((run) => findTrack(run) === null).map(({ faults }) => of(faults));
     return [Math.min(...values), Math.max(...values)] as const;
   };
   const reaches = ([least, most]: readonly [number, number], from: number, to: number) => {
@@ -63,7 +63,8 @@ Deno.test("groups and loads of all sizes are drawn", () => {
 });
 
 Deno.test("only a few runs in a thousand are trivial", () => {
-  const isEmpty = ({ processes, messages }: SimulationOptions) => processes === 1 || messages === 0;
+  const isEmpty = ({ processes, messages }: OrderSimulationOptions) =>
+    processes === 1 || messages === 0;
   const empty = RUNS.filter(isEmpty).length;
   assert.ok(empty > 0 && empty < RUNS.length / 100, `${empty} of ${RUNS.length}`);
 });
@@ -78,7 +79,7 @@ Deno.test("each protocol limit is small in some runs, and each aim is used", () 
 Deno.test("a seed draws the same run for every order, every time", () => {
   for (const { seed, ...run } of RUNS.slice(0, 50)) {
     for (const order of ORDERS) {
-      assert.deepEqual(drawSwarmRun(seed, order), { seed, ...run, order });
+      assert.deepEqual(drawOrderRun(seed, order), { seed, ...run, order });
     }
   }
 });

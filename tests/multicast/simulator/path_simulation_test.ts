@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { measurePath, secondsOf } from "../../../src/multicast/simulator/path_measures.ts";
+import { measurePath, measureSeconds } from "../../../src/multicast/simulator/path_measures.ts";
 import { FlowMeter } from "../../../src/multicast/simulator/path_meter.ts";
 import {
-  COMPANIONS,
+  CROSS_TRAFFIC_KINDS,
   type PathOptions,
   PLAIN_PATH,
 } from "../../../src/multicast/simulator/path_options.ts";
@@ -16,11 +16,11 @@ const PATH: PathOptions = {
   ...PLAIN_PATH,
   seed: 1,
   bytesPerSecond: 1_250_000,
-  lastsMs: 4000,
+  durationMs: 4000,
 };
 
 Deno.test("a seed always gives the same run", () => {
-  for (const beside of COMPANIONS) {
+  for (const beside of CROSS_TRAFFIC_KINDS) {
     const run = { ...PATH, beside, jitterMs: 2 };
     const first = simulatePath(run);
     assert.deepEqual(simulatePath(run), first);
@@ -29,7 +29,7 @@ Deno.test("a seed always gives the same run", () => {
 });
 
 Deno.test("no more gets through than the path carries", () => {
-  for (const beside of COMPANIONS) {
+  for (const beside of CROSS_TRAFFIC_KINDS) {
     const { measures: { used, usedByOther }, seconds } = simulatePath({ ...PATH, beside });
     assert.ok(used > 0.1 && used + usedByOther < 1.01, `${used} and ${usedByOther}`);
     assert.equal(usedByOther > 0, beside !== "nothing");
@@ -60,12 +60,12 @@ Deno.test("a slow receiver reads datagrams one at a time from a limited buffer",
   const buffer = new ReceiveBuffer(time, 2);
   const read: number[] = [];
   // Linux has room for 92 datagrams of 1400 bytes, or 277 small ones.
-  for (let i = 0; i < 100; i++) buffer.take(1400, () => read.push(time.nowMs));
+  for (let i = 0; i < 100; i++) buffer.enqueue(1400, () => read.push(time.nowMs));
   assert.equal(buffer.dropped, 8);
   while (time.step());
   assert.deepEqual(read, Array.from({ length: 92 }, (_, i) => 2 * (i + 1)));
   assert.equal(buffer.busyMs, 184);
-  for (let i = 0; i < 300; i++) buffer.take(100, () => {});
+  for (let i = 0; i < 300; i++) buffer.enqueue(100, () => {});
   assert.equal(buffer.dropped, 8 + 300 - 277);
 });
 
@@ -78,7 +78,7 @@ Deno.test("datagrams that are too large for a path don't stop a group", () => {
 });
 
 Deno.test("a flow is measured from when it is steady to the cut", () => {
-  const run = { ...PATH, lastsMs: 8000, cutMs: 1000 };
+  const run = { ...PATH, durationMs: 8000, cutMs: 1000 };
   const own = new FlowMeter();
   const other = new FlowMeter();
   // Half of the rate after a second, all of it after two, and again two seconds after the cut.
@@ -97,14 +97,16 @@ Deno.test("a flow is measured from when it is steady to the cut", () => {
   assert.ok(reachedMs > 1900 && reachedMs <= 2000, `${reachedMs}`);
   assert.ok(recoveredMs! > 1900 && recoveredMs! <= 2000, `${recoveredMs}`);
   assert.ok(repeated > 0 && repeated < 0.01, `${repeated}`);
-  const seconds = secondsOf(run, samples);
+  const seconds = measureSeconds(run, samples);
   const usedPerSecond = seconds.map((second) => second.used).slice(0, 10);
   assert.deepEqual(usedPerSecond, [0, 0.5, 1, 1, 1, 1, 1, 1, 0, 0]);
 });
 
 Deno.test("a swarm draws paths of all kinds", () => {
   const runs = Array.from({ length: 500 }, (_, seed) => drawPath(seed, "fifo"));
-  for (const beside of COMPANIONS) assert.ok(runs.some((run) => run.beside === beside), beside);
+  for (const beside of CROSS_TRAFFIC_KINDS) {
+    assert.ok(runs.some((run) => run.beside === beside), beside);
+  }
   const kinds: Readonly<Record<string, (run: PathOptions) => boolean>> = {
     slow: ({ bytesPerSecond }) => bytesPerSecond < 250_000,
     fast: ({ bytesPerSecond }) => bytesPerSecond > 5_000_000,

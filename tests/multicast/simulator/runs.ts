@@ -2,12 +2,12 @@
 
 import { NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
 import type {
-  SimulationOptions,
-  SimulationResult,
+  OrderSimulationOptions,
+  OrderSimulationResult,
 } from "../../../src/multicast/simulator/order_simulation_options.ts";
 
 /** A run without faults. */
-export const CALM: SimulationOptions = {
+export const CALM: OrderSimulationOptions = {
   seed: 1,
   order: "lamport",
   processes: 3,
@@ -23,6 +23,6 @@ export const CALM: SimulationOptions = {
 };
 
 /** Returns a run's whole result in a comparable form. */
-export function everything({ run, ...rest }: SimulationResult) {
+export function comparableResult({ run, ...rest }: OrderSimulationResult) {
   return { ...rest, journals: [...run.journals.values()].map((journal) => journal.columns()) };
 }

@@ -18,7 +18,7 @@ import {
 } from "../../../src/multicast/protocol/frame.ts";
 import { positionCount, processAt } from "../../../src/multicast/protocol/positions.ts";
 import type { ProcessId } from "../../../src/core/protocol/process.ts";
-import { DatagramReader, type Reading } from "../../../src/multicast/wire/datagram_reader.ts";
+import { DatagramReader, type ReadResult } from "../../../src/multicast/wire/datagram_reader.ts";
 import { DatagramWriter } from "../../../src/multicast/wire/datagram_writer.ts";
 import { Float, type Value } from "../../core/wire/any_msgpack.ts";
 
@@ -80,14 +80,14 @@ export function helloFrame(at: number, echo: number, flags = 0, from: ProcessId 
   return frame;
 }
 
-export function looseFrame(
+export function bestEffortFrame(
   looseSeq: number,
   payload: Uint8Array,
   fragment = 0,
   fragments = 1,
 ): Frame {
   const frame = new Frame(SIZE);
-  frame.kind = FrameKind.loose;
+  frame.kind = FrameKind.bestEffort;
   Object.assign(frame, { from: 1, looseSeq, fragment, fragments });
   frame.payloads.push(payload);
   return frame;
@@ -106,8 +106,8 @@ export function documentedArray(frame: Frame, run = RUN): Value[] {
   if (frame.kind === FrameKind.hello) {
     return [...head, new Float(frame.at), new Float(frame.echo)];
   }
-  if (frame.kind === FrameKind.loose) {
-    return [...head, frame.looseSeq, frame.fragment, frame.fragments, frame.payloads[0]!];
+  if (frame.kind === FrameKind.bestEffort) {
+    return [...head, frame.bestEffortSeq, frame.fragment, frame.fragments, frame.payloads[0]!];
   }
   const segments = frame.times.flatMap((time, i) => [time, frame.kinds[i]!, frame.payloads[i]!]);
   const { clock, sent, acks, gaps, firstSeq } = frame;
@@ -130,7 +130,7 @@ export interface ReaderOptions {
 }
 
 /** Reads a datagram; a frame that was found has been checked for fields out of range. */
-export function read(bytes: Uint8Array, options: ReaderOptions = {}): [Reading, Frame] {
+export function read(bytes: Uint8Array, options: ReaderOptions = {}): [ReadResult, Frame] {
   const { run = RUN, self = SELF, size = SIZE, highestKind = SegmentKind.stop } = options;
   const frame = new Frame(size);
   const reading = new DatagramReader(run, self, size, highestKind).read(bytes, frame);
@@ -157,8 +157,8 @@ export function assertInRange(
   if (frame.kind === FrameKind.hello) {
     assert.ok(Number.isFinite(frame.at) && Number.isFinite(frame.echo));
     assert.equal(frame.payloads.length, 0);
-  } else if (frame.kind === FrameKind.loose) {
-    assertInteger(frame.looseSeq, 1, MAX_SEQ);
+  } else if (frame.kind === FrameKind.bestEffort) {
+    assertInteger(frame.bestEffortSeq, 1, MAX_SEQ);
     assertInteger(frame.fragments, 1, MAX_FRAGMENTS);
     assertInteger(frame.fragment, 0, frame.fragments - 1);
     assert.equal(frame.payloads.length, 1);

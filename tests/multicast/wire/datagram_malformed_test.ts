@@ -11,11 +11,11 @@ import { writePositions } from "../../../src/multicast/protocol/positions.ts";
 import { ORDERS } from "../../../src/core/protocol/process.ts";
 import { Float, Raw, type Value, writeMsgpack } from "../../core/wire/any_msgpack.ts";
 import {
+  bestEffortFrame,
   dataFrame,
   datagramsOf,
   documentedArray,
   helloFrame,
-  looseFrame,
   read,
   RUN,
   stopPayload,
@@ -24,7 +24,7 @@ import {
 import { effort } from "../../effort.ts";
 
 const HELLO = documentedArray(helloFrame(12.5, 3.25, 3));
-const BEST_EFFORT = documentedArray(looseFrame(300, text("loose"), 1, 3));
+const BEST_EFFORT = documentedArray(bestEffortFrame(300, text("loose"), 1, 3));
 const DATA = documentedArray(dataFrame({
   flags: 1,
   clock: 300,
@@ -35,7 +35,7 @@ const DATA = documentedArray(dataFrame({
   segments: [[100, 1, text("frag")], [200, 0, text("ments")], [300, 2, stopPayload(7)]],
 }));
 const PARITY = [1, 5, RUN, 1, 0, 300, 70_000, [3, 300], 2, text("parity")];
-const VALID = { HELLO, LOOSE: BEST_EFFORT, DATA, PARITY };
+const VALID = { HELLO, BEST_EFFORT, DATA, PARITY };
 
 /** The array with some elements replaced. */
 function forged(array: readonly Value[], changes: Record<number, Value>): Value[] {

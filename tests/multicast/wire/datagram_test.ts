@@ -17,13 +17,13 @@ import { DatagramWriter, headerBytes } from "../../../src/multicast/wire/datagra
 import { decodeValue } from "../../../src/core/wire/msgpack.ts";
 import { type Value, widest, writeMsgpack } from "../../core/wire/any_msgpack.ts";
 import {
+  bestEffortFrame,
   dataFrame,
   datagramsOf,
   decoded,
   documentedArray,
   fieldsOf,
   helloFrame,
-  looseFrame,
   read,
   RUN,
   type Segment,
@@ -59,9 +59,9 @@ const FRAMES: Record<string, Frame> = {
   "as many positions as there may be": dataFrame({
     segments: [[0, 3, writePositions(Array.from({ length: MAX_POSITIONS }, () => [2, MAX_SEQ]))]],
   }),
-  "a best-effort message": looseFrame(17, text("loose")),
-  "a best-effort fragment": looseFrame(17, text("loose"), 2, 5),
-  "an empty best-effort message": looseFrame(1, new Uint8Array(0)),
+  "a best-effort message": bestEffortFrame(17, text("loose")),
+  "a best-effort fragment": bestEffortFrame(17, text("loose"), 2, 5),
+  "an empty best-effort message": bestEffortFrame(1, new Uint8Array(0)),
   "the highest numbers": dataFrame({
     clock: MAX_TIME,
     sent: MAX_SEQ,
@@ -70,7 +70,7 @@ const FRAMES: Record<string, Frame> = {
     firstSeq: MAX_SEQ,
     segments: [[MAX_TIME, 2, stopPayload(MAX_SEQ)]],
   }),
-  "the highest best-effort number": looseFrame(
+  "the highest best-effort number": bestEffortFrame(
     MAX_SEQ,
     text("!"),
     MAX_FRAGMENTS - 1,
@@ -134,7 +134,7 @@ Deno.test("numbers come back around every width's limit", () => {
 Deno.test("payloads come back around every size's limit", () => {
   for (const size of [0, 1, 254, 255, 256, 1023, 1024, 1025, 1472, 1473, 65_000, 65_400]) {
     const payload = Uint8Array.from({ length: size }, (_, i) => i * 7);
-    for (const frame of [dataFrame({ segments: [[1, 0, payload]] }), looseFrame(1, payload)]) {
+    for (const frame of [dataFrame({ segments: [[1, 0, payload]] }), bestEffortFrame(1, payload)]) {
       const [datagram, ...more] = datagramsOf(frame);
       assert.equal(more.length, 0, `${size} bytes in one datagram`);
       assert.deepEqual(fieldsOf(readOk(datagram!)), fieldsOf(frame));
@@ -156,11 +156,11 @@ Deno.test("a segment that fits into no datagram is refused, and the writer stays
       () => writer.write(dataFrame({ segments: [[1, 0, payload]] }), transmit),
       expected,
     );
-    assert.throws(() => writer.write(looseFrame(1, payload), transmit), expected);
+    assert.throws(() => writer.write(bestEffortFrame(1, payload), transmit), expected);
   }
   assert.deepEqual(written, []);
-  writer.write(looseFrame(1, text("small")), transmit);
-  assert.deepEqual(fieldsOf(readOk(written[0]!)), fieldsOf(looseFrame(1, text("small"))));
+  writer.write(bestEffortFrame(1, text("small")), transmit);
+  assert.deepEqual(fieldsOf(readOk(written[0]!)), fieldsOf(bestEffortFrame(1, text("small"))));
 });
 
 Deno.test("a fragment of the largest size leaves room for the largest header", () => {
@@ -178,7 +178,7 @@ Deno.test("a fragment of the largest size leaves room for the largest header", (
       assert.ok(datagram.length <= 1400, `${datagram.length} bytes in a group of ${size}`);
     }
     const fragment = new Uint8Array(fragmentBytes);
-    const bestEffort = looseFrame(MAX_SEQ, fragment, MAX_FRAGMENTS - 1, MAX_FRAGMENTS);
+    const bestEffort = bestEffortFrame(MAX_SEQ, fragment, MAX_FRAGMENTS - 1, MAX_FRAGMENTS);
     assert.ok(datagramsOf(bestEffort, 1400, 2 ** 53 - 1)[0]!.length <= 1400);
   }
 });
@@ -267,5 +267,5 @@ Deno.test("a datagram's first byte determines its kind", () => {
     if (frame === undefined) continue; // They are text, or parities.
     elements[name] = (decodeValue(datagramsOf(frame)[0]!) as Value[]).length;
   }
-  assert.deepEqual(elements, { hello: 7, data: 11, loose: 9 });
+  assert.deepEqual(elements, { hello: 7, data: 11, bestEffort: 9 });
 });

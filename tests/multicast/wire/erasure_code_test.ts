@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { parityOf, restore } from "../../../src/multicast/wire/erasure_code.ts";
+import { computeParity, restore } from "../../../src/multicast/wire/erasure_code.ts";
 import { effort } from "../../effort.ts";
 
 Deno.test("any missing blocks are reconstructed from as many parities", () => {
@@ -14,7 +14,7 @@ Deno.test("any missing blocks are reconstructed from as many parities", () => {
         const parities = new Map<number, Uint8Array>();
         while (parities.size < missing.size) {
           const j = next(20);
-          parities.set(j, parityOf(data, j));
+          parities.set(j, computeParity(data, j));
         }
         const restored = restore(data.map((block, i) => missing.has(i) ? null : block), parities);
         const expected = data.filter((_, i) => missing.has(i));

@@ -25,8 +25,8 @@ class Stream {
 
   /** Returns the datagrams of the stripe's parity with this index. */
   parities(parity: number): Uint8Array[] {
-    const { row } = this;
-    const fields = { kind: FrameKind.parity, from: 1, clock: this.#sent, row, parity };
+    const { row: stripe } = this;
+    const fields = { kind: FrameKind.parity, from: 1, clock: this.#sent, stripe, parity };
     return this.#write(Object.assign(new Frame(SIZE), fields));
   }
 

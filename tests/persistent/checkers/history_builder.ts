@@ -4,7 +4,7 @@
  * @module
  */
 
-import { judgePersistent } from "../../../src/persistent/checkers/judge_persistent.ts";
+import { checkPersistent } from "../../../src/persistent/checkers/judge_persistent.ts";
 import type { PersistentViolation } from "../../../src/persistent/checkers/verdict.ts";
 import type { PersistentEvent } from "../../../src/persistent/history/persistent_history.ts";
 
@@ -60,12 +60,12 @@ export class HistoryBuilder {
     this.events.push({ event: "logged", member, seq, at, sender, text, ...change });
   }
 
-  judge(isSettled = true): string[] {
+  check(isSettled = true): string[] {
     return this.violations(isSettled).map(({ property, witness }) => `${property}: ${witness}`);
   }
 
   violations(isSettled = true): PersistentViolation[] {
     const { events } = this;
-    return judgePersistent({ members: ["A", "B"], tdMs: TD_MS, silenceMs: 30, events, isSettled });
+    return checkPersistent({ members: ["A", "B"], tdMs: TD_MS, silenceMs: 30, events, isSettled });
   }
 }

@@ -1,7 +1,7 @@
 /** The checkers of persistent multicast: a valid history, and one for each kind of violation. */
 
 import assert from "node:assert/strict";
-import { judgePersistent } from "../../../src/persistent/checkers/judge_persistent.ts";
+import { checkPersistent } from "../../../src/persistent/checkers/judge_persistent.ts";
 import type { Wait } from "../../../src/persistent/history/persistent_history.ts";
 import { A, B, HistoryBuilder, TD_MS } from "./history_builder.ts";
 
@@ -16,7 +16,7 @@ function away(sentAt: readonly number[], backAt: number, gets: readonly number[]
   for (const at of sentAt) run.store(at);
   run.change("reconnect", B, backAt);
   for (const seq of gets) run.log(B, seq);
-  return run.judge();
+  return run.check();
 }
 
 Deno.test("a valid history", () => {
@@ -28,17 +28,17 @@ Deno.test("a valid history", () => {
   run.change("register", B, 6);
   run.log(A, run.store(7));
   run.log(B, 2);
-  assert.deepEqual(run.judge(), []);
+  assert.deepEqual(run.check(), []);
 });
 
 Deno.test("an acknowledged message is missing or different in the store", () => {
   const run = new HistoryBuilder();
   run.events.push({ event: "acknowledged", member: A, request: "m1", seq: 1 });
-  assert.deepEqual(run.judge(), [
+  assert.deepEqual(run.check(), [
     "durable: A was told that its message is number 1, which is not stored",
   ]);
   run.store(5, { request: "other" });
-  assert.deepEqual(run.judge(), [
+  assert.deepEqual(run.check(), [
     "durable: A was told that its message is number 1, which is a different one",
   ]);
 });
@@ -47,14 +47,14 @@ Deno.test("in a log, but not stored", () => {
   const run = new HistoryBuilder();
   run.change("register", A, 0);
   run.log(A, 1);
-  assert.deepEqual(run.judge(), ["durable: the log of A has message 1 which is not stored"]);
+  assert.deepEqual(run.check(), ["durable: the log of A has message 1 which is not stored"]);
 });
 
 Deno.test("a request that is stored twice", () => {
   const run = new HistoryBuilder();
   run.store(5);
   run.store(6, { request: "m1" });
-  assert.deepEqual(run.judge(), ["once: message 2 of A is also stored as message 1"]);
+  assert.deepEqual(run.check(), ["once: message 2 of A is also stored as message 1"]);
 });
 
 Deno.test("a message that is in a log twice, also far apart", () => {
@@ -62,7 +62,7 @@ Deno.test("a message that is in a log twice, also far apart", () => {
   run.change("register", A, 0);
   for (const at of [1, 2]) run.log(A, run.store(at));
   run.log(A, 1);
-  assert.deepEqual(run.judge(), ["once: the log of A has message 1 twice"]);
+  assert.deepEqual(run.check(), ["once: the log of A has message 1 twice"]);
 });
 
 Deno.test("a violation names its message and the affected member", () => {
@@ -86,13 +86,13 @@ Deno.test("messages out of order, changed, or with another time", () => {
   for (const at of [1, 2]) swapped.store(at);
   swapped.log(A, 2);
   swapped.log(A, 1);
-  assert.deepEqual(swapped.judge(), ["order: the log of A has message 1 after message 2"]);
+  assert.deepEqual(swapped.check(), ["order: the log of A has message 1 after message 2"]);
   for (const change of [{ text: "x" }, { at: 2 }]) {
     const run = new HistoryBuilder();
     run.change("register", A, 0);
     run.store(1);
     run.log(A, 1, change);
-    assert.deepEqual(run.judge(), [
+    assert.deepEqual(run.check(), [
       "order: the log of A has message 1 that differs from the stored one",
     ]);
   }
@@ -102,13 +102,13 @@ Deno.test("times that decrease or differ from the clock, and numbers with a gap"
   const back = new HistoryBuilder();
   back.store(5);
   back.store(4);
-  assert.match(back.judge()[0]!, /^order: message 2 of A has time 4, and the one before it 5$/);
+  assert.match(back.check()[0]!, /^order: message 2 of A has time 4, and the one before it 5$/);
   const wrong = new HistoryBuilder();
   wrong.store(5, { handledAt: 6 });
-  assert.match(wrong.judge()[0]!, /^order: .* has time 5, but the clock showed 6$/);
+  assert.match(wrong.check()[0]!, /^order: .* has time 5, but the clock showed 6$/);
   const gap = new HistoryBuilder();
   gap.store(5, { seq: 2 });
-  assert.match(gap.judge()[0]!, /^order: message 2 of A follows message 0$/);
+  assert.match(gap.check()[0]!, /^order: message 2 of A follows message 0$/);
 });
 
 Deno.test("a member that was away for exactly td must get everything", () => {
@@ -135,7 +135,7 @@ Deno.test("messages logged before the absence are neither missing nor forbidden"
   run.log(B, run.store(1));
   run.change("disconnect", B, 2);
   run.change("reconnect", B, 1000);
-  assert.deepEqual(run.judge(), []);
+  assert.deepEqual(run.check(), []);
 });
 
 Deno.test("nothing from before the registration, nor from after the deregistration", () => {
@@ -143,14 +143,14 @@ Deno.test("nothing from before the registration, nor from after the deregistrati
   early.store(1);
   early.change("register", B, 2);
   early.log(B, 1);
-  assert.deepEqual(early.judge(), ["forbidden: B got message 1, which it shouldn't get"]);
+  assert.deepEqual(early.check(), ["forbidden: B got message 1, which it shouldn't get"]);
   const late = new HistoryBuilder();
   late.change("register", B, 0);
   late.change("deregister", B, 1);
   late.store(2);
   late.change("register", B, 3);
   late.log(B, 1);
-  assert.deepEqual(late.judge(), ["forbidden: B got message 1, which it shouldn't get"]);
+  assert.deepEqual(late.check(), ["forbidden: B got message 1, which it shouldn't get"]);
 });
 
 Deno.test("a dead member is offline since the last heartbeat of its session", () => {
@@ -167,7 +167,7 @@ Deno.test("a dead member is offline since the last heartbeat of its session", ()
     run.store(19);
     run.change("reconnect", B, 20 + TD_MS);
     run.log(B, 1);
-    assert.deepEqual(run.judge(), expected);
+    assert.deepEqual(run.check(), expected);
   }
 });
 
@@ -179,7 +179,7 @@ Deno.test("a member that may have counted as alive at a restart may or may not g
     run.events.push({ event: "restart", at: 80 });
     run.change("reconnect", B, 80 + TD_MS);
     if (gets) run.log(B, 1);
-    assert.deepEqual(run.judge(), []);
+    assert.deepEqual(run.check(), []);
   }
 });
 
@@ -187,10 +187,10 @@ Deno.test("a missing message only counts if the member is online and the run has
   const run = new HistoryBuilder();
   run.change("register", B, 0);
   run.store(1);
-  assert.deepEqual(run.judge(), ["promised: B is online and never got message 1"]);
-  assert.deepEqual(run.judge(false), []);
+  assert.deepEqual(run.check(), ["promised: B is online and never got message 1"]);
+  assert.deepEqual(run.check(false), []);
   run.change("disconnect", B, 2);
-  assert.deepEqual(run.judge(), []);
+  assert.deepEqual(run.check(), []);
 });
 
 Deno.test("a replaced process can't act for a member", () => {
@@ -199,9 +199,9 @@ Deno.test("a replaced process can't act for a member", () => {
   run.store(5, { session: first });
   const second = run.change("reconnect", A, 10);
   run.store(11, { session: second });
-  assert.deepEqual(run.judge(false), []);
+  assert.deepEqual(run.check(false), []);
   run.store(12, { session: first });
-  assert.deepEqual(run.judge(false), [
+  assert.deepEqual(run.check(false), [
     "place: a process of A that had been replaced was granted message 3",
   ]);
 });
@@ -224,13 +224,13 @@ for (
     const change = { event: "reconnect", member: A, request: "r9", lastSeq: 0, at } as const;
     run.events.push({ ...change, log: B, takeOver: false });
     const expected = ["place: another process took the place of A, which was alive"];
-    assert.deepEqual(run.judge(false), isViolation ? expected : []);
+    assert.deepEqual(run.check(false), isViolation ? expected : []);
   });
 }
 
 Deno.test("waits are compared with what the run explains", () => {
   const check = (...waits: Wait[]) =>
-    judgePersistent({
+    checkPersistent({
       members: ["A", "B"],
       tdMs: TD_MS,
       silenceMs: 30,

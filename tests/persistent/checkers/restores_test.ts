@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import type {
   PersistentEvent,
-  Remarked,
+  RemarkedEvent,
 } from "../../../src/persistent/history/persistent_history.ts";
 import { A, B, HistoryBuilder } from "./history_builder.ts";
 
@@ -17,7 +17,7 @@ class LossBuilder extends HistoryBuilder {
     this.events.push({ event: "asked", member, request });
   }
 
-  remark(member: number, ...remarks: Remarked["remark"][]): void {
+  remark(member: number, ...remarks: RemarkedEvent["remark"][]): void {
     for (const remark of remarks) this.events.push({ event: "remarked", member, remark });
   }
 
@@ -50,7 +50,7 @@ Deno.test("a request may not take effect after a later one, or after it was refu
       if (how === "refused") run.events.push({ event: "refused", member: A, request: request! });
       else run.store(5, { request: request! });
     }
-    return run.judge();
+    return run.check();
   };
   assert.deepEqual(check("one", "two"), []);
   assert.deepEqual(check("two"), []);
@@ -72,7 +72,7 @@ Deno.test("a log must record a lost message, and gets the one that reuses its nu
     run.store(15, { request: "new", text: "new" });
     if (upTo !== null) run.noteRestore(B, upTo);
     if (getsNew) run.log(B, 1);
-    return run.judge();
+    return run.check();
   };
   const unrecorded = "loss: the log of B doesn't record that a restore lost its message 1";
   assert.deepEqual(check(1, true), []);
@@ -90,7 +90,7 @@ Deno.test("a recorded restore must be in every log, and a message that survived 
     run.log(B, 1);
     run.restore(backup, isRecorded, 10);
     then(run);
-    return run.judge();
+    return run.check();
   };
   assert.deepEqual(check(false, () => {}), []);
   assert.deepEqual(check(true, () => {}), [
@@ -108,9 +108,10 @@ Deno.test("without a restore there is no remark, rename, or change of members", 
     const run = new LossBuilder();
     run.register(B, 0);
     run.events.push(event);
-    return run.judge();
+    return run.check();
   };
-  const remarked = (remark: Remarked["remark"]) => check({ event: "remarked", member: B, remark });
+  const remarked = (remark: RemarkedEvent["remark"]) =>
+    check({ event: "remarked", member: B, remark });
   assert.deepEqual(remarked({ type: "restored", after: 0, upTo: 0 }), [
     "loss: the log of B records a restore, but there was none",
   ]);
@@ -137,7 +138,7 @@ Deno.test(
       run.ask(B);
       run.change("register", B, 20);
       run.noteRestore(B, 0, 1);
-      return run.judge();
+      return run.check();
     };
     assert.deepEqual(check(true), [
       "promised: B was forgotten in a restore, and never got message 1",
@@ -158,7 +159,7 @@ Deno.test("a member that a recorded restore has revived gets nothing from its de
     run.change("reconnect", B, 20);
     run.noteRestore(B, 0);
     run.log(B, 1);
-    return run.judge();
+    return run.check();
   };
   assert.deepEqual(check(true, true), ["forbidden: B got message 1, which it shouldn't get"]);
   assert.deepEqual(check(false, true), []);
@@ -174,7 +175,7 @@ Deno.test("a member may skip exactly the deleted messages, with a remark", () =>
     run.events.push({ event: "deleted", first: 1, last: 2 });
     if (skipped !== null) run.remark(B, { type: "deleted", first: skipped[0], last: skipped[1] });
     for (const seq of gets) run.log(B, seq);
-    return run.judge();
+    return run.check();
   };
   assert.deepEqual(check([2, 2], [3]), []);
   assert.deepEqual(check(null, [2, 3]), []);

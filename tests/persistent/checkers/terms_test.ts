@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { judgePersistent } from "../../../src/persistent/checkers/judge_persistent.ts";
+import { checkPersistent } from "../../../src/persistent/checkers/judge_persistent.ts";
 import type { TermRecord } from "../../../src/persistent/history/persistent_history.ts";
 
 /** Returns the violations for terms that start a second apart, each with a different leader. */
@@ -13,7 +13,7 @@ function verdicts(...changes: readonly Partial<TermRecord>[]): string[] {
     ...change,
   }));
   const history = { members: [], tdMs: 0, silenceMs: 0, events: [], isSettled: true, terms };
-  return judgePersistent(history).map(({ property, witness }) => `${property}: ${witness}`);
+  return checkPersistent(history).map(({ property, witness }) => `${property}: ${witness}`);
 }
 
 const HEARD = { term: 0, roundTripMs: 5 };

@@ -24,7 +24,7 @@ import {
   UNWATCHED,
 } from "../host/copy/stores.ts";
 import { NATS_SERVER, NatsCluster } from "../nats_cluster.ts";
-import { got, PersistentGroup, tell } from "./persistent_group.ts";
+import { got, PersistentGroup, runCommands } from "./persistent_group.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 
 const NEEDS_NATS = { ignore: NATS_SERVER === null };
@@ -58,10 +58,10 @@ for (const [from, to] of [["file", "file"], ["file", "nats"], ["nats", "file"], 
       await using group = new ReplicatedGroup(wordsOf(from), 1);
       await group.startCoordinator(0);
       const [ada, ben] = await group.startAll("ada", "ben");
-      await tell(ben!, "disconnect");
+      await runCommands(ben!, "disconnect");
       const send = (request: string) =>
         new CoordinatorClient(group.addresses)
-          .ask({ type: "msend", request, id: "ada", payload: new TextEncoder().encode(request) });
+          .send({ type: "msend", request, id: "ada", payload: new TextEncoder().encode(request) });
       await send("saved");
       await succeeds("backup", backup, "--store", wordsOf(from)[1]!);
       const saved = await succeeds("backup", backup, "--coordinator", group.place);
@@ -82,7 +82,7 @@ for (const [from, to] of [["file", "file"], ["file", "nats"], ["nats", "file"], 
         store: restored.store,
       });
       await send("new");
-      await tell(ben!, "reconnect");
+      await runCommands(ben!, "reconnect");
       await Promise.all([got(ada!, "new"), got(ben!, "new")]);
       assert.deepEqual(group.texts("ada"), ["saved", "lost", "new"]);
       assert.deepEqual(group.texts("ben"), ["saved", "new"]);
@@ -99,13 +99,13 @@ ioTest("a backup keeps the gap of a trimmed stream, once it is recorded", NEEDS_
   await using group = new ReplicatedGroup(cluster.words(), 1);
   await group.startCoordinator(0);
   const [ada, ben] = await group.startAll("ada", "ben");
-  await tell(ben!, "disconnect");
-  await tell(ada!, "msend trimmed");
+  await runCommands(ben!, "disconnect");
+  await runCommands(ada!, "msend trimmed");
   const place = { servers: cluster.addresses, name: "mpcomm", isTls: false };
   const jetStream = await JetStream.connect(place);
   const store = new ReplicatedStore(jetStream);
   const { last } = await store.run(store.stream.bounds());
-  await tell(ada!, "msend kept", "disconnect");
+  await runCommands(ada!, "msend kept", "disconnect");
   await group.kill(0);
   await store.run(call("purge", { before: last + 1 }));
   await jetStream.close();
@@ -124,7 +124,7 @@ ioTest("a backup keeps the gap of a trimmed stream, once it is recorded", NEEDS_
   const words = cluster.words("new");
   await succeeds("restore", `${folder}/b.db`, "--store", words[1]!);
   await group.startCoordinator(0, words);
-  await tell(ben!, "reconnect");
+  await runCommands(ben!, "reconnect");
   await got(ben!, "kept");
   assert.deepEqual(group.texts("ben"), ["kept"]);
   assert.match(Deno.readTextFileSync(group.logPath("ben")), /^# deleted/m);
@@ -208,9 +208,9 @@ ioTest("a backup that is copied over a crashed store doesn't get its write-ahead
   const backup = `${group.folder}/b.db`;
   const store = `${group.folder}/messages.db`;
   const [ada] = await group.startAll("ada");
-  await tell(ada!, "msend saved");
+  await runCommands(ada!, "msend saved");
   await succeeds("backup", backup, "--store", store);
-  await tell(ada!, "msend lost", "disconnect");
+  await runCommands(ada!, "msend lost", "disconnect");
   await group.killCoordinator();
   Deno.writeFileSync(store, Deno.readFileSync(backup));
   await group.restartCoordinator();

@@ -7,7 +7,7 @@ import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { contentsOf, filesIn, makeStore } from "../host/repair/damaged_stores.ts";
 import { NATS_SERVER, NatsCluster } from "../nats_cluster.ts";
-import { got, tell } from "./persistent_group.ts";
+import { got, runCommands } from "./persistent_group.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 
 const NEEDS_NATS = { ignore: NATS_SERVER === null };
@@ -30,17 +30,17 @@ function execute(path: string, sql: string): void {
 async function withBacklog(group: ReplicatedGroup) {
   await group.startCoordinator(0);
   const [ada, ben] = await group.startAll("ada", "ben");
-  await tell(ben!, "disconnect");
-  for (let seq = 1; seq <= 6; seq++) await tell(ada!, `msend m${seq}`);
+  await runCommands(ben!, "disconnect");
+  for (let seq = 1; seq <= 6; seq++) await runCommands(ada!, `msend m${seq}`);
   await got(ada!, "m6");
-  await tell(ada!, "disconnect", "reconnect"); // Now its cursor is stored.
+  await runCommands(ada!, "disconnect", "reconnect"); // Now its cursor is stored.
   return { ada: ada!, ben: ben! };
 }
 
 /** Starts a coordinator on the repaired store. Both members get a new message. */
 async function goOn(group: ReplicatedGroup, members: Awaited<ReturnType<typeof withBacklog>>) {
   await group.startCoordinator(0);
-  await tell(members.ben, "join", "msend new");
+  await runCommands(members.ben, "join", "msend new");
   await got(members.ada, "new");
   await got(members.ben, "new");
   assert.deepEqual(group.texts("ada"), ["m1", "m2", "m3", "m4", "m5", "m6", "new"]);

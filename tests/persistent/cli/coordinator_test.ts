@@ -32,12 +32,12 @@ const NOWHERE: Address = { host: "127.0.0.1", port: 1 };
 
 async function register(client: CoordinatorClient, id = "ada"): Promise<Reply> {
   const request = newRequestId();
-  return await client.ask({ type: "register", request, id, address: NOWHERE, takeOver: false });
+  return await client.send({ type: "register", request, id, address: NOWHERE, takeOver: false });
 }
 
 async function msend(client: CoordinatorClient, sizeBytes: number): Promise<Reply> {
   const payload = new Uint8Array(sizeBytes).fill(65);
-  return await client.ask({ type: "msend", request: newRequestId(), id: "ada", payload });
+  return await client.send({ type: "msend", request: newRequestId(), id: "ada", payload });
 }
 
 ioTest(

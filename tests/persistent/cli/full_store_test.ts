@@ -14,7 +14,7 @@ import { freePort } from "../../free_ports.ts";
 import { BOUND_MS } from "../../news.ts";
 import { ioTest } from "../../permissions.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
-import { tell } from "./persistent_group.ts";
+import { runCommands } from "./persistent_group.ts";
 
 const SIZE_BYTES = 2 * 1024 * 1024;
 
@@ -38,7 +38,7 @@ for (const cause of ["the disk is full", "the file size limit"]) {
     }
     const client = new CoordinatorClient(address);
     const msend = () =>
-      client.ask({
+      client.send({
         type: "msend",
         request: newRequestId(),
         id: "ada",
@@ -58,9 +58,9 @@ for (const cause of ["the disk is full", "the file size limit"]) {
     await using ada = participant("ada");
     await using ben = participant("ben");
     await using gone = participant("gone");
-    await tell(ada, "join");
-    await tell(ben, "join", "disconnect");
-    await tell(gone, "join", "disconnect");
+    await runCommands(ada, "join");
+    await runCommands(ben, "join", "disconnect");
+    await runCommands(gone, "join", "disconnect");
 
     let lastSeq = 0;
     let reply = await msend();
@@ -70,13 +70,13 @@ for (const cause of ["the disk is full", "the file size limit"]) {
       await coordinator.type("quit\n");
       const { pid } = coordinator;
       while (!existsSync(`/proc/${pid}/root${disk}/more`)) await setTimeout(20);
-      await client.status({ patienceMs: BOUND_MS });
+      await client.status({ timeoutMs: BOUND_MS });
     }
     // A message that is refused doesn't take the other requests of its turn with it.
-    const [refused] = await Promise.all([msend(), tell(ben, "join")]);
+    const [refused] = await Promise.all([msend(), runCommands(ben, "join")]);
     assert.equal(refused.type, "error");
     await ben.event("message", ({ seq }) => seq === lastSeq);
-    await tell(ben, "disconnect", "join");
+    await runCommands(ben, "disconnect", "join");
     assert.equal((await msend()).type, "error", "one member still needs the messages");
 
     await coordinator.type("remove gone\n");

@@ -11,7 +11,7 @@ import { runHere } from "../../core/cli/run_here.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { fileSource } from "../host/copy/stores.ts";
 import { NATS_SERVER, NatsCluster } from "../nats_cluster.ts";
-import { got, tell } from "./persistent_group.ts";
+import { got, runCommands } from "./persistent_group.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 import { ioTest } from "../../permissions.ts";
 
@@ -96,11 +96,11 @@ withServer("participants go on, and nothing is stored twice", async (cluster, fo
   await using group = new ReplicatedGroup(file, 1);
   await group.startCoordinator(0);
   const [ada, ben] = await group.startAll("ada", "ben");
-  await tell(ben!, "disconnect");
+  await runCommands(ben!, "disconnect");
   const texts = ["one", "two", "three"];
   const send = (request: string) =>
     new CoordinatorClient(group.addresses)
-      .ask({ type: "msend", request, id: "ada", payload: new TextEncoder().encode(request) });
+      .send({ type: "msend", request, id: "ada", payload: new TextEncoder().encode(request) });
   const first = await send("one");
   for (const [i, [from, to]] of [[file, cluster.words()], [cluster.words(), file]].entries()) {
     const busy = await migrate(from![1]!, to![1]!, "--fresh");
@@ -113,7 +113,7 @@ withServer("participants go on, and nothing is stored twice", async (cluster, fo
     await send(texts[i + 1]!);
     await got(ada!, texts[i + 1]!);
   }
-  await tell(ben!, "reconnect");
+  await runCommands(ben!, "reconnect");
   await got(ben!, "three");
   assert.deepEqual(group.texts("ben"), texts);
   assert.deepEqual(group.log("ada"), group.log("ben"));

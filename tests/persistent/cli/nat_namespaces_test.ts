@@ -5,7 +5,7 @@ import { NamedMachines } from "../../core/cli/named_machines.ts";
 import { type Machine, whyNoNamespaces } from "../../core/cli/network_namespaces.ts";
 import type { RunningProcess } from "../../core/cli/processes.ts";
 import { ioTest } from "../../permissions.ts";
-import { got, tell } from "./persistent_group.ts";
+import { got, runCommands } from "./persistent_group.ts";
 
 const NO_NFT = await whyNoNamespaces() ??
   await new Deno.Command("sh", { args: ["-c", "command -v nft"] })
@@ -59,7 +59,7 @@ async function join(network: NamedMachines, machine: Machine, id: string): Promi
     "--coordinator",
     coordinator,
   );
-  await tell(participant, "join");
+  await runCommands(participant, "join");
   return participant;
 }
 
@@ -78,7 +78,7 @@ for (const verdict of ["drop", "reject with tcp reset"] as const) {
       join(network, laptop!, "ben"),
     ]);
     assert.equal(ben.events("connected").length, 1);
-    await tell(ada, "msend before");
+    await runCommands(ada, "msend before");
     await got(ben, "before");
 
     if (verdict === "drop") {
@@ -89,7 +89,7 @@ for (const verdict of ["drop", "reject with tcp reset"] as const) {
       await network.execute(laptop!, "ip", "address", "add", "198.19.0.3/24", "dev", "wlan");
       await network.execute(laptop!, "ip", "route", "add", "default", "via", GATEWAY);
     }
-    await tell(ada, "msend meanwhile");
+    await runCommands(ada, "msend meanwhile");
     await got(ben, "meanwhile");
     assert.deepEqual(ben.events("message").map(({ text }) => text), ["before", "meanwhile"]);
     assert.equal(ben.events("connected").length, 2);

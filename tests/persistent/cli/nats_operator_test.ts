@@ -12,7 +12,7 @@ import { ask } from "../../core/cli/nodes.ts";
 import { runHere } from "../../core/cli/run_here.ts";
 import { ioTest } from "../../permissions.ts";
 import { type ClusterOptions, NATS_SERVER, NatsCluster } from "../nats_cluster.ts";
-import { got, tell } from "./persistent_group.ts";
+import { got, runCommands } from "./persistent_group.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 
 type Participant = Awaited<ReturnType<ReplicatedGroup["startAll"]>>[number];
@@ -36,8 +36,8 @@ function withGroup(
     await using group = new ReplicatedGroup(cluster.words(), 1);
     await (await group.startCoordinator(0)).event("role");
     const [ada, ben] = await group.startAll("ada", "ben");
-    await tell(ben!, "disconnect");
-    await tell(ada!, "msend one");
+    await runCommands(ben!, "disconnect");
+    await runCommands(ada!, "msend one");
     const connection = await connect({ servers: formatAddress(cluster.addresses[0]!) });
     await using _ = { [Symbol.asyncDispose]: () => connection.close() };
     const { streams } = await jetstreamManager(connection);
@@ -49,7 +49,7 @@ function withGroup(
 async function bensTextsUpTo({ group, ben }: Scene, last: string): Promise<string[]> {
   await group.kill(0);
   await (await group.startCoordinator(0)).event("role");
-  await tell(ben, "join");
+  await runCommands(ben, "join");
   await got(ben, last);
   return group.texts("ben");
 }
@@ -84,16 +84,16 @@ withGroup("a purge and a foreign message lose nothing", { size: 3 }, async (scen
   const { group, ada, streams, connection } = scene;
   await streams.purge("mpcomm");
   await streams.purge("KV_mpcomm");
-  await tell(ada, "msend two");
+  await runCommands(ada, "msend two");
   await group.coordinators[0]!.complaint(/the stream has been purged: the store has been repaired/);
   await connection.request("mpcomm.mpcomm.entries", "hello");
-  await tell(ada, "msend three");
+  await runCommands(ada, "msend three");
   assert.deepEqual(await bensTextsUpTo(scene, "three"), ["one", "two", "three"]);
 });
 
 withGroup("only the messages of deleted entries are skipped", {}, async (scene) => {
   const { ada, ben, streams } = scene;
-  await tell(ada, "msend two", "msend three", "msend four");
+  await runCommands(ada, "msend two", "msend three", "msend four");
   const indexOf = async (text: string): Promise<number> => {
     for (let seq = 1;; seq++) {
       const { messages } = decodeEntry((await streams.getMessage("mpcomm", { seq }))!.data);
@@ -104,7 +104,7 @@ withGroup("only the messages of deleted entries are skipped", {}, async (scene) 
   const three = await indexOf("three");
   await streams.purge("mpcomm", { seq: two });
   await streams.deleteMessage("mpcomm", three);
-  await tell(ada, "msend five");
+  await runCommands(ada, "msend five");
   assert.deepEqual(await bensTextsUpTo(scene, "five"), ["two", "four", "five"]);
   await ben.complaint(/message 1 was deleted/);
   await ben.complaint(/message 3 was deleted/);
@@ -113,14 +113,14 @@ withGroup("only the messages of deleted entries are skipped", {}, async (scene) 
 withGroup("the bucket may be saved after the stream", {}, async (scene) => {
   const { group, ada, ben } = scene;
   const restoreStream = await snapshot(scene, "mpcomm");
-  await tell(ada, "msend lost", "disconnect");
+  await runCommands(ada, "msend lost", "disconnect");
   const restoreBucket = await snapshot(scene, "KV_mpcomm");
   await group.kill(0);
   await restoreStream();
   await restoreBucket();
   const coordinator = await group.startCoordinator(0);
   await coordinator.complaint(/an older copy: messages after 1, at least up to 2, are lost/);
-  await tell(ben, "join", "msend two");
+  await runCommands(ben, "join", "msend two");
   await ben.complaint(/restored/);
   await got(ben, "two");
   assert.deepEqual(group.texts("ben"), ["one", "two"]);
@@ -152,11 +152,11 @@ for (const [limit, options] of Object.entries(LIMITS)) {
     let answer = await ask(ada, large);
     while (answer.event === "ok") answer = await ask(ada, large);
     assert.match(String(answer.reason), /^Not stored: the servers are full/);
-    await tell(ada, "msend small");
-    await tell(ben, "join");
+    await runCommands(ada, "msend small");
+    await runCommands(ben, "join");
     await got(ben, "small");
     await group.settled(({ kept }) => kept === 1);
-    await tell(ada, large, large, large);
+    await runCommands(ada, large, large, large);
     await group.caughtUp("ada", "ben");
     assert.deepEqual(group.texts("ben"), group.texts("ada"));
   });
@@ -173,6 +173,6 @@ withGroup("a store at max_msgs lets a member be removed, and recovers", {}, asyn
   const removal = await runHere(["coordinator", "remove", "ben", "--coordinator", group.place]);
   assert.equal(removal.code, 0);
   await group.settled(({ kept }) => kept === 1);
-  await tell(ada, "msend last");
+  await runCommands(ada, "msend last");
   await got(ada, "last");
 });

@@ -4,13 +4,16 @@ import { connect } from "@nats-io/transport-node";
 import { pause } from "../../../src/core/host/pause.ts";
 import { type Address, formatAddress } from "../../../src/core/protocol/address.ts";
 import { JetStream } from "../../../src/persistent/host/replication/jet_stream.ts";
-import { BEGINNING, emptyEntry } from "../../../src/persistent/protocol/replication/entries.ts";
+import {
+  emptyEntry,
+  INITIAL_POSITION,
+} from "../../../src/persistent/protocol/replication/entries.ts";
 import { StreamFailure } from "../../../src/persistent/protocol/replication/tasks.ts";
 import { runHere, startHere } from "../../core/cli/run_here.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
 import { CAN_SYNC, NATS_SERVER, NatsCluster, OLD_SERVER } from "../nats_cluster.ts";
-import { tell } from "./persistent_group.ts";
+import { runCommands } from "./persistent_group.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 
 const WITH_SERVER = { ignore: NATS_SERVER === null };
@@ -35,7 +38,7 @@ async function open(servers: readonly Address[]) {
 }
 
 function append(jetStream: JetStream, index: number): Promise<unknown> {
-  const entry = emptyEntry({ ...BEGINNING, index: index - 1 }, "term", 5);
+  const entry = emptyEntry({ ...INITIAL_POSITION, index: index - 1 }, "term", 5);
   return jetStream.perform({ type: "append", entry });
 }
 
@@ -115,7 +118,7 @@ ioTest(
     const [ben] = await group.startAll("ben");
     await operator.edit("mpcomm", { max_age: 3600e9 });
     await coordinator.complaint(/can't be stored at the moment: .* has max_age .*: set it to 0/);
-    const sent = tell(ben!, "msend hello");
+    const sent = runCommands(ben!, "msend hello");
     const status = await runHere(["coordinator", "status", "--coordinator", group.place]);
     assert.match(status.stderr, /has max_age/);
     assert.equal(ben!.events("ok").length, 1, "only register is answered");

@@ -8,7 +8,7 @@ import { MAX_MEMBERS } from "../../../src/persistent/protocol/messages.ts";
 import { ioTest } from "../../permissions.ts";
 import { delivered, OutboundMember } from "../host/outbound_member.ts";
 import { NATS_SERVER, NatsCluster } from "../nats_cluster.ts";
-import { got, PersistentGroup, tell } from "./persistent_group.ts";
+import { got, PersistentGroup, runCommands } from "./persistent_group.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 
 ioTest("outbound members get everything through a follower and across leaders", {
@@ -34,10 +34,10 @@ ioTest("outbound members get everything through a follower and across leaders", 
     ]);
   const relayed = start("relayed", second!);
   const direct = start("direct", `${first},${third},${second}`);
-  await Promise.all([tell(relayed, "join"), tell(direct, "join")]);
+  await Promise.all([runCommands(relayed, "join"), runCommands(direct, "join")]);
   const texts: string[] = [];
   const exchange = async (text: string) => {
-    await tell(relayed, `msend ${text}`);
+    await runCommands(relayed, `msend ${text}`);
     await Promise.all([got(relayed, text), got(direct, text)]);
     texts.push(text);
   };
@@ -74,7 +74,7 @@ ioTest("a full group of outbound members leaves room for requests", async () => 
     // Each member keeps one for msend, and a quarter of them is in the middle of another request.
     await Promise.all(Array.from({ length: 140 }, keepConnection));
   }
-  await tell(group.start("last", "--no-listen"), "join", "msend hello");
+  await runCommands(group.start("last", "--no-listen"), "join", "msend hello");
   for (const link of links) assert.deepEqual(await delivered(link), ["hello"]);
   const { members } = await group.status();
   assert.equal(members.filter(({ connected }) => connected).length, MAX_MEMBERS);

@@ -9,7 +9,7 @@ import { ask } from "../../core/cli/nodes.ts";
 import type { Program } from "../../core/cli/processes.ts";
 import { runHere, startHere } from "../../core/cli/run_here.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
-import { PersistentGroup, tell } from "./persistent_group.ts";
+import { PersistentGroup, runCommands } from "./persistent_group.ts";
 import { ioTest } from "../../permissions.ts";
 
 /** The reasons of the warnings so far. */
@@ -31,12 +31,12 @@ ioTest(
     await using group = await PersistentGroup.start();
     const mia = await join(group, "mia");
     const noa = await join(group, "noa");
-    await tell(mia, "msend 1");
+    await runCommands(mia, "msend 1");
     await group.caughtUp("mia", "noa");
-    await tell(noa, "quit");
-    for (const text of ["2", "3"]) await tell(mia, `msend ${text}`);
+    await runCommands(noa, "quit");
+    for (const text of ["2", "3"]) await runCommands(mia, `msend ${text}`);
     const again = await join(group, "noa");
-    await tell(mia, "msend 4");
+    await runCommands(mia, "msend 4");
     await again.event("message", ({ text }) => text === "4");
     assert.deepEqual(group.texts("noa"), ["1", "2", "3", "4"]);
     assert.deepEqual(warnings(again), []);
@@ -47,12 +47,12 @@ ioTest(
 ioTest("register is refused while messages are waiting, with their number", async () => {
   await using group = await PersistentGroup.start();
   const [mia, noa] = await group.startAll("mia", "noa");
-  await tell(noa!, "disconnect", "register", "disconnect");
-  await tell(mia!, "msend 1", "msend 2", "msend 3");
+  await runCommands(noa!, "disconnect", "register", "disconnect");
+  await runCommands(mia!, "msend 1", "msend 2", "msend 3");
   const { event, reason } = await ask(noa!, "register");
   assert.equal(event, "error");
   assert.match(String(reason), /^3 messages are waiting for noa: join to get them/);
-  await tell(noa!, "deregister", "register");
+  await runCommands(noa!, "deregister", "register");
   assert.deepEqual(group.texts("noa"), []);
 });
 
@@ -100,8 +100,8 @@ ioTest(
     await using group = await PersistentGroup.start();
     const mia = await join(group, "mia");
     const away = async (id: string, meddle: (log: string) => void) => {
-      await tell(await join(group, id), "quit");
-      await tell(mia, "msend missed");
+      await runCommands(await join(group, id), "quit");
+      await runCommands(mia, "msend missed");
       const last = (await group.status()).lastSeq;
       meddle(group.logPath(id));
       const back = await join(group, id);
@@ -132,15 +132,15 @@ ioTest("a member that the coordinator has forgotten registers again, and reports
   await using group = await PersistentGroup.start();
   const mia = await join(group, "mia");
   const noa = await join(group, "noa");
-  await tell(noa, "disconnect");
+  await runCommands(noa, "disconnect");
   const place = ["--coordinator", group.place];
   assert.equal((await runHere(["coordinator", "remove", "noa", ...place])).code, 0);
   const { code, stderr } = await runHere(["coordinator", "remove", "noa", ...place]);
   assert.deepEqual([code, stderr], [1, "mpcomm coordinator remove: noa is not registered\n"]);
-  await tell(mia, "msend 1", "msend 2");
-  await tell(noa, "join");
+  await runCommands(mia, "msend 1", "msend 2");
+  await runCommands(noa, "join");
   assert.match(String(warnings(noa)), /^.*noa\.log lacks messages 1 to 2: noa is a new member/);
-  await tell(noa, "disconnect", "join");
+  await runCommands(noa, "disconnect", "join");
   assert.equal(warnings(noa).length, 1);
   assert.match(
     (await runHere(["coordinator", "remove", "noa", ...place])).stderr,
@@ -155,11 +155,11 @@ ioTest(
     const first = await join(group, "noa");
     const second = group.start("noa", "--exec", "join");
     await second.complaint(/--log: Cannot use .*noa\.log: another process is using it/);
-    await tell(first, "msend 1");
+    await runCommands(first, "msend 1");
     await first.event("message");
-    await tell(first, "quit");
+    await runCommands(first, "quit");
     assert.equal((await second.event("ok")).after, 1);
-    await tell(second, "msend 2");
+    await runCommands(second, "msend 2");
     await second.event("message");
     assert.deepEqual(group.texts("noa"), ["1", "2"]);
   },
@@ -192,13 +192,13 @@ ioTest("a store restored from an older copy loses nothing that is sent from then
   {
     await using _ = await coordinator();
     await mia.event("ok");
-    await tell(mia, "msend old");
+    await runCommands(mia, "msend old");
   }
   Deno.copyFileSync(store, `${folder}/copy.db`);
   {
     await using _ = await coordinator();
     await mia.event("connected");
-    await tell(mia, "msend gone", "msend gone too");
+    await runCommands(mia, "msend gone", "msend gone too");
     await mia.event("message", ({ text }) => text === "gone too");
   }
   Deno.renameSync(`${folder}/copy.db`, store);
@@ -208,7 +208,7 @@ ioTest("a store restored from an older copy loses nothing that is sent from then
     /the store was restored from a copy: it ends at message/,
   );
   assert.deepEqual(await mia.event("restored"), { event: "restored", after: 1, upTo: 3 });
-  await tell(mia, "msend new");
+  await runCommands(mia, "msend new");
   assert.equal((await mia.event("message", ({ text }) => text === "new")).seq, 2);
   const log = await Deno.readTextFile(`${folder}/mia.log`);
   assert.match(
@@ -244,17 +244,17 @@ ioTest("a restore doesn't end the session of a participant that is online", asyn
   await using ole = participant("ole");
   {
     await using _ = await coordinator(store);
-    await tell(mia, "join", "disconnect");
-    await tell(ole, "register");
+    await runCommands(mia, "join", "disconnect");
+    await runCommands(ole, "register");
     assert.equal((await runHere(["coordinator", "backup", backup, "--store", store])).code, 0);
-    await tell(mia, "join");
-    await tell(noa, "register");
-    await tell(ole, "disconnect", "reconnect");
+    await runCommands(mia, "join");
+    await runCommands(noa, "register");
+    await runCommands(ole, "disconnect", "reconnect");
   }
   await using _ = await coordinator(backup);
-  await tell(mia, "msend new");
-  await tell(ole, "deregister");
-  await tell(noa, "status");
+  await runCommands(mia, "msend new");
+  await runCommands(ole, "deregister");
+  await runCommands(noa, "status");
   assert.deepEqual(await noa.event("restored"), { event: "restored", after: 0, upTo: 0 });
   await noa.event("message", ({ text }) => text === "new");
 });
@@ -277,10 +277,10 @@ ioTest("a member's first message is stored after an undetectable restore", async
   await using mia = startHere([...words, "--coordinator", place]);
   {
     await using _ = await coordinator();
-    await tell(mia, "join");
+    await runCommands(mia, "join");
   }
   for (const [path, bytes] of files) Deno.writeFileSync(path, bytes);
   await using _ = await coordinator();
-  await tell(mia, "msend first");
+  await runCommands(mia, "msend first");
   await mia.event("message", ({ text }) => text === "first");
 });

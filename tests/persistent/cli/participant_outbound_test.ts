@@ -3,7 +3,7 @@ import { assertRefused } from "../../core/cli/processes.ts";
 import { ask } from "../../core/cli/nodes.ts";
 import { freePort } from "../../free_ports.ts";
 import { ioTest } from "../../permissions.ts";
-import { got, PersistentGroup, tell } from "./persistent_group.ts";
+import { got, PersistentGroup, runCommands } from "./persistent_group.ts";
 
 ioTest("a script behind NAT is connected when join has been answered", async () => {
   await using group = await PersistentGroup.start();
@@ -20,9 +20,9 @@ ioTest("--no-listen works in a closed group, and with status and remove", async 
   await using group = await PersistentGroup.startClosed();
   const ada = group.start("ada", "--no-listen");
   assert.match(`${(await ask(ada, "join 7001")).reason}`, /port can't be used with --no-listen/);
-  await tell(ada, "register", "msend hello");
+  await runCommands(ada, "register", "msend hello");
   await got(ada, "hello");
-  const { address, outbound } = await tell(ada, "status");
+  const { address, outbound } = await runCommands(ada, "status");
   assert.deepEqual([address, outbound, ada.events("listening")], [null, true, []]);
 
   const where = ["--coordinator", group.place, "--secret-file", group.secretFile!];
@@ -30,7 +30,7 @@ ioTest("--no-listen works in a closed group, and with status and remove", async 
   assert.match((await coordinator("status")).stdout, /^ada +online +outbound +yes/m);
   assert.match((await coordinator("status", "--json")).stdout, /"outbound":true/);
   assert.match((await coordinator("remove", "ada")).stderr, /online over an outbound connection/);
-  await tell(ada, "disconnect");
+  await runCommands(ada, "disconnect");
   assert.equal((await coordinator("remove", "ada")).code, 0);
   assert.deepEqual(group.coordinator.events("link").map(({ state }) => state), ["connected"]);
 

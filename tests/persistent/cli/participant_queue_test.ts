@@ -4,7 +4,7 @@ import { formatAddress } from "../../../src/core/protocol/address.ts";
 import { ask, Programs } from "../../core/cli/nodes.ts";
 import { runHere } from "../../core/cli/run_here.ts";
 import { FakeCoordinator, ok } from "../host/fake_coordinator.ts";
-import { got, PersistentGroup, tell } from "./persistent_group.ts";
+import { got, PersistentGroup, runCommands } from "./persistent_group.ts";
 import { ioTest } from "../../permissions.ts";
 
 ioTest(
@@ -12,11 +12,11 @@ ioTest(
   async () => {
     await using group = await PersistentGroup.start();
     const [a] = await group.startAll("a");
-    const queued = await tell(a!, "disconnect", "msend one", "msend two");
+    const queued = await runCommands(a!, "disconnect", "msend one", "msend two");
     assert.deepEqual(queued, { event: "ok", command: "msend", queued: true, waiting: 2 });
-    assert.equal((await tell(a!, "status")).queued, 2);
+    assert.equal((await runCommands(a!, "status")).queued, 2);
     assert.match(String((await ask(a!, "deregister")).reason), /^2 queued messages would be lost/);
-    assert.equal((await tell(a!, "reconnect", "msend three")).seq, 3);
+    assert.equal((await runCommands(a!, "reconnect", "msend three")).seq, 3);
     assert.deepEqual(a!.events("sent"), [
       { event: "sent", seq: 1, text: "one", waiting: 1 },
       { event: "sent", seq: 2, text: "two", waiting: 0 },
@@ -43,12 +43,12 @@ ioTest("a queue outlives its process and its membership, and goes out before qui
 ioTest("only the process that has the log queues; the next one sends what it left", async () => {
   await using group = await PersistentGroup.start();
   const [first] = await group.startAll("a");
-  await tell(first!, "disconnect");
+  await runCommands(first!, "disconnect");
   const second = group.start("a");
   assert.match(String((await ask(second, "msend no")).reason), /another process is using it/);
-  await tell(first!, "msend one", "quit");
+  await runCommands(first!, "msend one", "quit");
   await first!.end();
-  await tell(second, "join");
+  await runCommands(second, "join");
   await got(second, "one");
   assert.deepEqual(group.texts("a"), ["one"]);
 });

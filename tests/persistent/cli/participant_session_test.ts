@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { ParticipantOutput } from "../../../src/persistent/cli/participant_output.ts";
 import {
-  type ParticipantPort,
   ParticipantSession,
+  type SessionHost,
   splitCommands,
 } from "../../../src/persistent/cli/participant_session.ts";
 import { Terminal } from "../../../src/core/cli/terminal/terminal.ts";
@@ -22,7 +22,7 @@ const STATUS = {
 };
 
 /** A session whose participant records all calls, and refuses them unless `more` overrides that. */
-function makeSession(more: Partial<ParticipantPort> = {}) {
+function makeSession(more: Partial<SessionHost> = {}) {
   const did: unknown[][] = [];
   const note = (command: string) => (...calls: unknown[]) => {
     did.push([command, ...calls]);
@@ -42,7 +42,7 @@ function makeSession(more: Partial<ParticipantPort> = {}) {
     rejoin: () => Promise.resolve(false),
     stopRetryingLog: () => {},
     ...more,
-  } as unknown as ParticipantPort;
+  } as unknown as SessionHost;
   const streams = new FakeStreams();
   const output = new ParticipantOutput(new Terminal({ command: "m", json: true, streams }), "a");
   return { session: new ParticipantSession(port, output), did, streams };
@@ -171,7 +171,7 @@ Deno.test("a member rejoins if the coordinator marks it offline, but not if it i
     register: () => Promise.resolve({ ok: true, seq: 0 }),
   });
   const change = async (why: "left" | "replaced") => {
-    session.follow({ type: "changed", state: "offline", why });
+    session.handleEvent({ type: "changed", state: "offline", why });
     await session.feed("");
     return joined;
   };
@@ -188,7 +188,7 @@ Deno.test("quit ends a command that waits for the coordinator", async () => {
     join: () => waiting.promise,
     resume: () => Promise.resolve(false),
     stopRetryingLog: () => {},
-    giveUp: () => waiting.resolve({ ok: false, reason: "given up" }),
+    cancel: () => waiting.resolve({ ok: false, reason: "given up" }),
   });
   const joining = session.feed("join");
   await Promise.resolve(); // By now it waits.

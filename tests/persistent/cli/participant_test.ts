@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { ManagerServer } from "../../../src/multicast/host/manager_server.ts";
 import { freePort } from "../../free_ports.ts";
-import { got, PersistentGroup, tell } from "./persistent_group.ts";
+import { got, PersistentGroup, runCommands } from "./persistent_group.ts";
 import { assertRefused, type Program, runToEnd } from "../../core/cli/processes.ts";
 import { runHere, startHere } from "../../core/cli/run_here.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
@@ -28,13 +28,13 @@ ioTest("a message reaches every member's log, and so do later ones", async () =>
   await using group = await PersistentGroup.start();
   const all = ["a", "b", "c"].map((id) => group.start(id));
   const [a, b, c] = all;
-  for (const each of all) await tell(each, "register");
-  await tell(a!, "msend first", "disconnect");
-  await tell(b!, "msend second");
+  for (const each of all) await runCommands(each, "register");
+  await runCommands(a!, "msend first", "disconnect");
+  await runCommands(b!, "msend second");
   await got(c!, "second");
-  await tell(c!, "disconnect", "deregister", "register");
-  await tell(b!, "msend third");
-  await tell(a!, `reconnect ${freePort()}`);
+  await runCommands(c!, "disconnect", "deregister", "register");
+  await runCommands(b!, "msend third");
+  await runCommands(a!, `reconnect ${freePort()}`);
   for (const each of all) await got(each, "third");
   const log = [[1, "a", "first"], [2, "b", "second"], [3, "b", "third"]];
   for (const id of ["a", "b", "c"]) assert.deepEqual(logged(group, id), log);
@@ -55,8 +55,8 @@ ioTest("a message is never interpreted as a command", async () => {
     "\u001b[31mred\u0000",
     "; deregister",
   ];
-  for (const text of texts) await tell(a!, `msend ${text}`);
-  await tell(a!, "msend");
+  for (const text of texts) await runCommands(a!, `msend ${text}`);
+  await runCommands(a!, "msend");
   await a!.count("message", texts.length + 1);
   assert.deepEqual(textsOf(a!), [...texts, ""]);
   assert.deepEqual(group.texts("a").slice(5), [
@@ -80,12 +80,12 @@ ioTest("a command in the wrong state is refused with the reason, and nothing is 
   for (const line of ["msend early", "disconnect", "reconnect", "deregister"]) {
     await refuses(line, /^This log doesn't belong to a member yet: join first$/);
   }
-  await tell(a, "register");
+  await runCommands(a, "register");
   await refuses("register", /^a is already registered: deregister first$/);
   await refuses("reconnect", /^a is already online: disconnect first$/);
-  await tell(a, "disconnect");
+  await runCommands(a, "disconnect");
   await refuses("disconnect", /^a is already offline$/);
-  await tell(a, "deregister");
+  await runCommands(a, "deregister");
   for (const line of ["msend gone", "disconnect", "reconnect", "deregister"]) {
     await refuses(line, /^a is deregistered: join first$/);
   }
@@ -93,7 +93,7 @@ ioTest("a command in the wrong state is refused with the reason, and nothing is 
   await refuses("register 1 2", /only a port can follow/);
   await refuses("deregister now", /takes no arguments/);
   await refuses("regster", /no command "regster": did you mean register\?/);
-  await tell(a, "register", "msend hello");
+  await runCommands(a, "register", "msend hello");
   await got(a, "hello");
   assert.deepEqual(textsOf(a), ["hello"]);
 });
@@ -110,10 +110,10 @@ ioTest("a busy port is reported before the coordinator is contacted", async () =
     reason: `Port ${port} on 127.0.0.1 is already in use`,
   });
   assert.equal(await memberOf(group, "a"), undefined);
-  await tell(a, "register", "disconnect");
+  await runCommands(a, "register", "disconnect");
   assert.equal((await ask(a, `reconnect ${port}`)).event, "error");
   assert.equal((await memberOf(group, "a"))?.state, "offline");
-  await tell(a, "reconnect");
+  await runCommands(a, "reconnect");
 });
 
 ioTest("the port is free after disconnect and deregister, and a new one is used", async () => {
@@ -122,13 +122,13 @@ ioTest("the port is free after disconnect and deregister, and a new one is used"
   const [b] = await group.startAll("b");
   const first = freePort();
   const second = freePort();
-  await tell(a, `register ${first}`, "disconnect");
+  await runCommands(a, `register ${first}`, "disconnect");
   Deno.listen({ hostname: "127.0.0.1", port: first }).close();
-  await tell(b!, "msend missed");
-  await tell(a, `reconnect ${second}`);
+  await runCommands(b!, "msend missed");
+  await runCommands(a, `reconnect ${second}`);
   await got(a, "missed");
   assert.deepEqual((await memberOf(group, "a"))?.address, { host: "127.0.0.1", port: second });
-  await tell(a, "deregister");
+  await runCommands(a, "deregister");
   Deno.listen({ hostname: "127.0.0.1", port: second }).close();
 });
 
@@ -136,19 +136,19 @@ ioTest("a killed participant resumes where its log ends", async () => {
   await using group = await PersistentGroup.start();
   const [killed] = await group.startProcesses("a");
   const [b] = await group.startAll("b");
-  await tell(b!, "msend one");
+  await runCommands(b!, "msend one");
   await got(killed!, "one");
   killed!.kill("SIGKILL");
   await killed!.end();
-  await tell(b!, "msend two");
+  await runCommands(b!, "msend two");
   await Deno.writeTextFile(group.logPath("a"), "2\t2026-", { append: true });
   const a = group.start("a");
   const ready = await a.event("ready");
   assert.deepEqual([ready.state, ready.logged], ["offline", 1]);
   await a.complaint(/removed an incomplete last line of 7 bytes/);
-  await tell(a, "reconnect");
+  await runCommands(a, "reconnect");
   await got(a, "two");
-  await tell(a, "msend three");
+  await runCommands(a, "msend three");
   await got(a, "three");
   assert.deepEqual(logged(group, "a"), [[1, "b", "one"], [2, "b", "two"], [3, "a", "three"]]);
 });
@@ -211,7 +211,7 @@ ioTest("the longest message arrives, and a longer one is refused", async () => {
   await using group = await PersistentGroup.start();
   const [a] = await group.startAll("a");
   const long = "é".repeat(523_776);
-  await tell(a!, `msend ${long}`);
+  await runCommands(a!, `msend ${long}`);
   await got(a!, long);
   assert.deepEqual(await ask(a!, `msend ${long}x`), {
     event: "error",
@@ -255,7 +255,7 @@ ioTest("the end of a script exits only an offline participant; a signal disconne
   const [a] = await group.startProcesses("a");
   const [b] = await group.startAll("b");
   await a!.closeInput();
-  await tell(b!, "msend is anybody there?");
+  await runCommands(b!, "msend is anybody there?");
   await got(a!, "is anybody there?");
   a!.kill("SIGTERM");
   assert.equal((await a!.end()).code, 143);

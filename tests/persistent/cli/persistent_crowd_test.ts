@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { RequestStream } from "../../../src/persistent/host/request_stream.ts";
-import { PersistentGroup, tell } from "./persistent_group.ts";
+import { PersistentGroup, runCommands } from "./persistent_group.ts";
 import { Receiver } from "../host/receiver.ts";
 import { ioTest } from "../../permissions.ts";
 
@@ -18,7 +18,7 @@ ioTest("of 50 participants one is stopped and one dead: all others get everythin
   dead!.kill("SIGKILL");
   await dead!.end();
   const texts = Array.from({ length: 20 }, (_, i) => `message ${i}`);
-  for (const text of texts) await tell(a!, `msend ${text}`);
+  for (const text of texts) await runCommands(a!, `msend ${text}`);
   await Promise.all(members.map((member) => member.has(texts)));
   await a!.count("message", texts.length);
   assert.deepEqual(group.texts("dead"), []);
@@ -41,7 +41,7 @@ ioTest("a stopped participant delays no others, and its backlog stays in the sto
   const count = 1000;
   const answers: Promise<{ type: string }>[] = [];
   for (let i = 0; i < count; i++) {
-    await stream.untilRoom();
+    await stream.waitForCapacity();
     answers.push(stream.send({ type: "msend", request: `r${i}`, id: "a", payload }));
   }
   for (const { type } of await Promise.all(answers)) assert.equal(type, "ok");
@@ -58,6 +58,6 @@ ioTest("a stopped participant delays no others, and its backlog stays in the sto
   await group.caughtUp("a", "slow");
   assert.deepEqual(group.log("slow"), group.log("a"));
   assert.deepEqual(group.log("a").map(({ seq }) => seq), answers.map((_, i) => i + 1));
-  await tell(a!, "msend and on it goes");
+  await runCommands(a!, "msend and on it goes");
   await slow!.event("message", ({ text }) => text === "and on it goes");
 });

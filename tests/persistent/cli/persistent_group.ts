@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import type { Request } from "../../../src/persistent/protocol/messages.ts";
 import { type Address, formatAddress } from "../../../src/core/protocol/address.ts";
 import type { CoordinatorStatus } from "../../../src/persistent/wire/persistent_messages.ts";
-import { Door } from "../../../src/core/host/door.ts";
+import { Authenticator } from "../../../src/core/host/door.ts";
 import { readSecretFile } from "../../../src/core/host/secret_file.ts";
 import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
 import { freePort } from "../../free_ports.ts";
@@ -26,7 +26,8 @@ export interface LoggedMessage {
 }
 
 /** A request without its ID. */
-export type Wish = Request extends infer R ? R extends Request ? Omit<R, "request"> : never : never;
+export type RequestFields = Request extends infer R ? R extends Request ? Omit<R, "request"> : never
+  : never;
 
 /** A persistent multicast on this machine. */
 export class PersistentGroup extends Programs {
@@ -37,7 +38,7 @@ export class PersistentGroup extends Programs {
   /** The group's secret, or null for an open group. */
   secretFile: string | null = null;
   readonly #tdSeconds: number;
-  #door?: Door;
+  #authenticator?: Authenticator;
   #coordinator!: Program;
 
   /** Starts a coordinator with an empty store. */
@@ -69,7 +70,7 @@ export class PersistentGroup extends Programs {
     this.secretFile = `${this.folder}/group.key`;
     const { stdout } = await runHere(["secret"]);
     await Deno.writeTextFile(this.secretFile, stdout, { mode: 0o600 });
-    this.#door = new Door(await readSecretFile(this.secretFile), assert.fail);
+    this.#authenticator = new Authenticator(await readSecretFile(this.secretFile), assert.fail);
   }
 
   /** The coordinator that runs, or ran last. */
@@ -153,7 +154,9 @@ export class PersistentGroup extends Programs {
 
   /** Returns the coordinator's status. */
   async status(): Promise<CoordinatorStatus> {
-    return await new CoordinatorClient(this.addresses, this.#door).status({ patienceMs: BOUND_MS });
+    return await new CoordinatorClient(this.addresses, this.#authenticator).status({
+      timeoutMs: BOUND_MS,
+    });
   }
 
   /**
@@ -201,7 +204,10 @@ export class PersistentGroup extends Programs {
 /**
  * Runs commands on a participant in order, all of which must succeed. Returns the last response.
  */
-export async function tell(participant: Program, ...commands: string[]): Promise<PrintedEvent> {
+export async function runCommands(
+  participant: Program,
+  ...commands: string[]
+): Promise<PrintedEvent> {
   let answer: PrintedEvent;
   for (const command of commands) {
     answer = await ask(participant, command);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Random } from "../../../src/core/protocol/random.ts";
 import { encodeFrame, FrameReader } from "../../../src/core/wire/framing.ts";
 import { decodeValue } from "../../../src/core/wire/msgpack.ts";
-import { got, PersistentGroup, tell } from "./persistent_group.ts";
+import { got, PersistentGroup, runCommands } from "./persistent_group.ts";
 import { assertRefused, runToEnd } from "../../core/cli/processes.ts";
 import { ask } from "../../core/cli/nodes.ts";
 import { joined } from "../../core/wire/hex.ts";
@@ -24,7 +24,7 @@ ioTest("hostile input at the coordinator's and participants' ports does no harm"
     await converse(group.address.port, bytes);
     await converse(port, bytes);
   }
-  await tell(a!, "msend in spite of it");
+  await runCommands(a!, "msend in spite of it");
   await got(b!, "in spite of it");
 
   // Well-formed but false messages.
@@ -51,7 +51,7 @@ ioTest("hostile input at the coordinator's and participants' ports does no harm"
     (await group.status()).members.map(({ address, state }) => ({ address, state })),
     members.map(({ address, state }) => ({ address, state })),
   );
-  await tell(a!, "msend the end");
+  await runCommands(a!, "msend the end");
   await got(b!, "the end");
   await group.caughtUp("a", "b");
   assert.deepEqual(group.texts("b"), ["in spite of it", "the end"]);
@@ -77,7 +77,7 @@ ioTest("attackers that hold connections to a participant's port don't cut it off
   const attackers: Deno.TcpConn[] = [];
   for (let i = 0; i < 40; i++) attackers.push(held.use(await connect(port)));
   await group.restartCoordinator();
-  await tell(a!, "msend who is there?");
+  await runCommands(a!, "msend who is there?");
   await got(b!, "who is there?");
   const isOpen = await Promise.all(attackers.map(isAnswered));
   // On a slow machine all of them are closed for their silence before there is a coordinator.
@@ -90,7 +90,7 @@ ioTest(
   async () => {
     await using group = await PersistentGroup.start();
     const [a, b] = await group.startAll("a", "b");
-    for (let i = 0; i < 20; i++) await tell(a!, `msend ${i}`);
+    for (let i = 0; i < 20; i++) await runCommands(a!, `msend ${i}`);
     await group.caughtUp("a", "b");
     // As on another machine, to which the log was copied.
     await Deno.copyFile(group.logPath("b"), group.logPath("other"));
@@ -100,19 +100,19 @@ ioTest(
       assert.equal(refused.event, "error");
       assert.match(String(refused.reason), /^b is already online at 127\.0\.0\.1:\d+/);
     }
-    await tell(rival, "quit");
-    await tell(b!, "msend still here");
+    await runCommands(rival, "quit");
+    await runCommands(b!, "msend still here");
     await group.caughtUp("a", "b");
 
     const other = group.start("b", "--log", group.logPath("other"), "--take-over");
-    await tell(other, "reconnect");
+    await runCommands(other, "reconnect");
     const changed = await b!.event("changed");
     assert.deepEqual([changed.state, changed.why], ["offline", "replaced"]);
     await b!.complaint(/another process has taken over b/);
     const { event, reason } = await ask(b!, "msend from the old place");
     assert.equal(event, "error");
     assert.match(String(reason), /b is offline: join first/);
-    await tell(other, "msend from the new place");
+    await runCommands(other, "msend from the new place");
     await got(other, "from the new place");
     await group.caughtUp("a", "b");
     const before = [...Array.from({ length: 20 }, (_, i) => String(i)), "still here"];

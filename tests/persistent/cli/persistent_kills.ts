@@ -111,7 +111,7 @@ export class Load implements AsyncDisposable {
 
   constructor(group: PersistentGroup, ids: readonly string[], random: Random) {
     this.#ids = ids;
-    this.#stream = new RequestStream(group.addresses, { patienceMs: 120_000 });
+    this.#stream = new RequestStream(group.addresses, { timeoutMs: 120_000 });
     this.#random = new Random([random.below(1 << 30)]);
     this.#sending = Promise.all(Array.from({ length: WINDOW }, () => this.#send()));
     this.#sending.catch(() => {}); // The failure is reported to any caller that waits for more.

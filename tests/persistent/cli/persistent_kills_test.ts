@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { PersistentGroup, tell } from "./persistent_group.ts";
+import { PersistentGroup, runCommands } from "./persistent_group.ts";
 import { effort } from "../../effort.ts";
 import { disturbUnderLoad } from "./persistent_kills.ts";
 import { ioTest } from "../../permissions.ts";
@@ -20,7 +20,7 @@ ioTest(
     await using group = await PersistentGroup.startWithProcess();
     const ids = ["a", "b", "c"];
     const participants = await group.startProcesses(...ids);
-    for (let i = 0; i < 6; i++) await tell(participants[i % 3]!, `msend ${i}`);
+    for (let i = 0; i < 6; i++) await runCommands(participants[i % 3]!, `msend ${i}`);
     for (const participant of participants) participant.kill("SIGKILL");
     await group.killCoordinator();
     for (const participant of participants) await participant.end();
@@ -28,7 +28,7 @@ ioTest(
     const again = ids.map((id) => group.start(id, "--exec", "join"));
     await group.restartCoordinator();
     await Promise.all(again.map((one) => one.event("ok")));
-    await tell(again[0]!, "msend all are back");
+    await runCommands(again[0]!, "msend all are back");
     await group.caughtUp(...ids);
     const texts = ["0", "1", "2", "3", "4", "5", "all are back"];
     for (const id of ids) assert.deepEqual(group.texts(id), texts);

@@ -9,7 +9,7 @@ import { type Machine, whyNoNamespaces } from "../../core/cli/network_namespaces
 import { Program, type RunningProcess } from "../../core/cli/processes.ts";
 import { ioTest } from "../../permissions.ts";
 import { NATS_SERVER } from "../nats_cluster.ts";
-import { got, tell } from "./persistent_group.ts";
+import { got, runCommands } from "./persistent_group.ts";
 
 const NO_NAMESPACES = await whyNoNamespaces();
 const NO_NFT = NO_NAMESPACES ?? await new Deno.Command("sh", { args: ["-c", "command -v nft"] })
@@ -50,7 +50,7 @@ async function join(
     COORDINATOR,
   ];
   const participant = network.start(machine, "participant", ...options, "--json", ...more);
-  await tell(participant, "join");
+  await runCommands(participant, "join");
   await participant.event("connected");
   return participant;
 }
@@ -74,7 +74,7 @@ test("join falls back when a firewall begins to reject, and loses nothing", NO_N
     ben.events("warning").some(({ reason }) => /can't connect/.test(`${reason}`));
   while (!isWarned()) {
     assert.ok(sent.push(`message ${sent.length}`) < 300, "there is no warning");
-    await tell(ada, `msend ${sent.at(-1)}`);
+    await runCommands(ada, `msend ${sent.at(-1)}`);
     await new Promise((resolve) => setTimeout(resolve, 200));
   }
   await got(ben, sent.at(-1)!);
@@ -95,9 +95,9 @@ test("participants whose machine gets a new address continue there", NO_NAMESPAC
   ]);
   await network.readdress(second!, NEW_ADDRESS);
   network.point("laptop.test", NEW_ADDRESS);
-  await tell(ada, "msend meanwhile");
+  await runCommands(ada, "msend meanwhile");
   for (const mover of movers) await mover.count("connected", 2);
-  await tell(movers[0]!, "msend afterwards");
+  await runCommands(movers[0]!, "msend afterwards");
   for (const mover of movers) {
     await got(mover, "afterwards");
     assert.deepEqual(textsOf(mover), ["meanwhile", "afterwards"]);
@@ -111,17 +111,17 @@ test("a coordinator and a participant restart on other machines", NO_NAMESPACES,
   const coordinator = await startCoordinator(network, first!);
   const ada = await join(network, second!, "ada");
   const ben = await join(network, third!, "ben");
-  await tell(ada, "msend before");
+  await runCommands(ada, "msend before");
   await got(ben, "before");
 
   await network.lose(first!, coordinator);
   await startCoordinator(network, fourth!);
-  await tell(ada, "msend between");
+  await runCommands(ada, "msend between");
   await got(ben, "between");
 
   await network.lose(third!, ben);
   const moved = await join(network, fifth!, "ben");
-  await tell(ada, "msend after");
+  await runCommands(ada, "msend after");
   await got(moved, "after");
   assert.deepEqual([...textsOf(ben), ...textsOf(moved)], ["before", "between", "after"]);
 });
@@ -154,6 +154,6 @@ test("a follower relays to a leader whose machine gets a new address", NO_NATS, 
   await leader.prints(() => terms() === 2);
   follower.kill("SIGCONT");
   await follower.event("role", ({ leader }) => leader === `${NEW_ADDRESS}:5000`);
-  await tell(ada, "msend afterwards");
+  await runCommands(ada, "msend afterwards");
   await got(ada, "afterwards");
 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { Program } from "../../core/cli/processes.ts";
 import { EPHEMERAL, MESSAGES, PROLOGUE, SECRET } from "../../core/wire/sealing/noise_vectors.ts";
-import { got, PersistentGroup, tell } from "./persistent_group.ts";
+import { got, PersistentGroup, runCommands } from "./persistent_group.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../permissions.ts";
 
 /** Debian's, for which python3-msgpack and python3-cryptography are installed. */
@@ -63,10 +63,10 @@ for (const isClosed of [false, true]) {
     await group.caughtUp("a", "py");
     await group.killCoordinator();
     await group.restartCoordinator();
-    await tell(a!, "msend again");
+    await runCommands(a!, "msend again");
     await group.caughtUp("a", "py");
     await python[Symbol.asyncDispose]();
-    await tell(a!, "msend while it is dead");
+    await runCommands(a!, "msend while it is dead");
     await using next = startPython(group);
     await next.output(/reconnect is done/);
     await group.caughtUp("a", "py");

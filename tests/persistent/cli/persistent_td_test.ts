@@ -1,7 +1,12 @@
 import assert from "node:assert/strict";
 import { RequestStream } from "../../../src/persistent/host/request_stream.ts";
 import type { Reply, Request } from "../../../src/persistent/protocol/messages.ts";
-import { type LoggedMessage, PersistentGroup, tell, type Wish } from "./persistent_group.ts";
+import {
+  type LoggedMessage,
+  PersistentGroup,
+  type RequestFields,
+  runCommands,
+} from "./persistent_group.ts";
 import { ioTest } from "../../permissions.ts";
 
 const TD_MS = 2000;
@@ -40,7 +45,7 @@ ioTest("td - 200 ms, td, td + 200 ms: to the millisecond, on the coordinator's c
   await using _ = { [Symbol.asyncDispose]: () => stream.close() };
   const sender = new Sender(stream);
   const first = await sender.send("first");
-  await tell(c!, "disconnect");
+  await runCommands(c!, "disconnect");
 
   const goes = performance.now();
   const absences = OFFSETS_MS.map(async (offsetMs, i) => {
@@ -52,7 +57,7 @@ ioTest("td - 200 ms, td, td + 200 ms: to the millisecond, on the coordinator's c
   const over = await Promise.all(absences).finally(() => clearInterval(pulse));
   const last = await sender.send("last");
   // And a process of its own: c was away for longer than all of them.
-  const { after } = await tell(c!, "reconnect");
+  const { after } = await runCommands(c!, "reconnect");
   const end = await sender.send("end");
   for (const one of [watcher, c]) await one!.event("message", ({ seq }) => seq === end);
   await group.caughtUp("watcher", "c");
@@ -111,7 +116,7 @@ class Sender {
    * Requests that are sent together are handled together, so the messages around a request reveal
    * its time.
    */
-  async #between(fields: Wish): Promise<[Bracket, number]> {
+  async #between(fields: RequestFields): Promise<[Bracket, number]> {
     const [before, reply, after] = await Promise.all([
       this.send("before"),
       this.#ask(fields),
@@ -120,7 +125,7 @@ class Sender {
     return [{ before, after }, reply.seq];
   }
 
-  async #ask(fields: Wish): Promise<Reply & { readonly type: "ok" }> {
+  async #ask(fields: RequestFields): Promise<Reply & { readonly type: "ok" }> {
     const request = `${this.#prefix}-${++this.#count}`;
     const reply = await this.#stream.send({ ...fields, request } as Request);
     assert.ok(reply.type === "ok", JSON.stringify(reply));

@@ -9,7 +9,7 @@ import { MAX_TEXT_BYTES } from "../../../src/persistent/protocol/messages.ts";
 import { runHere } from "../../core/cli/run_here.ts";
 import { effort } from "../../effort.ts";
 import { CAN_SYNC, NATS_SERVER, NatsCluster } from "../nats_cluster.ts";
-import { got, tell } from "./persistent_group.ts";
+import { got, runCommands } from "./persistent_group.ts";
 import { ReplicatedGroup } from "./replicated_group.ts";
 import { killReplicated } from "./replicated_kills.ts";
 import { ioTest } from "../../permissions.ts";
@@ -31,15 +31,15 @@ withServer(
   async (cluster) => {
     await using group = await ReplicatedGroup.startOn(cluster);
     const [ada, ben] = await group.startAll("ada", "ben");
-    await tell(ben!, "disconnect");
+    await runCommands(ben!, "disconnect");
     const ask = (i: number, request: string) =>
-      new CoordinatorClient(group.addresses[i]!).ask(msend(request, "ada", request));
+      new CoordinatorClient(group.addresses[i]!).send(msend(request, "ada", request));
     const answers = [await ask(0, "one"), await ask(1, "two"), await ask(2, "three")];
     for (let round = 0; round < 2; round++) await group.kill(await group.leader());
     const last = await group.leader();
     assert.deepEqual(await ask(last, "two"), answers[1], "a repeated request is done once");
-    await tell(ada!, "msend four");
-    await tell(ben!, "reconnect");
+    await runCommands(ada!, "msend four");
+    await runCommands(ben!, "reconnect");
     await Promise.all([got(ada!, "four"), got(ben!, "four")]);
     assert.deepEqual(group.texts("ben"), ["one", "two", "three", "four"]);
     assert.deepEqual(group.log("ada"), group.log("ben"));
@@ -55,7 +55,7 @@ withServer("a leader that was stopped answers nothing from what it knew", async 
   const [ada] = await group.startAll("ada");
   // It doesn't know Ada, and would refuse her.
   const answer = new CoordinatorClient(group.addresses[old]!)
-    .ask(msend("r", "ada", "hello"), { patienceMs: 300_000 });
+    .send(msend("r", "ada", "hello"), { timeoutMs: 300_000 });
   stopped.kill("SIGCONT");
   assert.equal((await answer).type, "ok");
   await got(ada!, "hello");
@@ -65,17 +65,17 @@ withServer("a leader that was stopped answers nothing from what it knew", async 
 withServer("the td rule holds for messages that only the stream has", async (cluster) => {
   await using group = await ReplicatedGroup.startOn(cluster, 1, 1);
   const [ada, ben] = await group.startAll("ada", "ben");
-  await tell(ben!, "disconnect");
+  await runCommands(ben!, "disconnect");
   let seq = 0;
   // For longer than td, in many entries.
-  do await got(ada!, String((await tell(ada!, `msend ${++seq}`)).seq)); while (
+  do await got(ada!, String((await runCommands(ada!, `msend ${++seq}`)).seq)); while (
     group.log("ada").at(-1)!.at - group.log("ada")[0]!.at < 1500
   );
   await group.kill(0);
   await (await group.startCoordinator(0)).event("role");
-  const before = await tell(ada!, "msend before");
-  const { after } = await tell(ben!, "reconnect");
-  const end = await tell(ada!, "msend after");
+  const before = await runCommands(ada!, "msend before");
+  const { after } = await runCommands(ben!, "reconnect");
+  const end = await runCommands(ada!, "msend after");
   await Promise.all([got(ada!, "after"), got(ben!, "after")]);
   const log = group.log("ada");
   const timeOf = (seq: unknown) => log[Number(seq) - 1]!.at;
@@ -88,17 +88,17 @@ withServer("the largest messages go through a follower, and outlive all", async 
   await using group = await ReplicatedGroup.startOn(cluster, 2);
   const id = "€".repeat(64);
   const [member] = await group.startAll(id);
-  await tell(member!, "disconnect");
+  await runCommands(member!, "disconnect");
   const [ada] = await group.startAll("ada");
   const follower = new CoordinatorClient(group.addresses[1 - await group.leader()]!);
   const texts = ["a", "b", "c"].map((letter) => letter.repeat(MAX_TEXT_BYTES));
   for (const text of texts) {
-    assert.equal((await follower.ask(msend("€".repeat(63) + text[0], "ada", text))).type, "ok");
+    assert.equal((await follower.send(msend("€".repeat(63) + text[0], "ada", text))).type, "ok");
   }
   await got(ada!, texts[2]!);
   await Promise.all([group.kill(0), group.kill(1)]);
   await group.startCoordinator(0);
-  await tell(member!, "reconnect");
+  await runCommands(member!, "reconnect");
   await got(member!, texts[2]!);
   assert.ok(group.texts(id).every((text, i) => text === texts[i]));
 });
@@ -127,7 +127,7 @@ withServer("a closed group is closed at each of them", async (cluster) => {
   await (await group.startCoordinator(1)).event("role");
   await (await group.startCoordinator(0)).event("role");
   const [ada] = await group.startAll("ada");
-  await tell(ada!, "msend hello");
+  await runCommands(ada!, "msend hello");
   await got(ada!, "hello");
   const outsider = await runHere(["coordinator", "status", "--coordinator", group.place]);
   assert.equal(outsider.code, 1);
@@ -142,7 +142,7 @@ withServer("without servers nothing is acknowledged, and status says why", async
   const roles = leader.events("role").length;
   await cluster.killServer(0);
   const answer = new CoordinatorClient(group.addresses)
-    .ask(msend("r", "ada", "hello"), { patienceMs: 300_000 });
+    .send(msend("r", "ada", "hello"), { timeoutMs: 300_000 });
   await group.coordinators[follower]!.event("store", ({ works }) => works === false);
   await leader.count("role", roles + 1); // Until it resigns, it gives an answer of its own.
   const place = formatAddress(group.addresses[follower]!);
@@ -167,7 +167,7 @@ withServer("if the servers have lost messages, the group goes on and says so", a
     await (await group.startCoordinator(0)).event("role");
   };
   await replaceServer(() => cp(cluster.storeOf(0), copy, { recursive: true }));
-  await tell(ada!, "msend lost");
+  await runCommands(ada!, "msend lost");
   await got(ada!, "lost");
   await replaceServer(async () => {
     await Deno.remove(cluster.storeOf(0), { recursive: true });
@@ -175,7 +175,7 @@ withServer("if the servers have lost messages, the group goes on and says so", a
   });
   await group.coordinators[0]!.complaint(/an older copy, which lacks messages that ada has/);
   await ada!.complaint(/restored/);
-  await tell(ada!, "msend later");
+  await runCommands(ada!, "msend later");
   await got(ada!, "later");
   assert.deepEqual(group.texts("ada"), ["lost", "later"]);
 });
@@ -216,7 +216,7 @@ withServer("--fresh empties a store, but not under another coordinator", async (
   const store = cluster.words();
   await using group = new ReplicatedGroup(store, 2);
   await group.startCoordinator(0);
-  await tell((await group.startAll("ada"))[0]!, "disconnect");
+  await runCommands((await group.startAll("ada"))[0]!, "disconnect");
   const refused = await runHere([
     "coordinator",
     "--listen",

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { formatNatsPlace, parseNatsPlace } from "../../../src/persistent/cli/store_option.ts";
+import { formatNatsUrl, parseNatsUrl } from "../../../src/persistent/cli/store_option.ts";
 
-const parse = (text: string) => parseNatsPlace("--store", text, () => undefined);
+const parse = (text: string) => parseNatsUrl("--store", text, () => undefined);
 
 Deno.test("the URL of a replicated store is read as people write it", () => {
   for (
@@ -13,7 +13,7 @@ Deno.test("the URL of a replicated store is read as people write it", () => {
       ["tls://[::1],[::2]:5/mpcomm", "tls://[::1]:4222,[::2]:5"],
       ["nats://u:p@a:1,nats://u:p@b:2", "nats://a:1,b:2"],
     ]
-  ) assert.equal(formatNatsPlace(parse(text!)!), defaults);
+  ) assert.equal(formatNatsUrl(parse(text!)!), defaults);
   for (const path of ["group.db", ":memory:", "nats.db", "./nats://a", "C:\\a.db"]) {
     assert.equal(parse(path), null);
   }

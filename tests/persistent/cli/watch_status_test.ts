@@ -56,6 +56,6 @@ Deno.test("a panel is never higher than the screen, until it is left", () => {
   const panel = new LivePanel(new Terminal({ command: "m", streams }));
   panel.show(`${"row\n".repeat(999)}last`);
   assert.match(streams.out, /row\nand \d+ more lines/);
-  panel.leave();
+  panel.close();
   assert.ok(streams.out.endsWith("row\nlast\n"));
 });

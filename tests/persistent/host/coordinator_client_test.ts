@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { CoordinatorClient } from "../../../src/persistent/host/coordinator_client.ts";
 import { RequestStream } from "../../../src/persistent/host/request_stream.ts";
 import type { Request } from "../../../src/persistent/protocol/messages.ts";
-import { outwardHosts } from "../../../src/core/host/own_addresses.ts";
+import { externalHosts } from "../../../src/core/host/own_addresses.ts";
 import { type Address, formatAddress } from "../../../src/core/protocol/address.ts";
 import { freePort } from "../../free_ports.ts";
 import { PersistentGroup } from "../cli/persistent_group.ts";
@@ -23,8 +23,8 @@ function requestsOf(coordinator: FakeCoordinator): string[] {
 ioTest("a request without an answer is sent again with the same ID", async () => {
   await using coordinator = await FakeCoordinator.start(BUSY);
   const warnings: string[] = [];
-  const reply = await new CoordinatorClient(coordinator.address).ask(msend("x"), {
-    onTrouble: (reason) => warnings.push(reason),
+  const reply = await new CoordinatorClient(coordinator.address).send(msend("x"), {
+    onWarning: (reason) => warnings.push(reason),
   });
   assert.deepEqual(reply, ok({ request: "x" }, 2));
   assert.deepEqual(requestsOf(coordinator), ["x", "x"]);
@@ -37,8 +37,8 @@ ioTest("a request waits for a coordinator that comes back", async () => {
   const { address } = first;
   await first[Symbol.asyncDispose]();
   const started = Promise.withResolvers<FakeCoordinator>();
-  const reply = await new CoordinatorClient(address).ask(msend("x"), {
-    onTrouble: () => started.resolve(FakeCoordinator.start((request) => ok(request), address.port)),
+  const reply = await new CoordinatorClient(address).send(msend("x"), {
+    onWarning: () => started.resolve(FakeCoordinator.start((request) => ok(request), address.port)),
   });
   assert.equal(reply.type, "ok");
   await (await started.promise)[Symbol.asyncDispose]();
@@ -48,13 +48,13 @@ ioTest("a request times out, and a signal cancels it earlier", async () => {
   await using coordinator = await FakeCoordinator.start(() => null);
   const client = new CoordinatorClient(coordinator.address);
   const noAnswer = /^Error: No (?:answer from the )?coordinator at 127\.0\.0\.1:\d+ \(/;
-  await assert.rejects(client.ask(msend("x"), { patienceMs: 1000 }), noAnswer);
+  await assert.rejects(client.send(msend("x"), { timeoutMs: 1000 }), noAnswer);
   const tries = requestsOf(coordinator).length;
   assert.ok(tries > 1, `${tries}`);
-  await assert.rejects(client.ask(msend("x"), { isOnce: true }), noAnswer);
+  await assert.rejects(client.send(msend("x"), { isOnce: true }), noAnswer);
   assert.equal(requestsOf(coordinator).length, tries + 1);
   const stop = new AbortController();
-  const asked = client.ask(msend("y"), { signal: stop.signal, onTrouble: () => stop.abort() });
+  const asked = client.send(msend("y"), { signal: stop.signal, onWarning: () => stop.abort() });
   await assert.rejects(asked);
 });
 
@@ -66,8 +66,8 @@ ioTest("a request to a silent coordinator times out too", async () => {
   });
   const client = new CoordinatorClient(coordinator.address);
   const stop = new AbortController();
-  await assert.rejects(client.ask(msend("x"), { patienceMs: 1000 }), /no message came within/);
-  const asked = client.ask(msend("y"), { signal: stop.signal });
+  await assert.rejects(client.send(msend("x"), { timeoutMs: 1000 }), /no message came within/);
+  const asked = client.send(msend("y"), { signal: stop.signal });
   await Promise.race([arrived.promise, asked]);
   stop.abort(new Error("given up"));
   await assert.rejects(asked, /^Error: given up$/);
@@ -84,7 +84,7 @@ ioTest("an invalid reply fails the request immediately", async () => {
     await using coordinator = await FakeCoordinator.start(() => answer);
     const client = new CoordinatorClient(coordinator.address);
     await assert.rejects(
-      client.ask(msend("x")),
+      client.send(msend("x")),
       /^Error: 127\.0\.0\.1:\d+ isn't a coordinator, or runs another version: /,
     );
     assert.equal(coordinator.requests.length, 1);
@@ -98,7 +98,7 @@ ioTest("a request that the coordinator can't read is answered too", async () => 
   const reply = { type: "error", request: "", reason: "Field id is wrong" };
   await using coordinator = await FakeCoordinator.start(() => reply);
   const expected = { ...reply, request: "x" };
-  assert.deepEqual(await new CoordinatorClient(coordinator.address).ask(msend("x")), expected);
+  assert.deepEqual(await new CoordinatorClient(coordinator.address).send(msend("x")), expected);
   const stream = new RequestStream(coordinator.address);
   assert.deepEqual(await stream.send(msend("x")), expected);
   await stream.close();
@@ -120,7 +120,7 @@ ioTest("a stream resends exactly the unanswered requests, in order", async () =>
   );
   const warnings: string[] = [];
   const stream = new RequestStream(coordinator.address, {
-    onTrouble: (reason) => warnings.push(reason),
+    onWarning: (reason) => warnings.push(reason),
   });
   const names = ["r1", "r2", "r3", "r4", "r5"];
   const replies = await Promise.all(names.map((name) => stream.send(msend(name))));
@@ -142,7 +142,7 @@ ioTest("a stream's window limits requests and bytes", async () => {
     let hasRoom = true;
     const answers: Promise<unknown>[] = [];
     for (let i = 0; i < count; i++) answers.push(stream.send(msend(`${count}-${i}`, bytes)));
-    const waiting = stream.untilRoom().then(() => hasRoom = true);
+    const waiting = stream.waitForCapacity().then(() => hasRoom = true);
     hasRoom = false;
     await Promise.resolve();
     await Promise.resolve();
@@ -155,13 +155,13 @@ ioTest("a stream's window limits requests and bytes", async () => {
 
 ioTest("a stream that has timed out fails pending and later requests", async () => {
   await using coordinator = await FakeCoordinator.start(() => SILENCE);
-  const stream = new RequestStream(coordinator.address, { patienceMs: 200 });
+  const stream = new RequestStream(coordinator.address, { timeoutMs: 200 });
   const [one, two] = await Promise.allSettled([stream.send(msend("1")), stream.send(msend("2"))]);
   for (const each of [one, two]) {
     assert.equal(each!.status, "rejected");
     assert.match(String((each as PromiseRejectedResult).reason), /no answer within 200 ms/);
   }
-  await stream.untilRoom();
+  await stream.waitForCapacity();
   await assert.rejects(stream.send(msend("3")));
   await stream.close();
 });
@@ -171,8 +171,8 @@ ioTest("a stream without requests needs no coordinator, and finds it again", asy
   const { address } = first;
   const warnings: string[] = [];
   const stream = new RequestStream(address, {
-    patienceMs: 2000,
-    onTrouble: (reason) => warnings.push(reason),
+    timeoutMs: 2000,
+    onWarning: (reason) => warnings.push(reason),
   });
   assert.deepEqual(await stream.send(msend("x")), ok({ request: "x" }, 1));
   await first[Symbol.asyncDispose]();
@@ -191,9 +191,9 @@ function nowhere(): Address {
 /** Both ways to ask, each with a function that ends it. */
 function askers(addresses: readonly Address[], timeoutMs: number) {
   const client = new CoordinatorClient(addresses);
-  const stream = new RequestStream(addresses, { patienceMs: timeoutMs });
+  const stream = new RequestStream(addresses, { timeoutMs });
   return [
-    { ask: (request: Request) => client.ask(request, { patienceMs: timeoutMs }), close: () => {} },
+    { ask: (request: Request) => client.send(request, { timeoutMs }), close: () => {} },
     { ask: (request: Request) => stream.send(request), close: () => stream.close() },
   ];
 }
@@ -222,7 +222,7 @@ ioTest(
 ioTest("a stream resends its unanswered requests to the next coordinator", async () => {
   await using one = await FakeCoordinator.start((request, n) => n === 3 ? null : ok(request));
   await using other = await FakeCoordinator.start((request) => ok(request));
-  const stream = new RequestStream([one.address, other.address], { onTrouble: assert.fail });
+  const stream = new RequestStream([one.address, other.address], { onWarning: assert.fail });
   await Promise.all(["1", "2", "3", "4"].map((name) => stream.send(msend(name))));
   assert.deepEqual(requestsOf(other), ["3", "4"]);
   await stream.close();
@@ -259,7 +259,7 @@ ioTest(
 ioTest("the local address is one that coordinators on other machines can reach", async () => {
   await using near = await FakeCoordinator.start(() => null);
   assert.equal(await new CoordinatorClient([nowhere(), near.address]).localHost(), "127.0.0.1");
-  const [host] = outwardHosts();
+  const [host] = externalHosts();
   if (host === undefined) return;
   using listener = Deno.listen({ hostname: host, port: 0 });
   for (const port of [listener.addr.port, freePort()]) {
@@ -297,7 +297,7 @@ ioTest(
     );
     const cause = Promise.withResolvers<string>();
     const stream = new RequestStream(coordinator.address, {
-      patienceMs: 2500,
+      timeoutMs: 2500,
       onCause: cause.resolve,
     });
     const sent = assert.rejects(

@@ -13,7 +13,7 @@ ioTest(
     let opened = 0;
     const closed = Promise.withResolvers<void>();
     const connections = new DeliveryConnections({
-      awaits: () => false,
+      expectsConnection: () => false,
       linkOpened: () => opened++,
       linkFailed() {},
       acknowledged() {},
@@ -44,7 +44,7 @@ async function isGoneAfter(
   const closed = Promise.withResolvers<void>();
   const failed = Promise.withResolvers<boolean>();
   const connections = new DeliveryConnections({
-    awaits: () => false,
+    expectsConnection: () => false,
     linkOpened() {},
     acknowledged() {},
     linkClosed: () => closed.resolve(),
@@ -96,7 +96,7 @@ ioTest(
     const address = outboundAddress("ann");
     const opening = { store: "store", id: "ann", session: "s", after: 0 };
     const connections: DeliveryConnections = new DeliveryConnections({
-      awaits: () => true,
+      expectsConnection: () => true,
       linkOpened() {},
       acknowledged() {},
       linkClosed: () => connections.connect(address, opening),

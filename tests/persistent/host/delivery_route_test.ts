@@ -84,7 +84,7 @@ class Stage implements AsyncDisposable {
       log: `${this.folder}/${crypto.randomUUID()}.log`,
       coordinator: this.address,
       takeOver: false,
-      patienceMs: 60_000,
+      timeoutMs: 60_000,
       unconnectedMs: 50,
       onEvent: (event) => member.note(event),
       ...options,

@@ -19,7 +19,7 @@ async function startCoordinator() {
     onEvent: (event) => events.push(event),
   });
   const ask = (request: Record<string, unknown>): Promise<Reply> =>
-    new CoordinatorClient(host.address).ask(
+    new CoordinatorClient(host.address).send(
       { request: crypto.randomUUID(), ...request } as Request,
     );
   return {

@@ -4,8 +4,14 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { isDeepStrictEqual } from "node:util";
 import { errors } from "@nats-io/transport-node";
 import { JetStream } from "../../../src/persistent/host/replication/jet_stream.ts";
-import { explain, Unusable } from "../../../src/persistent/host/replication/nats_errors.ts";
-import { BEGINNING, emptyEntry } from "../../../src/persistent/protocol/replication/entries.ts";
+import {
+  describeNatsError,
+  UnusableStoreError,
+} from "../../../src/persistent/host/replication/nats_errors.ts";
+import {
+  emptyEntry,
+  INITIAL_POSITION,
+} from "../../../src/persistent/protocol/replication/entries.ts";
 import { type Call, StreamFailure } from "../../../src/persistent/protocol/replication/tasks.ts";
 import { NATS_SERVER, NatsCluster, OLD_SERVER } from "../nats_cluster.ts";
 import { ioTest } from "../../permissions.ts";
@@ -47,13 +53,13 @@ ioTest("a connection that ends before the greeting is tried again for the cause"
 
 Deno.test("a missing permission for inboxes has the same reason each time", () => {
   const error = new errors.PermissionViolationError("", "subscription", "_INBOX.xVFkSr0X.*");
-  assert.match(explain(error), /for a subscription on _INBOX\.>$/);
+  assert.match(describeNatsError(error), /for a subscription on _INBOX\.>$/);
 });
 
 ioTest("another program at a server's port is recognized as not being NATS", async () => {
   await assert.rejects(connectTo((socket) => socket.end("SSH-2.0-OpenSSH\r\n")), (error: Error) => {
     assert.match(error.message, /^the program at this port isn't a NATS server/);
-    return !(error instanceof Unusable);
+    return !(error instanceof UnusableStoreError);
   });
 });
 
@@ -75,7 +81,7 @@ for (const server of [NATS_SERVER, OLD_SERVER]) {
     };
     while (!await jetStream.create().then(() => true, () => false));
     const entry = (index: number, term = "a") =>
-      emptyEntry({ ...BEGINNING, index: index - 1 }, term, 5);
+      emptyEntry({ ...INITIAL_POSITION, index: index - 1 }, term, 5);
     const append = (index: number, term?: string) =>
       until({ type: "append", entry: entry(index, term) });
     const get = (index: number, expected: unknown) =>
@@ -103,7 +109,7 @@ for (const server of [NATS_SERVER, OLD_SERVER]) {
     });
 
     const checkpoint = (store: string) => ({
-      ...BEGINNING,
+      ...INITIAL_POSITION,
       term: "a",
       store,
       leader: null,

@@ -29,7 +29,7 @@ async function startGroup() {
     address,
     takeOver: true,
   } as const;
-  await new CoordinatorClient(address).ask(register);
+  await new CoordinatorClient(address).send(register);
   return { host, log, [Symbol.asyncDispose]: () => host.close() };
 }
 
@@ -54,20 +54,20 @@ for (
       held.resolve(request);
       return SILENCE;
     });
-    const options = { id: "ben", log: "", takeOver: false, patienceMs: 60_000, onEvent() {} };
+    const options = { id: "ben", log: "", takeOver: false, timeoutMs: 60_000, onEvent() {} };
     const requests = new ParticipantRequests({ ...options, coordinator: path.address }, () => {});
     await requests.send(msend("before"), undefined);
 
     const givenUp = assert.rejects(requests.send(late, 300));
     const request = await held.promise;
-    if (late.type === "msend") requests.giveUp();
+    if (late.type === "msend") requests.cancel();
     await givenUp;
     assert.equal((await requests.send(msend("second"), undefined)).type, "ok");
     await pass(request);
 
     const { lastSeq, members } = group.host.status();
     assert.deepEqual([lastSeq, members[0]!.state], [2, "online"]);
-    await requests.dropStream();
+    await requests.closeStream();
   });
 }
 
@@ -91,7 +91,7 @@ ioTest("a stream that others keep fencing off stores each request once, in order
   const answers: Promise<Reply>[] = [];
   for (let round = 0; round < 10; round++) {
     for (let i = 0; i < 200; i++) answers.push(stream.send(msend(`${round} ${i}`)));
-    await client.ask(msend(`other ${round}`));
+    await client.send(msend(`other ${round}`));
   }
   const numbers = (await Promise.all(answers)).map((reply) =>
     reply.type === "ok" ? reply.seq : NaN

@@ -50,18 +50,18 @@ function numbersIn(path: string): string {
 async function openLog(folder: string, onWarning: (reason: string) => void = assert.fail) {
   const log = await ParticipantLog.open(`${folder}/mia.log`, "mia");
   const reported: number[] = [];
-  log.follow({
+  log.setListener({
     onDurable() {},
     onLogged: (messages) => reported.push(...messages.map(({ seq }) => seq)),
-    onTrouble: onWarning,
+    onWarning,
   });
-  return { log, told: reported, path: `${folder}/mia.log` };
+  return { log, reported, path: `${folder}/mia.log` };
 }
 
 for (const { what, act, old } of MEDDLING) {
   ioTest(`a log that is ${what} continues at its path, and records where`, async () => {
     using folder = new TemporaryFolder();
-    const { log, told: reported, path } = await openLog(`${folder}`);
+    const { log, reported, path } = await openLog(`${folder}`);
     log.remark([{ type: "store", store: STORE, after: 40, id: "mia" }]);
     log.append([41, 42, 43].map(message));
     await log.flush();
@@ -85,7 +85,7 @@ ioTest("messages aren't acknowledged until they can be written at the log's path
   using folder = new TemporaryFolder();
   Deno.mkdirSync(`${folder}/mount`);
   const warning = Promise.withResolvers<string>();
-  const { log, told: reported, path } = await openLog(`${folder}/mount`, warning.resolve);
+  const { log, reported, path } = await openLog(`${folder}/mount`, warning.resolve);
   log.remark([{ type: "store", store: STORE, after: 0, id: "mia" }]);
   log.append([message(1)]);
   await log.flush();

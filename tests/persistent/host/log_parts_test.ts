@@ -10,7 +10,11 @@ import { ioTest } from "../../permissions.ts";
 async function logMore(path: string, count: number, rotation?: Rotation): Promise<string[]> {
   const log = await ParticipantLog.open(path, "a", rotation);
   const warnings: string[] = [];
-  log.follow({ onDurable() {}, onLogged: () => {}, onTrouble: (reason) => warnings.push(reason) });
+  log.setListener({
+    onDurable() {},
+    onLogged: () => {},
+    onWarning: (reason) => warnings.push(reason),
+  });
   if (!log.state.isMember) log.remark([{ type: "store", store: "s", after: 0, id: "a" }]);
   for (let i = 0; i < count; i++) {
     const payload = new Uint8Array(300).fill(120);

@@ -25,7 +25,7 @@ export class OutboundMember {
   async register(address = this.address, takeOver = false): Promise<this> {
     const { id, session: request } = this;
     const reply = await new CoordinatorClient(this.coordinator)
-      .ask({ type: "register", request, id, address, takeOver }, { patienceMs: 60_000 });
+      .send({ type: "register", request, id, address, takeOver }, { timeoutMs: 60_000 });
     assert.equal(reply.type, "ok", JSON.stringify(reply));
     return this;
   }

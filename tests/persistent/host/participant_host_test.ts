@@ -29,7 +29,7 @@ class Stage implements AsyncDisposable {
       log,
       coordinator: coordinator.address,
       takeOver: false,
-      patienceMs: 5000,
+      timeoutMs: 5000,
       onEvent: (event) => events.push(event),
       ...options,
     });

@@ -7,7 +7,7 @@ import {
   MessageLineWriter,
   parsePayload,
 } from "../../../src/persistent/host/participant_log_line.ts";
-import { formatRemarkLine, parseRemarkLine } from "../../../src/persistent/host/log_remarks.ts";
+import { formatMarkerLine, parseMarkerLine } from "../../../src/persistent/host/log_remarks.ts";
 import { formatMessageLine } from "./message_line.ts";
 import { MAX_TEXT_BYTES, type Message } from "../../../src/persistent/protocol/messages.ts";
 import { MAX_EPOCH_ID, MAX_EPOCHS } from "../../../src/persistent/protocol/store_history.ts";
@@ -108,10 +108,10 @@ testLog("pending lines are written when the log is closed", async (path) => {
   const log = await ParticipantLog.open(path, "a");
   log.remark([{ type: "store", store: STORE, after: 0, id: "a" }]);
   const reported: number[] = [];
-  log.follow({
+  log.setListener({
     onDurable() {},
     onLogged: (messages) => reported.push(...messages.map(({ seq }) => seq)),
-    onTrouble: assert.fail,
+    onWarning: assert.fail,
   });
   log.append([message(1)]);
   await log.flush();
@@ -130,10 +130,10 @@ Deno.test("known markers can be read back, and other comments are ignored", () =
       { type: "deregistered" },
     ] as const
   ) {
-    assert.deepEqual(parseRemarkLine(formatRemarkLine(remark).slice(0, -1)), remark);
+    assert.deepEqual(parseMarkerLine(formatMarkerLine(remark).slice(0, -1)), remark);
   }
   for (const other of ["#", "# store x after 1", "# store x after -1 for a", "# Deregistered"]) {
-    assert.equal(parseRemarkLine(other), null);
+    assert.equal(parseMarkerLine(other), null);
   }
 });
 
@@ -226,12 +226,12 @@ testLog("the log of another ID is refused, and so is one that is open elsewhere"
   const log = await ParticipantLog.open(path, "a");
   const other = await ParticipantLog.open(path, "a");
   const message = `Cannot use ${path}: another process is using it`;
-  assert.equal(other.taken, message);
+  assert.equal(other.lockError, message);
   await assert.rejects(other.claim(), { message });
   log.remark([{ type: "deregistered" }]);
   await log.close();
   await other.claim();
-  assert.deepEqual([other.taken, other.state], [null, { ...log.state, isMember: false }]);
+  assert.deepEqual([other.lockError, other.state], [null, { ...log.state, isMember: false }]);
   await other.close();
 });
 
@@ -293,7 +293,7 @@ Deno.test("each kind of marker is read as it was written", () => {
     { type: "deleted", first: 4, last: 9 },
   ] as const;
   for (const remark of remarks) {
-    assert.deepEqual(parseRemarkLine(formatRemarkLine(remark).trimEnd()), remark);
+    assert.deepEqual(parseMarkerLine(formatMarkerLine(remark).trimEnd()), remark);
   }
 });
 
@@ -324,10 +324,10 @@ testLog(
     const log = await ParticipantLog.open(path, "a");
     const logged: number[] = [];
     const durable: number[] = [];
-    log.follow({
+    log.setListener({
       onDurable: (seq) => durable.push(seq),
       onLogged: (messages) => logged.push(...messages.map(({ seq }) => seq)),
-      onTrouble: assert.fail,
+      onWarning: assert.fail,
     });
     log.remark([{ type: "store", store: STORE, after: 0, id: "a" }]);
     log.append([message(1)]);
@@ -346,10 +346,10 @@ testLog(
 testLog("the frames of one push wait for the disk together", async (path) => {
   const log = await ParticipantLog.open(path, "a");
   const reported: number[] = [];
-  log.follow({
+  log.setListener({
     onDurable() {},
     onLogged: ({ length }) => reported.push(length),
-    onTrouble: assert.fail,
+    onWarning: assert.fail,
   });
   log.remark([{ type: "store", store: STORE, after: 0, id: "a" }]);
   for (const seq of [1, 2, 3]) log.append([await Promise.resolve(message(seq))]);
@@ -360,7 +360,7 @@ testLog("the frames of one push wait for the disk together", async (path) => {
 testLog("messages are reported once they are in the file, each once and in order", async (path) => {
   const log = await ParticipantLog.open(path, "a");
   const reported: number[] = [];
-  log.follow({
+  log.setListener({
     onDurable() {},
     onLogged: (messages) => {
       const text = Deno.readTextFileSync(path);
@@ -369,7 +369,7 @@ testLog("messages are reported once they are in the file, each once and in order
         reported.push(each.seq);
       }
     },
-    onTrouble: assert.fail,
+    onWarning: assert.fail,
   });
   log.remark([{ type: "store", store: STORE, after: 0, id: "a" }]);
   const numbers = Array.from({ length: 300 }, (_, index) => index + 1);
@@ -386,7 +386,7 @@ testLog("after a batch is abandoned, no later one is written", async (path) => {
   await writeLog(path, 1);
   const log = await ParticipantLog.open(path, "a");
   const failed = Promise.withResolvers<string>();
-  log.follow({ onDurable() {}, onLogged: () => {}, onTrouble: failed.resolve });
+  log.setListener({ onDurable() {}, onLogged: () => {}, onWarning: failed.resolve });
   Deno.renameSync(path, `${path}.moved`);
   Deno.mkdirSync(path);
   log.append([message(2)]);

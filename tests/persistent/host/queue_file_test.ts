@@ -60,7 +60,7 @@ ioTest("a queue of format 1 opens, also torn by a crash or saved by an editor", 
       isTried: true,
     });
     await queue.add("r5", bytesOf("five"));
-    await queue.done();
+    await queue.removeFirst();
     await queue.close();
     assert.deepEqual((await found(`${folder}/a.log`)).map(({ request }) => request), ["r3", "r5"]);
   }
@@ -118,7 +118,7 @@ Deno.test("a queue limits its messages and bytes", () => {
     while (queue.refusal(payload) === null) queue.add({ request: "r", payload, isTried: false });
     assert.equal(queue.messages.length, count);
     assert.match(queue.refusal(payload)!, limit);
-    queue.done();
+    queue.removeFirst();
     assert.equal(queue.refusal(payload), null);
   }
 });

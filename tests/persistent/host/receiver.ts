@@ -13,7 +13,7 @@ import {
   CoordinatorClient,
   newRequestId,
 } from "../../../src/persistent/host/coordinator_client.ts";
-import type { LinkEnd } from "../../../src/persistent/protocol/messages.ts";
+import type { LinkCloseReason } from "../../../src/persistent/protocol/messages.ts";
 import {
   decodeDeliveryMessage,
   type DeliveryReply,
@@ -21,14 +21,14 @@ import {
 import { News } from "../../news.ts";
 
 /** The protocol requires a heartbeat each second. */
-const SIGN_OF_LIFE_MS = 500;
+const HEARTBEAT_MS = 500;
 
 /** Accepts deliveries, and by default acknowledges them. */
 export class Receiver implements AsyncDisposable {
   /** The texts received, in order. */
   readonly texts: string[] = [];
   /** Why connections were closed. */
-  readonly closes: LinkEnd[] = [];
+  readonly closes: LinkCloseReason[] = [];
   acknowledges = true;
   /** The number of heartbeats received. */
   signs = 0;
@@ -54,7 +54,7 @@ export class Receiver implements AsyncDisposable {
     const { address } = receiver;
     const request = newRequestId();
     const reply = await new CoordinatorClient(coordinator)
-      .ask({ type: "register", request, id, address, takeOver: false });
+      .send({ type: "register", request, id, address, takeOver: false });
     assert.equal(reply.type, "ok", JSON.stringify(reply));
     await receiver.until(() => receiver.#isConnected);
     return receiver;
@@ -83,7 +83,7 @@ export class Receiver implements AsyncDisposable {
   async #serve(connection: TcpConnection): Promise<void> {
     const say = (reply: DeliveryReply) => void connection.send(reply);
     const acknowledge = () => say({ type: "logged", seq: this.#acknowledged });
-    const signs = setInterval(acknowledge, SIGN_OF_LIFE_MS);
+    const signs = setInterval(acknowledge, HEARTBEAT_MS);
     for await (const value of connection) {
       const message = decodeDeliveryMessage(value);
       if (message.type === "close") {

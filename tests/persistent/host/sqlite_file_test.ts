@@ -10,7 +10,7 @@ import { DatabaseSync } from "node:sqlite";
 import { gunzipSync } from "node:zlib";
 import { IncompleteStoreError } from "../../../src/persistent/host/sqlite_errors.ts";
 import { SqliteMessageLog } from "../../../src/persistent/host/sqlite_message_log.ts";
-import { StoreReader } from "../../../src/persistent/host/sqlite_reader.ts";
+import { SqliteReader } from "../../../src/persistent/host/sqlite_reader.ts";
 import { MarkerWriter } from "../../../src/persistent/host/store_marker.ts";
 import { recordDeletion } from "../../../src/persistent/protocol/store_history.ts";
 import { copyReleasedStore } from "./repair/damaged_stores.ts";
@@ -70,7 +70,7 @@ function assertIncomplete(path: string, kind: string): void {
   const contents = () =>
     [path, `${path}-wal`].map((file) => existsSync(file) && readFileSync(file));
   const before = contents();
-  for (const attempt of [open, StoreReader.open]) {
+  for (const attempt of [open, SqliteReader.open]) {
     assert.throws(() => attempt(path), (error) => {
       assert.ok(error instanceof IncompleteStoreError, String(error));
       return error.kind === kind;
@@ -84,7 +84,7 @@ function assertIncomplete(path: string, kind: string): void {
 withPaths("a reader sees one moment of a running store", (path) => {
   using log = open(path);
   store(log, 3);
-  using reader = StoreReader.open(path);
+  using reader = SqliteReader.open(path);
   store(log, 2);
   assert.deepEqual([reader.store, reader.lastSeq, reader.isBackup], [log.store, 3, false]);
   assert.deepEqual([...reader.messages(1)], [message(2), message(3)]);
@@ -95,7 +95,7 @@ withPaths("a reader changes nothing, in any format, even after a crash", (path, 
   const packed = readFileSync(new URL("store_of_format_1.db.gz", import.meta.url));
   writeFileSync(path, gunzipSync(packed));
   {
-    using reader = StoreReader.open(path);
+    using reader = SqliteReader.open(path);
     assert.deepEqual([reader.format, reader.lastSeq, reader.members().length], [1, 700, 2]);
     assert.equal([...reader.messages()].length, 697);
   }
@@ -107,7 +107,7 @@ withPaths("a reader changes nothing, in any format, even after a crash", (path, 
   copyBoth(path, copy);
   const before = readFileSync(copy);
   {
-    using reader = StoreReader.open(copy);
+    using reader = SqliteReader.open(copy);
     assert.equal(reader.lastSeq, 701);
   }
   assert.deepEqual(readFileSync(copy), before);
@@ -115,7 +115,7 @@ withPaths("a reader changes nothing, in any format, even after a crash", (path, 
 
 withPaths("a coordinator starts while somebody reads, and keeps other writers out", (path) => {
   make(path, 1);
-  using _reader = StoreReader.open(path);
+  using _reader = SqliteReader.open(path);
   using log = open(path);
   assert.throws(() => sql(path, "DELETE FROM message_pages"), /database is locked/);
   store(log, 1);
@@ -195,7 +195,7 @@ for (const mode of ["PASSIVE", "TRUNCATE"]) {
 withPaths("what a long reader has held back is copied by another thread", async (path, copy) => {
   using log = open(path);
   {
-    using _reader = StoreReader.open(path);
+    using _reader = SqliteReader.open(path);
     for (let i = 0; i < 20; i++) store(log, 1, 1_000_000);
   }
   // This thread sees the WAL before any result of the other one.
@@ -261,7 +261,7 @@ withPaths("recorded gaps are skipped, also at the end", (path) => {
 withPaths("a gap that isn't recorded is damage", (path) => {
   for (let i = 0; i < 3; i++) make(path, 2);
   sql(path, "DELETE FROM message_pages WHERE seq = 4");
-  using reader = StoreReader.open(path);
+  using reader = SqliteReader.open(path);
   using log = open(path);
   assert.equal(log.read(0, 100, 1e6).length, 2);
   assert.throws(() => log.read(2, 100, 1e6), /damaged; `mpcomm coordinator check --repair \S+`/);
@@ -299,7 +299,7 @@ withPaths(
     writeFileSync(`${copy}-wal`, "");
     assertIncomplete(copy, "missing-wal");
 
-    using accepted = StoreReader.open(copy, { acceptsIncomplete: true });
+    using accepted = SqliteReader.open(copy, { acceptsIncomplete: true });
     assert.ok(accepted.lastSeq > 1 && accepted.lastSeq < 401);
   },
 );
@@ -348,7 +348,7 @@ withPaths(
     }
     sql(path, `VACUUM INTO '${copy}2'`);
     for (const [name, isBackup] of [[copy, true], [`${copy}2`, false]] as const) {
-      using reader = StoreReader.open(name);
+      using reader = SqliteReader.open(name);
       assert.equal(reader.isBackup, isBackup);
       reader.close();
       using log = open(name);
@@ -398,7 +398,7 @@ for (const [what, makeCopy] of Object.entries(COMPLETE_COPIES)) {
     const wal = leaveWal(path, copy);
     writeFileSync(`${copy}-wal.foreign`, "an earlier one");
     {
-      using reader = StoreReader.open(copy);
+      using reader = SqliteReader.open(copy);
       assert.deepEqual([reader.lastSeq, reader.isBackup], [2, true]);
     }
     using log = open(copy);

@@ -33,11 +33,11 @@ async function run(path: string, messages = 0, joiner?: string, fresh = false) {
     if (joiner !== undefined) {
       const address = { host: "127.0.0.1", port: 1 };
       const request = newRequestId();
-      await client.ask({ type: "register", request, id: joiner, address, takeOver: false });
+      await client.send({ type: "register", request, id: joiner, address, takeOver: false });
     }
     for (let i = 0; i < messages; i++) {
       const payload = new Uint8Array(1);
-      const reply = await client.ask({
+      const reply = await client.send({
         type: "msend",
         request: newRequestId(),
         id: "ada",

@@ -15,7 +15,7 @@ Deno.test("an index finds the latest answers, and none that were truncated", () 
     if (random.chance(0.1)) {
       const count = Math.max(0, added.length - random.below(random.chance(0.1) ? 30 : 5));
       gone.push(...added.splice(count).filter((one) => one !== null));
-      index.cutBack(count);
+      index.truncate(count);
     }
     for (const request of added.slice(-16)) {
       if (request !== null) assert.equal(index.find(request), Number(request.slice(4)));

@@ -7,7 +7,7 @@ import {
 import type { CoordinatorOutbox } from "../../../src/persistent/protocol/message_log.ts";
 import { MemoryMessageLog } from "../../../src/persistent/protocol/memory_message_log.ts";
 import type {
-  LinkEnd,
+  LinkCloseReason,
   MemberId,
   Message,
   Reply,
@@ -51,7 +51,7 @@ export class CoordinatorHost implements CoordinatorOutbox {
   /** What was delivered on each link. */
   readonly delivered = new Map<number, Message[]>();
   readonly pages = new Map<number, (readonly Message[])[]>();
-  readonly closed = new Map<number, LinkEnd>();
+  readonly closed = new Map<number, LinkCloseReason>();
   readonly #options: Omit<CoordinatorOptions, "log" | "epoch">;
   #numbers = 0;
   #requests = 0;
@@ -209,7 +209,7 @@ export class CoordinatorHost implements CoordinatorOutbox {
     this.pages.get(link)!.push(messages);
   }
 
-  closeLink(link: number, why: LinkEnd): void {
+  closeLink(link: number, why: LinkCloseReason): void {
     this.#words.push(`close ${why}`);
     this.closed.set(link, why);
   }

@@ -14,7 +14,7 @@ function msend(text: string): Request {
 /** Gets a token for a request, which is then delayed. Returns the request in flight. */
 function delay(group: Group, request: Request): Request {
   const fence = new ConnectionFence();
-  assert.ok(fence.mustRepeat(group.handle(fence.stamp(request))));
+  assert.ok(fence.mustRetry(group.handle(fence.stamp(request))));
   return fence.stamp(request);
 }
 
@@ -66,7 +66,7 @@ Deno.test("two senders for one member don't keep fencing each other off", () => 
   let repeated = 0;
   for (let i = 0; i < 20; i++) {
     const fence = fences[i % 2]!;
-    while (fence.mustRepeat(group.handle(fence.stamp(msend(`${i}`))))) repeated++;
+    while (fence.mustRetry(group.handle(fence.stamp(msend(`${i}`))))) repeated++;
   }
   assert.deepEqual([group.log.lastSeq, repeated], [20, 3]);
 });
@@ -77,6 +77,6 @@ Deno.test("a client without tokens is served, and so is one whose coordinator ha
   const reply = group.handle(msend("plain"));
   assert.equal(reply.type, "ok");
   const fence = new ConnectionFence();
-  assert.equal(fence.mustRepeat(reply), false);
+  assert.equal(fence.mustRetry(reply), false);
   assert.deepEqual([fence.isEstablished, fence.stamp(msend("next"))], [true, msend("next")]);
 });

@@ -6,7 +6,7 @@
 import { Coordinator } from "../../../src/persistent/protocol/coordinator.ts";
 import { ConnectionFence } from "../../../src/persistent/protocol/fencing.ts";
 import {
-  applyRemark,
+  applyMarker,
   type LogState,
   type LogUpdate,
 } from "../../../src/persistent/protocol/log_state.ts";
@@ -87,8 +87,8 @@ export class Member {
     return reply;
   }
 
-  update({ remarks, gaps }: LogUpdate): void {
-    this.log = remarks.reduce(applyRemark, this.log);
+  update({ markers, gaps }: LogUpdate): void {
+    this.log = markers.reduce(applyMarker, this.log);
     for (const gap of gaps) {
       this.lines.push(`(${Object.values(gap).filter((value) => value !== false).join(" ")})`);
     }
@@ -153,7 +153,7 @@ export class Group {
   ask(request: Request): Reply {
     for (const fence = new ConnectionFence();;) {
       const reply = this.handle(fence.stamp(request));
-      if (!fence.mustRepeat(reply)) return reply;
+      if (!fence.mustRetry(reply)) return reply;
     }
   }
 

@@ -10,7 +10,7 @@ function withUnreachableMember() {
   host.grant({ type: "register", id: "A", port: 7, request: "session" });
   host.fail("A");
   host.takeWords();
-  return { host, isAwaited: () => host.coordinator.awaits("A", "session") };
+  return { host, isAwaited: () => host.coordinator.expectsConnection("A", "session") };
 }
 
 Deno.test("a member that moves to an outbound address is awaited at once, and after each end", () => {

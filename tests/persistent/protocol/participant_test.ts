@@ -4,10 +4,10 @@
 
 import assert from "node:assert/strict";
 import { type LogState, NO_UPDATE } from "../../../src/persistent/protocol/log_state.ts";
-import type { LinkEnd, Message, Reply } from "../../../src/persistent/protocol/messages.ts";
+import type { LinkCloseReason, Message, Reply } from "../../../src/persistent/protocol/messages.ts";
 import {
   type Command,
-  type OpenAnswer,
+  type OpenResult,
   Participant,
 } from "../../../src/persistent/protocol/participant.ts";
 import {
@@ -146,7 +146,7 @@ for (const [state, next] of Object.entries(OK_TABLE) as [ParticipantState, Parti
 
 Deno.test("a replaced participant queues nothing until it has been online again", () => {
   const { participant } = online();
-  participant.told("replaced", participant.changes);
+  participant.applyStatus("replaced", participant.changes);
   assert.deepEqual([participant.state, participant.queues], ["offline", false]);
   for (const command of ["reconnect", "disconnect"] as const) {
     ok(participant, give(participant, command));
@@ -180,7 +180,7 @@ for (
     ["silent", "online"],
     ["invalid", "online"],
     [null, "online"],
-  ] as readonly (readonly [LinkEnd | null, ParticipantState])[]
+  ] as readonly (readonly [LinkCloseReason | null, ParticipantState])[]
 ) {
   Deno.test(`a connection that closes with ${why ?? "no reason"} leaves the participant ${state}`, () => {
     const { participant, session } = online();
@@ -220,7 +220,7 @@ Deno.test("any number of messages may wait for their answers, beside another com
 
 // --- deliveries
 
-const REFUSED = (answer: OpenAnswer) => answer.type === "refused";
+const REFUSED = (answer: OpenResult) => answer.type === "refused";
 
 Deno.test("a connection is accepted before the reply to the registration arrives", () => {
   const participant = new Participant("A", EMPTY);
@@ -339,7 +339,7 @@ for (
 ) {
   Deno.test(`status says ${standing} of a participant that is ${state}: ${becomes}`, () => {
     const participant = inState(state);
-    participant.told(standing, participant.changes);
+    participant.applyStatus(standing, participant.changes);
     assert.equal(participant.state, becomes);
   });
 }
@@ -349,10 +349,10 @@ Deno.test("a coordinator that only knows an earlier session has lost this one", 
   open(participant, "earlier", 0);
   open(participant, session, 0);
   participant.linkClosed(1, null);
-  participant.told("online", participant.changes);
+  participant.applyStatus("online", participant.changes);
   assert.equal(participant.state, "online");
   open(participant, "earlier", 0);
-  participant.told("online", participant.changes);
+  participant.applyStatus("online", participant.changes);
   assert.equal(participant.state, "offline");
 });
 
@@ -362,8 +362,8 @@ Deno.test("a status from before the last command is ignored", () => {
   const request = give(participant, "register");
   const later = participant.changes;
   ok(participant, request);
-  participant.told("unknown", changes);
-  participant.told("unknown", later);
+  participant.applyStatus("unknown", changes);
+  participant.applyStatus("unknown", later);
   assert.equal(participant.state, "online");
 });
 
@@ -373,7 +373,7 @@ Deno.test("with a new log, the error doesn't claim that the coordinator has no s
     assert.equal(new Participant("A", EMPTY).refusal(command), reason);
   }
   const forgotten = new Participant("A", MEMBER);
-  forgotten.told("unknown", forgotten.changes);
+  forgotten.applyStatus("unknown", forgotten.changes);
   assert.equal(forgotten.refusal("reconnect"), "A is not registered: join first");
 });
 
@@ -390,6 +390,6 @@ Deno.test("after a move, the coordinator may have either address, but no third o
     { type: "move", request: "m", id: "A", session, address: moved },
   );
   const standings = [old, moved, { host: "third", port: 1 }]
-    .map((address) => participant.standingOf({ state: "online", address }));
+    .map((address) => participant.statusFrom({ state: "online", address }));
   assert.deepEqual(standings, ["online", "online", "replaced"]);
 });

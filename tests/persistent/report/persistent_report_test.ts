@@ -3,9 +3,9 @@ import { PERSISTENT_PROPERTIES } from "../../../src/persistent/checkers/verdict.
 import type { PersistentEvent } from "../../../src/persistent/history/persistent_history.ts";
 import {
   DELIVERIES_MAX,
-  PERSISTENT_MEANINGS,
+  PERSISTENT_DESCRIPTIONS,
   persistentReport,
-  TERM_MEANINGS,
+  TERM_DESCRIPTIONS,
 } from "../../../src/persistent/report/persistent_report.ts";
 import { persistentSteps } from "../../../src/persistent/report/model/steps/persistent_steps.ts";
 
@@ -26,7 +26,7 @@ function reportOf(seen: readonly (readonly [at: number, event: PersistentEvent])
     },
     seenAt: seen.map(([at]) => at),
     endAt: 1000,
-    momentMs: 100,
+    immediateMs: 100,
     spans: [],
     healedAt: 800,
     violations: [],
@@ -62,7 +62,7 @@ const logged = (member: number, seq: number): PersistentEvent => ({
 });
 
 Deno.test("online and offline periods use the observer's clock", () => {
-  const { stays: periods } = reportOf([
+  const { periods } = reportOf([
     [10, change("register", 0)],
     [20, change("register", 1)],
     [30, change("disconnect", 0)],
@@ -80,7 +80,7 @@ Deno.test("online and offline periods use the observer's clock", () => {
 
 /** Returns `missesUntil` of each offline period. */
 function missedIn(...seen: Parameters<typeof reportOf>[0]) {
-  return reportOf(seen).stays.filter(({ state }) => state === "offline")
+  return reportOf(seen).periods.filter(({ state }) => state === "offline")
     .map(({ missesUntil }) => missesUntil);
 }
 
@@ -141,7 +141,7 @@ Deno.test("a delivery within the threshold counts as immediate, and otherwise as
       [2, 1, 30, [[1, 111], [0, 500]]],
     ],
   );
-  assert.deepEqual([report.atOnce, report.later], [3, 1]);
+  assert.deepEqual([report.immediate, report.later], [3, 1]);
   assert.equal(report.messages[1]?.text.length, 80);
 });
 
@@ -156,16 +156,16 @@ Deno.test("omitted messages and their deliveries are still counted", () => {
     ...[0, 1].map((member) => [i / 100 + 1, logged(member, i + 1)] as const),
   ]).flat();
   const report = reportOf(events);
-  assert.equal(report.messages.length + report.messagesLeft, size);
-  assert.ok(report.messagesLeft > 0);
+  assert.equal(report.messages.length + report.messagesOmitted, size);
+  assert.ok(report.messagesOmitted > 0);
   const kept = report.messages.reduce((sum, { deliveries }) => sum + deliveries.length, 0);
   assert.ok(kept <= DELIVERIES_MAX);
-  assert.equal(report.atOnce, 2 * size);
+  assert.equal(report.immediate, 2 * size);
 });
 
 Deno.test("each checked property has a description", () => {
   assert.deepEqual(
-    Object.keys({ ...PERSISTENT_MEANINGS, ...TERM_MEANINGS }).sort(),
+    Object.keys({ ...PERSISTENT_DESCRIPTIONS, ...TERM_DESCRIPTIONS }).sort(),
     [...PERSISTENT_PROPERTIES, "liveness"].sort(),
   );
 });
@@ -183,7 +183,7 @@ Deno.test("the steps of a persistent multicast cover the whole run or one messag
     [95, logged(1, 1)],
     [99, change("deregister", 0)],
   ]);
-  const steps = persistentSteps(report, null).map(({ at, words: text }) => `${at} ${text}`);
+  const steps = persistentSteps(report, null).map(({ at, text }) => `${at} ${text}`);
   assert.deepEqual(steps, [
     "10 A registered",
     "20 B registered",
@@ -197,7 +197,7 @@ Deno.test("the steps of a persistent multicast cover the whole run or one messag
     "99 A deregistered",
     "800 the faults ended",
   ]);
-  const of2 = persistentSteps(report, 1).map(({ at, words: text }) => `${at} ${text}`);
+  const of2 = persistentSteps(report, 1).map(({ at, text }) => `${at} ${text}`);
   assert.deepEqual(of2, steps.filter((text) => !text.includes("message 1")));
 });
 
@@ -219,7 +219,7 @@ Deno.test("after a restore, numbers are reused and membership follows the backup
   assert.deepEqual(report.messages.map(({ key }) => key), [undefined, "1/1"]);
   assert.deepEqual(report.messages.map(({ deliveries }) => deliveries), [[[0, 40]], [[1, 95]]]);
   const text = persistentSteps(report, null).filter(({ at }) => at >= 60 && at <= 80);
-  assert.deepEqual(text.map(({ words: text }) => text), [
+  assert.deepEqual(text.map(({ text }) => text), [
     "A is online in the restored store",
     "B is not a member in the restored store",
     "A was removed again after the restore",

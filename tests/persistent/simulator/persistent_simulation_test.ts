@@ -19,7 +19,7 @@ import { addFaultCounts } from "../../../src/simulation/simulator/faults.ts";
 import { effort } from "../../effort.ts";
 import {
   finish,
-  type FoundRun,
+  type RegressionRun,
   SimulatorTests,
 } from "../../simulation/simulator/simulator_tests.ts";
 
@@ -85,7 +85,7 @@ Deno.test("without faults, all messages are sent and delivered", () => {
 
 const WITH_FILE = new Map(PERSISTENT_BUGS.entries().filter(([, bug]) => !bug.needsServers));
 
-PERSISTENT.testMistakes(WITH_FILE, { from: 1, runs: 200 }, ({ makers }) => ({ makers }), {
+PERSISTENT.testBugs(WITH_FILE, { from: 1, runs: 200 }, ({ makers }) => ({ makers }), {
   "ack-before-commit": {
     witness: /^. was told that its message is number \d+, which is/,
   },
@@ -135,11 +135,11 @@ const CUT_AND_CRASHED = {
   clockStepMaxMs: 10_000,
 };
 
-const REGRESSIONS: readonly FoundRun<PersistentSimulationOptions>[] = [
+const REGRESSIONS: readonly RegressionRun<PersistentSimulationOptions>[] = [
   {
     // Messages were pruned by a clock reading that was forgotten after a crash and a backward clock
     // step.
-    story: "the coordinator crashes and clocks are stepped while members are away",
+    title: "the coordinator crashes and clocks are stepped while members are away",
     seeds: [58, 100, 137],
     options: {
       tdMs: 300,
@@ -149,7 +149,7 @@ const REGRESSIONS: readonly FoundRun<PersistentSimulationOptions>[] = [
   },
   {
     // A heartbeat was lost along with its batch.
-    story: "connections break while the disk is full",
+    title: "connections break while the disk is full",
     seeds: [406],
     options: {
       tdMs: 300,
@@ -165,7 +165,7 @@ const REGRESSIONS: readonly FoundRun<PersistentSimulationOptions>[] = [
   {
     // The latest time was derived from a member's absence, which is forgotten once the member
     // reconnects.
-    story: "a crash makes the coordinator forget the latest time",
+    title: "a crash makes the coordinator forget the latest time",
     seeds: [45],
     options: {
       tdMs: 400,
@@ -173,26 +173,26 @@ const REGRESSIONS: readonly FoundRun<PersistentSimulationOptions>[] = [
       participants: 4,
       messages: 20,
       intervalMaxMs: 200,
-      signOfLifeMs: 100,
+      heartbeatMs: 100,
       faults: CUT_AND_CRASHED,
     },
   },
   {
     // Meanwhile the member counted as gone, and its messages were pruned.
-    story: "a member asks to leave, and stays because there is no answer",
+    title: "a member asks to leave, and stays because there is no answer",
     seeds: [31],
     options: {
       tdMs: 800,
       participants: 4,
       messages: 20,
       intervalMaxMs: 200,
-      signOfLifeMs: 100,
+      heartbeatMs: 100,
       faults: CUT_AND_CRASHED,
     },
   },
   {
     // A member that was still away at the final check counted as getting nothing.
-    story: "every fault would outlast the run",
+    title: "every fault would outlast the run",
     seeds: [2, 3, 4, 5, 6],
     options: {
       tdMs: 120_000,
@@ -214,12 +214,12 @@ const REGRESSIONS: readonly FoundRun<PersistentSimulationOptions>[] = [
   },
   {
     // The first process was dismissed before the change was stored, and the store failed.
-    story: "a second process takes over while the first one is being connected",
+    title: "a second process takes over while the first one is being connected",
     seeds: [1144, 1218],
     options: {
       disconnectRate: 0.4,
       intervalMaxMs: 20,
-      signOfLifeMs: 100,
+      heartbeatMs: 100,
       faults: {
         ...NO_PERSISTENT_FAULTS,
         delayMinMs: 0,
@@ -233,7 +233,7 @@ const REGRESSIONS: readonly FoundRun<PersistentSimulationOptions>[] = [
   },
 ];
 
-PERSISTENT.testFoundRuns(
+PERSISTENT.testRegressions(
   REGRESSIONS,
   (seed, options) => ({ ...plainPersistentRun(seed), ...options }),
 );

@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { findPersistentViolations } from "../../../src/persistent/cli/persistent_campaign.ts";
 import { plainPersistentRun } from "../../../src/persistent/cli/persistent_knobs.ts";
-import { REPLICATION_LANDMARKS } from "../../../src/persistent/protocol/landmarks.ts";
+import { REPLICATION_COVERAGE_POINTS } from "../../../src/persistent/protocol/landmarks.ts";
 import { PERSISTENT_BUGS } from "../../../src/persistent/simulator/persistent_bugs.ts";
 import {
   NO_PERSISTENT_FAULTS,
@@ -52,35 +52,35 @@ const FILE_ONLY_FAULTS = ["restores", "recordedRestores", "deletions", "returnsA
 
 Deno.test("dozens of replicated groups keep their guarantees under all faults", () => {
   const faults = noPersistentFaultCounts();
-  const landmarks = Object.values(REPLICATION_LANDMARKS);
-  const before = landmarks.map(({ times }) => times);
+  const coveragePoints = Object.values(REPLICATION_COVERAGE_POINTS);
+  const before = coveragePoints.map(({ hits }) => hits);
   for (let seed = 1; seed <= effort(92); seed++) {
     addFaultCounts(faults, REPLICATED.real(seed).faults);
   }
   const never = Object.entries(faults).filter(([, count]) => count === 0).map(([kind]) => kind);
   assert.deepEqual(never.filter((kind) => !FILE_ONLY_FAULTS.includes(kind)), []);
-  assert.deepEqual(landmarks.filter(({ times }, i) => times === before[i]), []);
+  assert.deepEqual(coveragePoints.filter(({ hits }, i) => hits === before[i]), []);
 });
 
 REPLICATED.testOtherSeeds(effort(10));
 REPLICATED.testRepetition([1, 2, 3, 4, 5]);
 
 Deno.test("without faults, the first leader stays and all messages are sent", () => {
-  const { stored, history } = REPLICATED.keep({ ...plainRun(1, {}), faultPeriodMs: 5000 });
+  const { stored, history } = REPLICATED.runClean({ ...plainRun(1, {}), faultPeriodMs: 5000 });
   assert.equal(stored, 150);
   assert.equal(history.terms?.length, 1);
 });
 
 Deno.test("a power cut loses acknowledged messages unless the servers sync", () => {
   for (const seed of [2, 3, 4]) {
-    assert.equal(REPLICATED.keep(plainRun(seed, { powerCuts: 1 })).faults.powerCuts, 1);
+    assert.equal(REPLICATED.runClean(plainRun(seed, { powerCuts: 1 })).faults.powerCuts, 1);
     const run = new PersistentSimulation(plainRun(seed, { powerCuts: 1, isSynced: false }));
     assert.equal(findPersistentViolations(finish(run))[0]?.property, "durable");
   }
 });
 
 Deno.test("after a trim, the bucket's checkpoint counts even if its own entry was deleted padding", () => {
-  REPLICATED.keep({
+  REPLICATED.runClean({
     seed: 8879,
     participants: 2,
     tdMs: 540,
@@ -106,7 +106,7 @@ Deno.test("after a trim, the bucket's checkpoint counts even if its own entry wa
       repeatRate: 0,
       coordinatorCrashes: 0,
       participantCrashes: 6,
-      relapseRate: 0.5,
+      repeatCrashRate: 0.5,
       downMaxMs: 208.657,
       clockStepMaxMs: 5605.054,
       coordinatorSleeps: 1,
@@ -149,7 +149,7 @@ Deno.test("after a trim, the bucket's checkpoint counts even if its own entry wa
     livenessMs: 60000,
     coordinators: 3,
     servers: 1,
-    signOfLifeMs: 200,
+    heartbeatMs: 200,
     rememberMs: 5746,
     pingMs: 73,
     silenceMs: 884,
@@ -159,7 +159,7 @@ Deno.test("after a trim, the bucket's checkpoint counts even if its own entry wa
 
 const ON_SERVERS = new Map(PERSISTENT_BUGS.entries().filter(([, bug]) => bug.needsServers));
 
-REPLICATED.testMistakes(ON_SERVERS, { from: 1, runs: 500 }, ({ makers }) => ({ makers }), {
+REPLICATED.testBugs(ON_SERVERS, { from: 1, runs: 500 }, ({ makers }) => ({ makers }), {
   "append-without-index": { witness: /^message \d+ of . follows message \d+$/ },
   "answer-before-stored": { witness: /^. was told that its message is number \d+, which is/ },
   "deposed-leader-refuses": {

@@ -66,7 +66,7 @@ ioTest(
       );
       assert.equal(lamport!.latency!.floorMs, 2, "there and back, by the fastest datagrams");
 
-      const facts = new Map(report.made.facts);
+      const facts = new Map(report.provenance.facts);
       assert.deepEqual(
         ["Processes", "Interval", "Payload", "Outstanding messages"].map((name) => facts.get(name)),
         ["2", "1-3ms", "100 bytes", "9"],
@@ -77,7 +77,7 @@ ioTest(
       );
       const seed = Number(facts.get("Seed"));
       assert.match(ending.stderr, new RegExp(`, seed ${seed}$`, "m"));
-      const [program, command, ...args] = report.made.command!.split(" ");
+      const [program, command, ...args] = report.provenance.command!.split(" ");
       assert.deepEqual([program, command], ["mpcomm", "lab"]);
       const again = parse(lab.parser, args);
       assert.ok(again.success);
@@ -104,8 +104,8 @@ ioTest(
       assert.equal((await runHere([...one, "--out", file])).code, 0);
       const part = await readReport(file);
       assert.deepEqual(part.orders, [lamport]);
-      assert.equal(part.made.command, `mpcomm report ${logs} --order lamport --out ${file}`);
-      const origin = part.made.facts.find(([name]) => name === "The logs were made by")![1];
+      assert.equal(part.provenance.command, `mpcomm report ${logs} --order lamport --out ${file}`);
+      const origin = part.provenance.facts.find(([name]) => name === "The logs were made by")![1];
       assert.match(origin, /^mpcomm lab .*--order none,lamport /);
       assert.doesNotMatch(origin, /--report/, "that would make another page");
       const [events] = readShiviz(await Deno.readTextFile(`${folder}/run.log`)).values();
@@ -144,7 +144,7 @@ ioTest(
         file,
       );
       assert.equal(code, 0, stderr);
-      const { title, made: provenance, orders } = await readReport(file);
+      const { title, provenance, orders } = await readReport(file);
       assert.equal(title, "3 processes, 20 messages from each of the first 2");
       const names = orders[0]!.processes.map(({ name, region }) => [name, region]);
       assert.deepEqual(names, [["p0", "eu"], ["p1", null], ["p2", "us"]]);
@@ -174,7 +174,7 @@ ioTest(
       await using group = await Group.start([], []);
       const { code } = await group.compare("--messages", "10", "--log", "none", "--report", file);
       assert.equal(code, 0);
-      const { made: provenance, story: summary, orders } = await readReport(file);
+      const { provenance, summary, orders } = await readReport(file);
       assert.match(provenance.command!, / --log none /);
       const [{ log, matrix, latency, verdicts }] = orders as [OrderReport];
       assert.deepEqual([log, matrix, latency], [null, null, null]);
@@ -203,8 +203,8 @@ ioTest(
       );
       assert.equal(code, 1);
       const report = await readReport(file);
-      assert.match(report.story[0]!, /^fifo: process 1 \(p1\) can't be reached: /);
-      assert.equal(report.story[1], "fifo: no process is known to have finished the run.");
+      assert.match(report.summary[0]!, /^fifo: process 1 \(p1\) can't be reached: /);
+      assert.equal(report.summary[1], "fifo: no process is known to have finished the run.");
       const { log, processes, verdicts } = report.orders[0]!;
       assert.deepEqual([log!.total, log!.startAt], [0, null]);
       assert.deepEqual(processes.map(({ hasLog }) => hasLog), [true, false]);
@@ -239,7 +239,7 @@ ioTest(
         { event: "report", file: `${folder}/report.html` },
       ]);
       assert.match(stderr, /b\.jsonl:4: Not JSON/);
-      const { made: provenance, story: summary, orders } = await readReport(
+      const { provenance, summary, orders } = await readReport(
         `${folder}/report.html`,
       );
       assert.equal(provenance.command, `mpcomm report ${folder}`);
@@ -283,7 +283,7 @@ ioTest(
         /^process 1 delivered 3 messages with a different/,
       );
       assert.deepEqual(other.orders[0]!.processes.map(({ name }) => name), ["</script>", "p1"]);
-      assert.deepEqual([other.made.command, other.made.facts], [
+      assert.deepEqual([other.provenance.command, other.provenance.facts], [
         `mpcomm report ${folder} --out ${folder}/b.html`,
         [["a", "b"]],
       ]);
@@ -295,7 +295,7 @@ ioTest(
       assert.equal((await runHere(["report", folder, "--out", `${folder}/b.html`])).code, 0);
       const named = await readReport(`${folder}/b.html`);
       assert.deepEqual(named.orders[0]!.processes.map(({ name }) => name), ["eu", "us"]);
-      assert.deepEqual(named.made.facts, some.facts);
+      assert.deepEqual(named.provenance.facts, some.facts);
     }),
 );
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { readNetworkTrace } from "../../../src/multicast/history/network_trace_file.ts";
 import { readRuns } from "../../../src/multicast/host/log_directory.ts";
-import { firstSighting } from "../../../src/report/judged_properties.ts";
+import { firstViolation } from "../../../src/report/judged_properties.ts";
 import { EventIndex } from "../../../src/report/model/event_index.ts";
-import { firstViolation } from "../../../src/report/model/violation_events.ts";
+import { openingViolation } from "../../../src/report/model/violation_events.ts";
 import { unpackLog } from "../../../src/report/packed_log.ts";
 import { only, SimulateCommand } from "../../app/cli/simulations.ts";
 import { inFolder, readReport } from "../../core/cli/reports.ts";
@@ -20,7 +20,7 @@ ioTest(
       const file = `${folder}/run.html`;
       const ending = await ORDER.run(`--swarm --seed 11 --runs 3 --report ${file}`);
       assert.equal(only(ending, "report").file, file);
-      const { title, made: provenance, story: summary, orders } = await readReport(file);
+      const { title, provenance, summary, orders } = await readReport(file);
       assert.match(title, /^\d+ process/);
       assert.match(summary[0]!, /^None of the 3 runs violated a .* the last one, with seed 13\.$/);
       const [order, ...others] = orders;
@@ -64,7 +64,7 @@ ioTest(
         const ending = await ORDER.run(`--bug ${bug} --seed 1 --shrink --report ${file}`);
         assert.equal(ending.code, 3);
         const { peers, witness, replay } = only(ending, "shrunk");
-        const { made: provenance, story: summary, orders } = await readReport(file);
+        const { provenance, summary, orders } = await readReport(file);
         assert.match(summary[0]!, /violated a promised property\. This is a smaller run/);
         assert.equal(provenance.command, `${replay} --report ${file}`);
         assert.ok(new Map(provenance.facts).get("Planted bug")!.startsWith(`${bug}: `));
@@ -87,7 +87,7 @@ ioTest(
         `--order none --swarm --runs 5 --seed 1 --check total --report ${file}`,
       );
       assert.equal(ending.code, 3);
-      const { made: provenance, story: summary, orders } = await readReport(file);
+      const { provenance, summary, orders } = await readReport(file);
       assert.match(summary[0]!, /violated a checked property \(total\)\. /);
       assert.equal(summary[1], "With none, a checked property was violated: total.");
       assert.equal(new Map(provenance.facts).get("Checked"), "total");
@@ -102,8 +102,8 @@ ioTest(
       const index = new EventIndex(await unpackLog(log!), event.peers, log!.deliveredBefore);
       const total = verdicts.find(({ property }) => property === "total")!;
       assert.deepEqual([total.isPromised, total.isDemanded], [false, true]);
-      assert.equal(firstViolation(index, verdicts)!.verdict, total);
-      assert.equal(firstSighting(verdicts)!.property, "total");
+      assert.equal(openingViolation(index, verdicts)!.verdict, total);
+      assert.equal(firstViolation(verdicts)!.property, "total");
     }),
 );
 
@@ -115,7 +115,7 @@ ioTest(
       const line =
         "--peers 3 --messages 20 --crashes 1 --patience none --fault-period 200ms --seed 1";
       assert.equal((await ORDER.run(`${line} --report ${file}`)).code, 0);
-      const { story: summary, orders } = await readReport(file);
+      const { summary, orders } = await readReport(file);
       assert.match(summary[0]!, /^The run with seed 1 violated no promised property\.$/);
       assert.match(summary[1]!, /^Some properties can't be checked/);
       assert.ok(orders[0]!.trace!.flights.some(({ fate }) => fate === "unheard"));
@@ -152,7 +152,7 @@ ioTest("the network trace is saved next to the logs", () =>
       for (let i = 0; i < journal.length; i++) {
         if (journal.kindAt(i) !== "receive") continue;
         const arrivedAt = arrivals.get(`${process} ${journal.senderAt(i)}:${journal.seqAt(i)}`);
-        assert.ok(arrivedAt !== undefined && arrivedAt <= journal.atAt(i));
+        assert.ok(arrivedAt !== undefined && arrivedAt <= journal.wallTimeAt(i));
         received++;
       }
     }

@@ -10,8 +10,8 @@ import {
   causalCones,
   CONCURRENT,
   FUTURE,
-  ITSELF,
   PAST,
+  SELECTED,
 } from "../../../src/report/model/causal_cones.ts";
 import { EventIndex } from "../../../src/report/model/event_index.ts";
 import { columnsOf, eventName, randomColumns } from "./columns.ts";
@@ -57,7 +57,7 @@ Deno.test("the causal past and future match the definition of happened-before", 
     for (let event = 0; event < 60; event++) {
       const { relations, counts } = causalCones(index, event);
       const expected = before.map((row, other) =>
-        other === event ? ITSELF : row[event] ? PAST : before[event]![other] ? FUTURE : CONCURRENT
+        other === event ? SELECTED : row[event] ? PAST : before[event]![other] ? FUTURE : CONCURRENT
       );
       assert.deepEqual([...relations], expected, `seed ${seed}, ${eventName(columns, event)}`);
       assert.equal(counts[PAST], expected.filter((relation) => relation === PAST).length);
@@ -68,6 +68,6 @@ Deno.test("the causal past and future match the definition of happened-before", 
 
 Deno.test("a receipt without a delivery still causes the receiver's next multicast", () => {
   const index = new EventIndex(columnsOf("m0:1@0", "r0:1@1", "m1:1@1", "m0:2@0"), 2);
-  assert.deepEqual([...causalCones(index, 2).relations], [PAST, PAST, ITSELF, CONCURRENT]);
-  assert.deepEqual([...causalCones(index, 0).relations], [ITSELF, FUTURE, FUTURE, FUTURE]);
+  assert.deepEqual([...causalCones(index, 2).relations], [PAST, PAST, SELECTED, CONCURRENT]);
+  assert.deepEqual([...causalCones(index, 0).relations], [SELECTED, FUTURE, FUTURE, FUTURE]);
 });

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import {
-  changesOf,
-  costOf,
+  describeChanges,
   describeCosts,
   describeStart,
   describeView,
+  viewCost,
 } from "../../../src/report/model/change_words.ts";
 import { CHANGED, sceneOf } from "../changed_group.ts";
 
@@ -28,8 +28,8 @@ Deno.test("members that left for the same reason are listed together", () => {
     process,
     why: (["silent", "ended"] as const)[i & 1]!,
   }));
-  const view = { ...views[2]!, left, came: [0, 3, 1] };
-  assert.deepEqual(changesOf(view, views, names), [
+  const view = { ...views[2]!, left, joined: [0, 3, 1] };
+  assert.deepEqual(describeChanges(view, views, names), [
     "p0 and p1 were silent",
     "p2 crashed",
     "p0 and p1 rejoined",
@@ -56,6 +56,6 @@ Deno.test("the cost of view changes to the survivors is summarized", () => {
   );
   assert.equal(describeCosts(views.slice(1)), "the longest stall was 5.0 ms");
   assert.equal(describeCosts(views.slice(0, 1)), null);
-  assert.deepEqual(costOf(views[1]!), { standstillMs: 20, waiting: 1, longestMs: 30 });
-  assert.equal(costOf({ ...views[1]!, starts: [] }), null);
+  assert.deepEqual(viewCost(views[1]!), { stallMs: 20, waiting: 1, longestMs: 30 });
+  assert.equal(viewCost({ ...views[1]!, starts: [] }), null);
 });

@@ -70,7 +70,7 @@ Deno.test("a departed process has nothing to deliver, and a joiner has restored 
     );
   const matrix = matrixOf("0:1");
   assert.equal(matrix.countOutOfOrder(), 0);
-  assert.deepEqual([0, 1, 2].map((column) => matrix.isGone(2, column)), [false, true, true]);
+  assert.deepEqual([0, 1, 2].map((column) => matrix.hasLeft(2, column)), [false, true, true]);
   assert.deepEqual([0, 1, 2].map((column) => matrix.isRestored(3, column)), [true, true, false]);
   assert.ok(!matrix.isRestored(0, 0));
   assert.deepEqual(outOfOrder(matrixOf("0:2")), [0], "what it did deliver counts");

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { EventIndex, NONE } from "../../../src/report/model/event_index.ts";
 import {
+  nextAmong,
   nextInLane,
   nextInStack,
   nextOfMessage,
-  nextOfSome,
-  stackOf,
+  stackingOrder,
 } from "../../../src/report/model/event_walk.ts";
-import type { SeenViolation } from "../../../src/report/model/violation_events.ts";
+import type { ViolationEvent } from "../../../src/report/model/violation_events.ts";
 import { columnsOf } from "./columns.ts";
 
 const INDEX = new EventIndex(
@@ -38,12 +38,12 @@ Deno.test("following a message skips lanes without it, and goes from delivery to
 
 Deno.test("moving among a set of events wraps around", () => {
   const events = [40, 7, 40, 12];
-  assert.equal(nextOfSome(events, 7, 1), 12);
-  assert.equal(nextOfSome(events, 39.5, 1), 40);
-  assert.equal(nextOfSome(events, 40, 1), 7);
-  assert.equal(nextOfSome(events, 40, -1), 12);
-  assert.equal(nextOfSome(events, 3, -1), 40);
-  assert.equal(nextOfSome([], 3, 1), NONE);
+  assert.equal(nextAmong(events, 7, 1), 12);
+  assert.equal(nextAmong(events, 39.5, 1), 40);
+  assert.equal(nextAmong(events, 40, 1), 7);
+  assert.equal(nextAmong(events, 40, -1), 12);
+  assert.equal(nextAmong(events, 3, -1), 40);
+  assert.equal(nextAmong([], 3, 1), NONE);
 });
 
 const index = new EventIndex(
@@ -53,13 +53,13 @@ const index = new EventIndex(
 
 Deno.test("overlapping events are stacked in the order in which they are seen", () => {
   const plain = { index, violations: [] };
-  assert.deepEqual(stackOf(plain, [2, 3]), [3, 2]);
-  assert.deepEqual(stackOf(plain, [4, 6]), [6, 4]);
-  assert.deepEqual(stackOf(plain, [4, 2]), [4, 2], "the nearest of those that are alike");
-  assert.deepEqual(stackOf(plain, [3, 6, 7]), [7, 6, 3], "a multicast has its name there");
-  assert.deepEqual(stackOf(plain, []), []);
-  const violations = [{ event: 5 } as SeenViolation];
-  assert.deepEqual(stackOf({ index, violations }, [2, 3, 4, 5]), [5, 3, 2, 4]);
+  assert.deepEqual(stackingOrder(plain, [2, 3]), [3, 2]);
+  assert.deepEqual(stackingOrder(plain, [4, 6]), [6, 4]);
+  assert.deepEqual(stackingOrder(plain, [4, 2]), [4, 2], "the nearest of those that are alike");
+  assert.deepEqual(stackingOrder(plain, [3, 6, 7]), [7, 6, 3], "a multicast has its name there");
+  assert.deepEqual(stackingOrder(plain, []), []);
+  const violations = [{ event: 5 } as ViolationEvent];
+  assert.deepEqual(stackingOrder({ index, violations }, [2, 3, 4, 5]), [5, 3, 2, 4]);
 });
 
 Deno.test("repeated clicks cycle through overlapping events", () => {

@@ -5,8 +5,8 @@ import { EventIndex } from "../../../src/report/model/event_index.ts";
 import {
   describeCones,
   describeEvent,
-  milliseconds,
-  type Speaker,
+  type EventContext,
+  formatMillis,
 } from "../../../src/report/model/event_words.ts";
 import { CHANGED, sceneOf } from "../changed_group.ts";
 import { columnsOf, eventName } from "./columns.ts";
@@ -20,7 +20,7 @@ const COLUMNS = columnsOf(
   "d2:17@1 200",
 );
 const INDEX = new EventIndex(COLUMNS, 3, [40, 0, 0]);
-const CONTEXT: Speaker = {
+const CONTEXT: EventContext = {
   index: INDEX,
   names: ["p0", "p1", "p2"],
   sharesClock: true,
@@ -62,7 +62,7 @@ Deno.test("clocks that disagree aren't compared, and logical clocks are shown", 
 
 Deno.test("descriptions mention missing events", () => {
   const index = new EventIndex(columnsOf("r0:1@1 5", "d0:2@1 6"), 2);
-  const context: Speaker = { ...CONTEXT, index, names: [] };
+  const context: EventContext = { ...CONTEXT, index, names: [] };
   assert.equal(
     describeEvent(context, 0),
     "p1 received 0:1 (its multicast is not among these events, no delivery follows)",
@@ -75,7 +75,7 @@ Deno.test("descriptions mention missing events", () => {
 
 Deno.test("counts in a part of a run are qualified as such", () => {
   const index = new EventIndex(columnsOf("m2:17@2 100", "d2:17@2 100", "r2:17@0 124"), 3);
-  const part: Speaker = { ...CONTEXT, index, extent: "part" };
+  const part: EventContext = { ...CONTEXT, index, extent: "part" };
   assert.equal(
     describeEvent(part, 0),
     "p2 multicast 2:17 (delivered by 1 of 3 processes in this part of the run, the last one 0.00 ms " +
@@ -115,7 +115,7 @@ Deno.test("the causal past and future are described by their sizes", () => {
 Deno.test("numbers and durations are formatted for reading", () => {
   assert.equal(formatInteger(18000), "18,000");
   assert.equal(formatInteger(999), "999");
-  assert.deepEqual([0.25, 5, 84.21, 123.4, 12345, -2e6, 1e15].map(milliseconds), [
+  assert.deepEqual([0.25, 5, 84.21, 123.4, 12345, -2e6, 1e15].map(formatMillis), [
     "0.25 ms",
     "5.0 ms",
     "84.2 ms",

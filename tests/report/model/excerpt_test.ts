@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { EventIndex, NONE } from "../../../src/report/model/event_index.ts";
 import { type Excerpt, excerptAround } from "../../../src/report/model/excerpt.ts";
-import { seenViolations } from "../../../src/report/model/violation_events.ts";
+import { violationEvents } from "../../../src/report/model/violation_events.ts";
 import type { ReportedVerdict } from "../../../src/report/report_data.ts";
 import { columnsOf } from "./columns.ts";
 
@@ -52,7 +52,7 @@ Deno.test("an excerpt around an event has its message and a description", () => 
   const index = indexOf(20, 40);
   const event = index.deliveryAt(17, 20 * 30 + 15);
   const excerpt = excerptAround({ index, violations: [] }, event)!;
-  assert.equal(excerpt.place, "around the selected event");
+  assert.equal(excerpt.description, "around the selected event");
   assert.ok(!excerpt.hidden.has(17) && !excerpt.hidden.has(15));
   const names = namesOf(index, excerpt);
   assert.ok(names.includes("15:31"));
@@ -72,7 +72,7 @@ Deno.test("an excerpt has the messages of its violation, and nearby ones", () =>
       { process, position: 30 * 25 + 3, message: "3:26" },
     ]),
   };
-  const violations = seenViolations(index, [verdict]);
+  const violations = violationEvents(index, [verdict]);
   assert.equal(violations.length, 4);
   const excerpt = excerptAround({ index, violations }, violations[0]!.event)!;
   for (const process of [3, 20, 25, 29]) assert.ok(!excerpt.hidden.has(process));

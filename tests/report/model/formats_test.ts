@@ -12,7 +12,7 @@ Deno.test("labels include the process number, unless the name is that number", (
 Deno.test("a restarted process is named after its first incarnation, and follows it", () => {
   const again = (...names: string[]) => [
     ...names.map((name) => ({ name })),
-    { name: "p3", formerly: 1 },
+    { name: "p3", previousIncarnation: 1 },
     { name: "p4", formerly: 3 },
   ];
   assert.deepEqual(processLabels(again("p0", "p1", "p2")).slice(2), [
@@ -28,7 +28,7 @@ Deno.test("a restarted process is named after its first incarnation, and follows
   assert.deepEqual(laneOrder(again("p0", "p1", "p2")), [0, 1, 3, 4, 2]);
   assert.deepEqual(
     laneOrder(
-      [1, 0, 9].map((previousIncarnation) => ({ name: "p", formerly: previousIncarnation })),
+      [1, 0, 9].map((previousIncarnation) => ({ name: "p", previousIncarnation })),
     ),
     [0, 1, 2],
   );

@@ -20,9 +20,14 @@ Deno.test("a view is installed between two events of each member", () => {
 });
 
 Deno.test("a process's membership and exit reason are known", () => {
-  assert.deepEqual([0, 1, 2, 3].map((process) => group.isIn(process)), [true, true, false, true]);
-  assert.deepEqual([0, 2].map((process) => group.endOf(process)), [null, "crashed"]);
-  assert.equal(group.wasOutside(2), false);
+  assert.deepEqual([0, 1, 2, 3].map((process) => group.isMember(process)), [
+    true,
+    true,
+    false,
+    true,
+  ]);
+  assert.deepEqual([0, 2].map((process) => group.exitReason(process)), [null, "crashed"]);
+  assert.equal(group.wasExcluded(2), false);
 });
 
 Deno.test("deliveries by state transfer aren't shown as events", () => {
@@ -48,7 +53,7 @@ Deno.test("an excerpt has no views that were installed after it", () => {
     base64: "",
   };
   const later = { ...scene.report.views![2]!, number: 4 };
-  const starts = later.starts.map((start) => ({ ...start, place: 90 }));
+  const starts = later.starts.map((start) => ({ ...start, position: 90 }));
   const views = [...scene.report.views!, { ...later, starts }];
   assert.equal(new GroupHistory(index, views, log).views.length, 3);
   assert.equal(new GroupHistory(index, views, { ...log, total: index.length }).views.length, 4);

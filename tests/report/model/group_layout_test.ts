@@ -12,7 +12,7 @@ Deno.test("on the time axis, bands and stalls have their real durations", () => 
     [100, Infinity],
   ]);
   assert.deepEqual(
-    starts.map(({ start, from, to }) => [start.process, start.isNew, from, to]),
+    starts.map(({ start, from, to }) => [start.process, start.isJoiner, from, to]),
     [[0, false, 40, 60], [1, false, 42, 62], [0, false, 95, 100], [1, false, 96, 101], [
       3,
       true,
@@ -21,22 +21,22 @@ Deno.test("on the time axis, bands and stalls have their real durations", () => 
     ]],
   );
   assert.deepEqual(lanes[0], {
-    parts: [{ from: -Infinity, to: Infinity, isInside: true }],
+    segments: [{ from: -Infinity, to: Infinity, isMember: true }],
     end: null,
   });
   assert.deepEqual(lanes[2], {
-    parts: [{ from: -Infinity, to: 35, isInside: true }],
+    segments: [{ from: -Infinity, to: 35, isMember: true }],
     end: { at: 35, why: "crashed" },
   });
-  assert.deepEqual(lanes[3]!.parts, [{ from: 105, to: Infinity, isInside: true }]);
+  assert.deepEqual(lanes[3]!.segments, [{ from: 105, to: Infinity, isMember: true }]);
 });
 
 Deno.test("the order axis leaves a gap for a stall", () => {
   const axis = scene.axes.order!;
   const { starts } = layOutGroup(scene, axis)!;
   for (const { start, from, to, at } of starts) {
-    const [before, after] = [start.before, start.after].map((event) => axis.places[event]!);
-    assert.ok(start.isNew ? from === to : to - from >= 1, `${from} to ${to}`);
+    const [before, after] = [start.before, start.after].map((event) => axis.positions[event]!);
+    assert.ok(start.isJoiner ? from === to : to - from >= 1, `${from} to ${to}`);
     assert.ok(at >= to && at <= after!, `${at} is before ${after}`);
     assert.ok(at >= before!, `${at} is after ${before}`);
   }
@@ -69,14 +69,14 @@ Deno.test("a process that is excluded and rejoins is a non-member in between", (
   const scene = sceneOf(run);
   const { lanes } = layOutGroup(scene, scene.axes.time!)!;
   assert.deepEqual(lanes[2], {
-    parts: [
-      { from: -Infinity, to: 30, isInside: true },
-      { from: 30, to: 57, isInside: false },
-      { from: 57, to: Infinity, isInside: true },
+    segments: [
+      { from: -Infinity, to: 30, isMember: true },
+      { from: 30, to: 57, isMember: false },
+      { from: 57, to: Infinity, isMember: true },
     ],
     end: null,
   });
-  assert.ok(scene.group!.wasOutside(2));
+  assert.ok(scene.group!.wasExcluded(2));
 });
 
 Deno.test("a group with fixed membership has no layout", () => {

@@ -21,7 +21,7 @@ Deno.test("a message delivered in the next step, but later in time, was held bac
   const held = holdBacks(index).map(({ holdBacks }) => holdBacks.map(({ from, to }) => [from, to]));
   assert.deepEqual(held, [[[0, 5]], [[1, 4]], []]);
   // Each gets its own column, so that its bar is visible.
-  const { places: positions } = orderAxis(index);
+  const { positions } = orderAxis(index);
   assert.deepEqual([positions[3]! - positions[2]!, positions[4]! - positions[1]! >= 1], [
     0.5,
     true,
@@ -64,7 +64,7 @@ Deno.test("an undelivered message waits until the run ends or its process crashe
   assert.equal(endOfWait(time, [], 1), 30);
   assert.equal(endOfWait(order, [], 1), order.end);
   assert.equal(endOfWait(time, [{ fault, from: 20 }], 1), 20);
-  assert.equal(endOfWait(order, [{ fault, from: 20 }], 1), order.places[3]);
+  assert.equal(endOfWait(order, [{ fault, from: 20 }], 1), order.positions[3]);
   assert.equal(endOfWait(time, [{ fault, from: 20 }], 0), 30);
 });
 

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { layOutLanes, roomFor } from "../../../src/report/model/lane_layout.ts";
+import { findLabelPosition, layOutLanes } from "../../../src/report/model/lane_layout.ts";
 
 Deno.test("the space below the last lane is no larger than needed", () => {
   const heightBelow = (hasBars: boolean) => {
     const { yOf, height } = layOutLanes(3, [0, 2], { faultRows: 0, hasBars });
     return height - yOf[2]!;
   };
-  const { gap, room: barSpace } = layOutLanes(3, [0, 2], { faultRows: 0, hasBars: true });
+  const { gap, barSpace } = layOutLanes(3, [0, 2], { faultRows: 0, hasBars: true });
   assert.ok(heightBelow(true) >= barSpace - 1);
   assert.ok(heightBelow(false) < gap / 2);
 });
@@ -15,13 +15,17 @@ const taken = [[100, 120], [160, 180]] as const;
 
 Deno.test("a label takes its wanted position, or a nearby one if it may move", () => {
   const fixed = { apart: 5, reach: 0 };
-  assert.equal(roomFor(50, 10, taken, fixed), 50);
-  assert.equal(roomFor(125, 10, taken, fixed), null);
-  assert.equal(roomFor(125, 10, taken, { apart: 5, reach: 20 }), 135);
-  assert.equal(roomFor(95, 10, taken, { apart: 5, reach: 20 }), 85);
+  assert.equal(findLabelPosition(50, 10, taken, fixed), 50);
+  assert.equal(findLabelPosition(125, 10, taken, fixed), null);
+  assert.equal(findLabelPosition(125, 10, taken, { apart: 5, reach: 20 }), 135);
+  assert.equal(findLabelPosition(95, 10, taken, { apart: 5, reach: 20 }), 85);
 });
 
 Deno.test("there may be no room within reach", () => {
-  assert.equal(roomFor(110, 10, taken, { apart: 5, reach: 20 }), null);
-  assert.equal(roomFor(140, 20, taken, { apart: 5, reach: 20 }), null, "between two others");
+  assert.equal(findLabelPosition(110, 10, taken, { apart: 5, reach: 20 }), null);
+  assert.equal(
+    findLabelPosition(140, 20, taken, { apart: 5, reach: 20 }),
+    null,
+    "between two others",
+  );
 });

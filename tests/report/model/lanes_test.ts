@@ -2,20 +2,20 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describeLinks, linkFaults } from "../../../src/report/model/lanes/fault_bars.ts";
 import {
+  assignRows,
   bar,
+  dropOverlapping,
   type LaneBar,
   type LaneMark,
   logDomain,
-  logPlace,
-  rowsOf,
-  thinOut,
+  logPosition,
   visibleBars,
 } from "../../../src/report/model/lanes/lane_items.ts";
 import { barLabels, LETTER_PX, ruleLabels } from "../../../src/report/model/lanes/lane_labels.ts";
-import { formatShare } from "../../../src/report/model/formats.ts";
-import { WindowFrame } from "../../../src/report/model/lanes/window_frame.ts";
+import { formatPercent } from "../../../src/report/model/formats.ts";
+import { WindowBounds } from "../../../src/report/model/lanes/window_frame.ts";
 
-const FRAME = new WindowFrame(1000);
+const FRAME = new WindowBounds(1000);
 
 Deno.test("a window stays within the run, and keeps its length as long as it can", () => {
   assert.deepEqual(FRAME.whole, { from: 0, to: 1000 });
@@ -36,7 +36,7 @@ Deno.test("a window is scaled around a fixed time", () => {
 });
 
 Deno.test("a run of zero duration still has a window", () => {
-  const frame = new WindowFrame(0);
+  const frame = new WindowBounds(0);
   assert.deepEqual(frame.step(frame.whole, 1), { from: 0, to: 1 });
 });
 
@@ -101,7 +101,7 @@ Deno.test("a label is placed in its bar only if it fits", () => {
   const mark: LaneMark = {
     lane: 0,
     at: 100,
-    place: 0.5,
+    y: 0.5,
     symbol: "diamond",
     isFilled: true,
     color: "red",
@@ -160,13 +160,13 @@ Deno.test("overlapping spans get separate rows, and the overflow shares the last
     from: from!,
     to: to!,
   }));
-  assert.deepEqual(rowsOf(spans, 9), [0, 1, 0, 2, 2]);
-  assert.deepEqual(rowsOf(spans, 2), [0, 1, 0, 1, 1]);
+  assert.deepEqual(assignRows(spans, 9), [0, 1, 0, 2, 2]);
+  assert.deepEqual(assignRows(spans, 2), [0, 1, 0, 1, 1]);
 });
 
 Deno.test("of identical overlapping items, only the first is drawn", () => {
   const dots = [[10, 10, "a"], [10.5, 10.9, "a"], [10, 10, "b"], [13, 10, "a"]] as const;
-  const seen = thinOut(dots, ([x, y, styleKey]) => ({ x, y, look: styleKey }));
+  const seen = dropOverlapping(dots, ([x, y, styleKey]) => ({ x, y, styleKey }));
   assert.deepEqual(seen, [dots[0], dots[2], dots[3]]);
 });
 
@@ -175,13 +175,13 @@ Deno.test("a logarithmic domain covers its values and at least a factor of ten",
   assert.deepEqual(logDomain([5, 0.2, 300]), [0.2, 300]);
   assert.deepEqual(logDomain([4, 4]), [4, 40]);
   const domain = [0.1, 1000] as const;
-  assert.equal(logPlace(10, domain, 400) - logPlace(1, domain, 400), 100);
-  assert.equal(logPlace(0, domain, 400), logPlace(0.1, domain, 400));
+  assert.equal(logPosition(10, domain, 400) - logPosition(1, domain, 400), 100);
+  assert.equal(logPosition(0, domain, 400), logPosition(0.1, domain, 400));
 });
 
 Deno.test("a fraction is formatted as a percentage, however small", () => {
   const shares = [0, 0.2, 1, 0.00123456, 1e-7, 0.123456, 0.1, 0.001, 30];
-  assert.deepEqual(shares.map(formatShare), [
+  assert.deepEqual(shares.map(formatPercent), [
     "0 %",
     "20 %",
     "100 %",

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { EventIndex } from "../../../src/report/model/event_index.ts";
 import type { TracedFault } from "../../../src/core/history/network_trace.ts";
-import { makeScene, messagesUnderway } from "../../../src/report/model/scene.ts";
+import { createScene, messagesInTransit } from "../../../src/report/model/scene.ts";
 import type { OrderReport } from "../../../src/report/report_data.ts";
 import { columnsOf } from "./columns.ts";
 
@@ -11,11 +11,11 @@ const INDEX = new EventIndex(
 );
 
 Deno.test("a message is in transit to each process that has no event for it", () => {
-  assert.deepEqual(messagesUnderway(INDEX, () => true), [{ from: 3, to: 0 }]);
+  assert.deepEqual(messagesInTransit(INDEX, () => true), [{ from: 3, to: 0 }]);
 });
 
 Deno.test("no message is in transit to a process that doesn't report all events", () => {
-  assert.deepEqual(messagesUnderway(INDEX, (process) => process !== 0), []);
+  assert.deepEqual(messagesInTransit(INDEX, (process) => process !== 0), []);
 });
 
 Deno.test("after a crash, the diagram opens there, unless a promised property was violated", () => {
@@ -28,7 +28,7 @@ Deno.test("after a crash, the diagram opens there, unless a promised property wa
       log: { total: 4, startAt: 0 },
       trace: { flights: [], left: 0, faults: [{ kind, process: 0, links: [], at: 2, end: null }] },
     } as unknown as OrderReport;
-    return makeScene(report, columnsOf("m0:1@0 0", "d0:1@0 0", "r0:1@1 1", "d0:1@1 1")).opening;
+    return createScene(report, columnsOf("m0:1@0 0", "d0:1@0 0", "r0:1@1 1", "d0:1@1 1")).opening;
   };
   assert.equal(opens(false, "crash"), null);
   for (const kind of ["crash", "pause"] as const) assert.equal(opens(true, kind)?.event, 3);

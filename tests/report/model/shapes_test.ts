@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { shapeOf } from "../../../src/report/model/shapes.ts";
+import { processShape } from "../../../src/report/model/shapes.ts";
 
 Deno.test("eight processes have eight shapes of about the same size", () => {
-  const all = Array.from({ length: 8 }, (_, process) => shapeOf(process));
+  const all = Array.from({ length: 8 }, (_, process) => processShape(process));
   const outlines = all.map((shape) =>
     shape.map(([x, y]) => `${x.toFixed(2)} ${y.toFixed(2)}`).sort().join()
   );
@@ -11,5 +11,5 @@ Deno.test("eight processes have eight shapes of about the same size", () => {
     const reach = Math.max(...shape.map(([x, y]) => Math.hypot(x, y)));
     assert.ok(reach >= 1 && reach < 1.51, String(reach));
   }
-  assert.equal(shapeOf(9), shapeOf(1));
+  assert.equal(processShape(9), processShape(1));
 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { NetworkTrace } from "../../../src/core/history/network_trace.ts";
 import type { EventColumns } from "../../../src/report/event_columns.ts";
 import { NONE } from "../../../src/report/model/event_index.ts";
-import { makeScene, narrowed, type Scene } from "../../../src/report/model/scene.ts";
+import { createScene, filterScene, type Scene } from "../../../src/report/model/scene.ts";
 import { TimeWindow } from "../../../src/report/model/time_window.ts";
 import type { OrderReport, ReportedVerdict } from "../../../src/report/report_data.ts";
 import type { RunEvent } from "../../../src/report/run_event.ts";
@@ -51,11 +51,11 @@ function sceneOf(events: EventColumns, ...verdicts: ReportedVerdict[]): Scene {
     trace: null as NetworkTrace | null,
     processes: [{ name: "0", region: null, isComplete: true, hasLog: true }],
   };
-  return makeScene(report, events);
+  return createScene(report, events);
 }
 
 /** The events in a window. */
-function seen({ axis: { places: positions }, viewport: { start, end } }: TimeWindow): number[] {
+function seen({ axis: { positions }, viewport: { start, end } }: TimeWindow): number[] {
   return Array.from(positions, (_, e) => e).filter((e) =>
     positions[e]! >= start && positions[e]! <= end
   );
@@ -81,7 +81,7 @@ Deno.test("a window opens around the first violation", () => {
     sightings: [{ process: 0, position: 700, message: "0:701" }],
   };
   const window = new TimeWindow(sceneOf(steadyRun(1000), verdict), WIDE);
-  assert.ok(Math.abs(window.shareOf(1401) - 0.5) < 0.02);
+  assert.ok(Math.abs(window.fractionOf(1401) - 0.5) < 0.02);
 });
 
 Deno.test("the same events stay in view when the axis changes", () => {
@@ -90,20 +90,23 @@ Deno.test("the same events stay in view when the axis changes", () => {
   assert.equal(window.axis.kind, "time");
   window.centre(500);
   const before = seen(window);
-  window.chooseAxis("order", NONE);
+  window.setAxis("order", NONE);
   assert.equal(window.axis.kind, "order");
   const after = seen(window);
   assert.ok(
     Math.abs(after[0]! - before[0]!) <= 10 && Math.abs(after.at(-1)! - before.at(-1)!) <= 10,
   );
-  window.chooseAxis("time", 3);
-  assert.ok(window.shareOf(3) > 0 && window.shareOf(3) < 1, "what is selected comes into view");
+  window.setAxis("time", 3);
+  assert.ok(
+    window.fractionOf(3) > 0 && window.fractionOf(3) < 1,
+    "what is selected comes into view",
+  );
 });
 
 Deno.test("without times there is no other axis", () => {
   const window = new TimeWindow(sceneOf(columnsOf("m0:1@0", "d0:1@0")), WIDE);
   assert.equal(window.axis.kind, "order");
-  window.chooseAxis("time", NONE);
+  window.setAxis("time", NONE);
   assert.equal(window.axis.kind, "order");
 });
 
@@ -123,8 +126,8 @@ Deno.test("the window can move to the ends of the run and to positions in it", (
   window.goTo("first");
   assert.equal(window.viewport.start, window.whole.start);
   window.reveal(1000);
-  assert.ok(Math.abs(window.shareOf(1000) - 0.5) < 0.01);
-  window.look(window.whole);
+  assert.ok(Math.abs(window.fractionOf(1000) - 0.5) < 0.01);
+  window.setViewport(window.whole);
   window.reveal(1000);
   assert.ok(seen(window).length < 2 * AT_FIRST, "of the whole run, the part around it is shown");
 });
@@ -189,7 +192,7 @@ Deno.test("if a violation's events coincide in time, the order axis is shown", (
   assert.equal(merged.axis.kind, "time", "moving along a lane keeps the axis");
   merged.revealViolation(20);
   assert.equal(merged.axis.kind, "order");
-  assert.ok(merged.shareOf(20) > 0 && merged.shareOf(20) < 1);
+  assert.ok(merged.fractionOf(20) > 0 && merged.fractionOf(20) < 1);
 });
 
 /** The second message was delivered before the first, at these positions. */
@@ -213,7 +216,7 @@ Deno.test("all events of a violation are in the window, however far apart", () =
     "d0:1@0",
   );
   const isSeen = (window: TimeWindow) =>
-    [2, 2003].every((event) => window.shareOf(event) > 0 && window.shareOf(event) < 1);
+    [2, 2003].every((event) => window.fractionOf(event) > 0 && window.fractionOf(event) < 1);
   const window = new TimeWindow(sceneOf(events, outOfTurn(0, 1)), WIDE);
   assert.ok(isSeen(window), "at first");
   window.goTo("last");
@@ -226,9 +229,9 @@ Deno.test("filtering keeps the window's position and fills it with visible event
   const scene = sceneOf(steadyRun(2000));
   const window = new TimeWindow(scene, WIDE);
   window.reveal(2000);
-  window.narrow(narrowed(scene, (event) => event % 20 === 0));
+  window.refilter(filterScene(scene, (event) => event % 20 === 0));
   assert.ok(seen(window).filter((event) => event % 20 === 0).length >= 200, "all fit");
-  window.narrow(scene);
+  window.refilter(scene);
   assert.ok(seen(window).length < 1.1 * AT_FIRST);
-  assert.ok(window.shareOf(2000) > 0 && window.shareOf(2000) < 1);
+  assert.ok(window.fractionOf(2000) > 0 && window.fractionOf(2000) < 1);
 });

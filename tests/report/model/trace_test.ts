@@ -2,8 +2,12 @@ import assert from "node:assert/strict";
 import type { Flight, NetworkTrace, TracedFault } from "../../../src/core/history/network_trace.ts";
 import { orderAxis } from "../../../src/report/model/axis.ts";
 import { EventIndex, NONE } from "../../../src/report/model/event_index.ts";
-import { describeFault, faultBands, rowsOf } from "../../../src/report/model/fault_bands.ts";
-import { endOf, flightLines, isStub, startOf } from "../../../src/report/model/flight_lines.ts";
+import {
+  countFaultRows,
+  describeFault,
+  faultBands,
+} from "../../../src/report/model/fault_bands.ts";
+import { flightLines, isStub, lineEnd, lineStart } from "../../../src/report/model/flight_lines.ts";
 import { columnsOf } from "./columns.ts";
 
 const START_AT = 1000;
@@ -53,11 +57,11 @@ Deno.test("a copy starts at its multicast and ends at its receipt, if it caused 
     ]),
     START_AT,
   );
-  assert.deepEqual([first!.from, first!.to, first!.sign], [0, 1, "message"]);
-  assert.deepEqual([startOf(first!, axis), endOf(first!, axis)], [0, 1]);
-  assert.deepEqual([again!.from, again!.to, again!.sign], [NONE, NONE, "retransmission"]);
+  assert.deepEqual([first!.from, first!.to, first!.style], [0, 1, "message"]);
+  assert.deepEqual([lineStart(first!, axis), lineEnd(first!, axis)], [0, 1]);
+  assert.deepEqual([again!.from, again!.to, again!.style], [NONE, NONE, "retransmission"]);
   assert.deepEqual([again!.sentAt, again!.dueAt], [10, 25]);
-  assert.equal(startOf(again!, axis), 0.5);
+  assert.equal(lineStart(again!, axis), 0.5);
 });
 
 Deno.test("each fate has its style, and a lost copy ends where it would have arrived", () => {
@@ -73,13 +77,13 @@ Deno.test("each fate has its style, and a lost copy ends where it would have arr
     ]),
     START_AT,
   );
-  assert.deepEqual(lines.map(({ sign: style }) => style), [
+  assert.deepEqual(lines.map(({ style }) => style), [
     "message",
     "duplicate",
     ...fates,
     "message",
   ]);
-  assert.deepEqual(lines.filter(isStub).map(({ sign: style }) => style), [
+  assert.deepEqual(lines.filter(isStub).map(({ style }) => style), [
     "lost",
     "cut",
     "underway",
@@ -163,8 +167,8 @@ Deno.test("overlapping link faults get separate rows", () => {
     bands.filter(({ fault }) => fault.process === null).map(({ from, row }) => [from, row]),
     [[0, 0], [5, 1], [7, 0]],
   );
-  assert.equal(rowsOf(bands), 2);
-  assert.equal(rowsOf([]), 0);
+  assert.equal(countFaultRows(bands), 2);
+  assert.equal(countFaultRows([]), 0);
 });
 
 Deno.test("faults are described with their times", () => {

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { EventIndex, NONE } from "../../../src/report/model/event_index.ts";
 import {
   eventOfSighting,
-  firstViolation,
-  namedWith,
-  seenViolations,
+  openingViolation,
+  relatedEvents,
+  violationEvents,
 } from "../../../src/report/model/violation_events.ts";
 import type { ReportedSighting, ReportedVerdict } from "../../../src/report/report_data.ts";
 import { columnsOf, eventName } from "./columns.ts";
@@ -25,7 +25,7 @@ function verdict(
 
 /** The event at which a diagram opens. */
 const openingEvent = (...verdicts: ReportedVerdict[]) =>
-  firstViolation(INDEX, verdicts)?.event ?? NONE;
+  openingViolation(INDEX, verdicts)?.event ?? NONE;
 
 const FIRST = { process: 1, position: 0, message: "1:1" };
 const SECOND = { process: 1, position: 1, message: "0:1" };
@@ -66,7 +66,7 @@ Deno.test("a message that was never delivered is marked at its multicast", () =>
 
 Deno.test("every event of a witness is marked, and the last of a message that was never delivered", () => {
   const total = verdict("total", true, FIRST, SECOND, NEVER);
-  assert.deepEqual(seenViolations(INDEX, [verdict("fifo", true), total]), [
+  assert.deepEqual(violationEvents(INDEX, [verdict("fifo", true), total]), [
     { event: 4, verdict: total },
     { event: 5, verdict: total },
     { event: 2, verdict: total },
@@ -78,13 +78,13 @@ Deno.test("every event of a witness is marked, and the last of a message that wa
     { process: 0, position: 0, message: "0:1" },
     { process: 1, position: -1, message: "0:1" },
   );
-  assert.deepEqual(seenViolations(held, [agreement]).map(({ event }) => event), [1, 2]);
+  assert.deepEqual(violationEvents(held, [agreement]).map(({ event }) => event), [1, 2]);
 });
 
 /** The events named beside the one at which a diagram opens. */
 function named(index: EventIndex, broken: ReportedVerdict): string[] {
-  const { event } = firstViolation(index, [broken])!;
-  return [...namedWith(index, seenViolations(index, [broken]), event)]
+  const { event } = openingViolation(index, [broken])!;
+  return [...relatedEvents(index, violationEvents(index, [broken]), event)]
     .map((each) => eventName(index.columns, each)).sort();
 }
 
@@ -120,7 +120,7 @@ Deno.test("a total order violation relates all its deliveries and their causes",
     "r0:1@1",
     "r1:1@0",
   ]);
-  assert.deepEqual([...namedWith(index, seenViolations(index, [total]), 5)], []);
+  assert.deepEqual([...relatedEvents(index, violationEvents(index, [total]), 5)], []);
 });
 
 Deno.test("a causal violation also relates the sender's earlier delivery", () => {

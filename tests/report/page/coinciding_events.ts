@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import { judge } from "../../../src/multicast/checkers/judge.ts";
+import { checkRun } from "../../../src/multicast/checkers/judge.ts";
 import { runEvent } from "../../../src/multicast/cli/judge_run.ts";
 import { multicastReport, reportRun } from "../../../src/multicast/cli/multicast_report.ts";
 import type { ReportData } from "../../../src/report/report_data.ts";
@@ -28,7 +28,7 @@ async function disagreement(): Promise<ReportData> {
     livenessMs: 60_000,
     makeGroup: ORDER_BUGS.get("no-tie-break")!.makeGroup,
   });
-  const judgement = judge(run);
+  const judgement = checkRun(run);
   const order = await reportRun({
     run,
     judgement,

@@ -6,12 +6,12 @@
 
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import { judge } from "../../../src/multicast/checkers/judge.ts";
+import { checkRun } from "../../../src/multicast/checkers/judge.ts";
 import { runEvent } from "../../../src/multicast/cli/judge_run.ts";
 import { multicastReport, reportRun } from "../../../src/multicast/cli/multicast_report.ts";
 import type { Order } from "../../../src/core/protocol/process.ts";
 import { EventIndex } from "../../../src/report/model/event_index.ts";
-import { firstViolation } from "../../../src/report/model/violation_events.ts";
+import { openingViolation } from "../../../src/report/model/violation_events.ts";
 import { unpackLog } from "../../../src/report/packed_log.ts";
 import type { OrderReport, ReportData, ReportedVerdict } from "../../../src/report/report_data.ts";
 import { type Faults, NO_FAULTS } from "../../../src/simulation/simulator/faults.ts";
@@ -41,7 +41,7 @@ function simulated(order: Order, faults: Partial<Faults>): Promise<OrderReport> 
   };
   const recorder = new NetworkRecorder(options);
   const { run } = simulateOrder(options, recorder);
-  const judgement = judge(run);
+  const judgement = checkRun(run);
   const all = Array.from({ length: PROCESSES }, (_, process) => process);
   return reportRun({
     run,
@@ -76,7 +76,7 @@ const TOTAL = orders[0]!.log!.total.toLocaleString("en-US");
 const isViolated = ({ outcome }: ReportedVerdict) => outcome === "violated";
 
 /** The violation that comes first in the run without an order. */
-const first = firstViolation(
+const first = openingViolation(
   new EventIndex(await unpackLog(orders[0]!.log!), PROCESSES),
   orders[0]!.verdicts,
 )!;

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import { judge } from "../../../src/multicast/checkers/judge.ts";
+import { checkRun } from "../../../src/multicast/checkers/judge.ts";
 import { runEvent } from "../../../src/multicast/cli/judge_run.ts";
 import { multicastReport, reportRun } from "../../../src/multicast/cli/multicast_report.ts";
 import type { LiveMessage } from "../../../src/report/live_message.ts";
@@ -12,7 +12,7 @@ import { browserTest, hasPainted } from "./browser.ts";
 import { LivePage } from "./live_feed.ts";
 
 async function changedReport(): Promise<ReportData> {
-  const judgement = judge(CHANGED, { order: "lamport" });
+  const judgement = checkRun(CHANGED, { order: "lamport" });
   const event = runEvent({
     order: "lamport",
     peers: 3,
@@ -92,7 +92,7 @@ browserTest("view changes appear live", async (browser) => {
     time: [null],
     at: [at],
   });
-  live.tell(
+  live.publish(
     { type: "begin", orders: ["lamport"], wanted: 2, messagesPerPeer: 5, senders: null },
     {
       type: "order",
@@ -116,7 +116,7 @@ browserTest("view changes appear live", async (browser) => {
   );
   const rows = page.locator(".diagram-views tbody tr");
   await rows.filter({ hasText: "p1 crashed" }).waitFor();
-  live.tell(
+  live.publish(
     { type: "returned", process: 2, formerly: 1, name: "p2", region: null },
     event(2, 2, 1, null),
     { ...view, process: 2, number: 3, members: [0, 2], restored: 1, since: 900, at: 900 },

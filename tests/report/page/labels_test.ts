@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
-import { coinciding, lengthOf, shortPair } from "../../../src/report/page/labels.ts";
+import { codePointCount, findCoinciding, shortPair } from "../../../src/report/page/labels.ts";
 
 const RISING = Array.from({ length: 101 }, (_, i) => i);
 const moved = (by: number) => RISING.map((x) => x + by);
 
 Deno.test("only indistinguishable curves are grouped", () => {
-  assert.deepEqual(coinciding([RISING, moved(20), moved(0.1), moved(0.2)], 100), [[0, 2, 3]]);
-  assert.deepEqual(coinciding([RISING, moved(5)], 100), []);
+  assert.deepEqual(findCoinciding([RISING, moved(20), moved(0.1), moved(0.2)], 100), [[0, 2, 3]]);
+  assert.deepEqual(findCoinciding([RISING, moved(5)], 100), []);
 });
 
 Deno.test("a few differing points don't separate two curves, but many do", () => {
   const tail = (from: number) => RISING.map((x) => x < from ? x : x + 30);
-  assert.deepEqual(coinciding([RISING, tail(95)], 100), [[0, 1]]);
-  assert.deepEqual(coinciding([RISING, tail(50)], 100), []);
+  assert.deepEqual(findCoinciding([RISING, tail(95)], 100), [[0, 1]]);
+  assert.deepEqual(findCoinciding([RISING, tail(50)], 100), []);
 });
 
 Deno.test("long names are shortened in the middle", () => {
@@ -29,5 +29,5 @@ Deno.test("a short name leaves its spare space to the other one", () => {
 Deno.test("no character is split", () => {
   const dice = "🎲".repeat(9);
   assert.equal(shortPair(dice, dice, 11), "🎲🎲…🎲 → 🎲🎲…🎲");
-  assert.equal(lengthOf(dice), 9);
+  assert.equal(codePointCount(dice), 9);
 });

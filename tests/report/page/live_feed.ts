@@ -22,7 +22,7 @@ export class LivePage implements AsyncDisposable {
   }
 
   /** Sends messages to the page. */
-  tell(...messages: readonly LiveMessage[]): void {
+  publish(...messages: readonly LiveMessage[]): void {
     for (const message of messages) this.#server.feed.publish(message);
   }
 
@@ -32,7 +32,7 @@ export class LivePage implements AsyncDisposable {
 }
 
 /** A finished run that violates every property that isn't promised. */
-export function runOver(order: string, peers: number, rounds: number): RunEvent {
+export function finishedRun(order: string, peers: number, rounds: number): RunEvent {
   const promised = REPORTED_PROPERTIES.slice(0, 3);
   const outcomeOf = (property: (typeof REPORTED_PROPERTIES)[number]) =>
     promised.includes(property) ? "holds" : "violated";

@@ -7,7 +7,7 @@
 import assert from "node:assert/strict";
 import { RunningProcess } from "../../core/cli/processes.ts";
 import { browserTest } from "./browser.ts";
-import { LivePage, runOver } from "./live_feed.ts";
+import { finishedRun, LivePage } from "./live_feed.ts";
 
 /** The texts that the live page showed, in order and without repeats. */
 interface Seen {
@@ -106,7 +106,7 @@ browserTest(
 /** Sends the start of a run of ada and ben to the page. */
 function beginRun(live: LivePage): void {
   const processes = ["ada", "ben"].map((name) => ({ name, region: null }));
-  live.tell(
+  live.publish(
     { type: "begin", orders: ["fifo"], wanted: 2, messagesPerPeer: 9, senders: null },
     { type: "order", order: "fifo", processes, messages: 18, maxEvents: 100 },
   );
@@ -118,7 +118,7 @@ browserTest("the live diagram grows as events arrive", async (browser) => {
   beginRun(live);
   for (let seq = 1; seq <= 3; seq++) {
     const event = { kind: [0], sender: [0], seq: [seq], time: [null], at: [10 * seq] };
-    live.tell({ type: "events", process: 0, ...event });
+    live.publish({ type: "events", process: 0, ...event });
     await page.locator(`#live-diagram [aria-label*="(ada (0), ben (1)), ${seq} multicast"]`)
       .waitFor();
   }
@@ -143,7 +143,7 @@ browserTest("messages in transit are shown while a run grows", async (browser) =
   await using live = await LivePage.open();
   const page = await browser.open(live.url);
   beginRun(live);
-  live.tell(
+  live.publish(
     { type: "events", process: 0, kind: [0], sender: [0], seq: [1], time: [null], at: [10] },
   );
   await page.getByText("in transit, not received yet").waitFor();
@@ -162,13 +162,13 @@ function publishLargeExperiment(live: LivePage): void {
     region: "ap-southeast-1",
   }));
   const run = { type: "order", processes, messages: 100_000 } as const;
-  live.tell({ type: "begin", orders, wanted: 10, messagesPerPeer: 10_000, senders: null });
+  live.publish({ type: "begin", orders, wanted: 10, messagesPerPeer: 10_000, senders: null });
   for (const order of orders.slice(0, 3)) {
-    live.tell({ ...run, order, maxEvents: 20_000 });
-    live.tell({ type: "verdict", run: runOver(order, 10, 100_000), problems: [] });
+    live.publish({ ...run, order, maxEvents: 20_000 });
+    live.publish({ type: "verdict", run: finishedRun(order, 10, 100_000), problems: [] });
   }
   const clockOf = (process: number) => Math.floor(process / 5);
-  live.tell(
+  live.publish(
     { ...run, order: "lamport", maxEvents: 0 },
     ...processes.map((_, process) =>
       ({ type: "joined", process, region: "eu-west-1", clock: clockOf(process) }) as const
@@ -203,14 +203,14 @@ browserTest("a default lab fits on a projector's screen", async (browser) => {
   const page = await browser.open(live.url);
   const processes = Array.from({ length: 12 }, (_, i) => ({ name: `p${i}`, region: "eu-west-1" }));
   const orders = ["none", "fifo", "causal", "lamport", "sequencer"];
-  live.tell({ type: "begin", orders, wanted: 12, messagesPerPeer: 50, senders: null });
+  live.publish({ type: "begin", orders, wanted: 12, messagesPerPeer: 50, senders: null });
   for (const order of orders) {
-    live.tell(
+    live.publish(
       { type: "order", order, processes, messages: 600, maxEvents: 20_000 },
       { type: "events", process: 0, kind: [0], sender: [0], seq: [1], time: [null], at: [10] },
     );
     if (order !== "sequencer") {
-      live.tell({ type: "verdict", run: runOver(order, 12, 600), problems: [] });
+      live.publish({ type: "verdict", run: finishedRun(order, 12, 600), problems: [] });
     }
   }
   for (const [width, height] of [[1280, 720], [1024, 768]] as const) {
@@ -254,6 +254,6 @@ browserTest("the live page fits every width, and mentions its limitations", asyn
   assert.match(note, /This run keeps no logs.*received messages aren't counted/);
   assert.match(note, /on several machines.*Where the clocks disagree/);
 
-  live.tell({ type: "begin", orders: ["none"], wanted: 3, messagesPerPeer: 1000, senders: 2 });
+  live.publish({ type: "begin", orders: ["none"], wanted: 3, messagesPerPeer: 1000, senders: 2 });
   await page.getByText("3 processes, 1,000 messages from each of the first 2").waitFor();
 });

@@ -133,7 +133,7 @@ browserTest(
     assert.ok(
       (await page.locator("#made").innerText()).includes("This command repeats the experiment"),
     );
-    for (const sentence of report.story) await page.getByText(sentence).waitFor();
+    for (const sentence of report.summary) await page.getByText(sentence).waitFor();
 
     // Use the second run, because the first is selected initially.
     const total = causal!.verdicts.find(({ property }) => property === "total")!;
@@ -202,7 +202,7 @@ browserTest(
       gutter: 44,
       width,
       zoom: 1,
-      scrolled: 0,
+      scrollLeft: 0,
     });
     await hasPainted(page);
     const colors = await Promise.all([0, 1, 2, 3].map((sender) =>
@@ -408,7 +408,11 @@ browserTest(
       ...report,
       title,
       orders: [{ ...none!, log: null, matrix: null, latency: null }],
-      made: { version: "1.2.3", command: `mpcomm lab --name '${title}'`, facts: [[title, title]] },
+      provenance: {
+        version: "1.2.3",
+        command: `mpcomm lab --name '${title}'`,
+        facts: [[title, title]],
+      },
     });
     assert.equal(await page.locator("h1").innerText(), title);
     assert.equal(await page.title(), `${title} - mpcomm`);
@@ -423,6 +427,6 @@ browserTest(
 
 browserTest("a report without charts shows its findings", async (browser) => {
   const summary = ["one-sequence was violated.", "0.027 s: a starts."];
-  const page = await browser.openReport({ ...report, orders: [], story: summary });
+  const page = await browser.openReport({ ...report, orders: [], summary });
   assert.deepEqual(await page.locator("#verdict p").allInnerTexts(), summary);
 });

@@ -10,7 +10,7 @@ import type { RingReport } from "../../../src/token_ring/report/ring_report.ts";
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { reportData } from "../../../src/simulation/cli/simulation_document.ts";
-import type { SimulatedWorld } from "../../../src/report/simulated_run.ts";
+import type { SimulatedRunReport } from "../../../src/report/simulated_run.ts";
 import type { ReportData } from "../../../src/report/report_data.ts";
 import { EpidemicTrials } from "../../../src/gossip/simulator/epidemic_trials.ts";
 import { GOSSIP_BUGS } from "../../../src/gossip/simulator/gossip_bugs.ts";
@@ -24,12 +24,12 @@ import { finish } from "../../simulation/simulator/simulator_tests.ts";
 import { RingSimulation } from "../../../src/token_ring/simulator/ring_simulation.ts";
 import { drawRingRun } from "../../../src/token_ring/simulator/ring_swarm.ts";
 import { browserTest } from "./browser.ts";
-import { GOSSIP_DOCUMENT, judgeGossipRun } from "../../../src/gossip/cli/gossip_campaign.ts";
+import { checkGossipRun, GOSSIP_REPORTER } from "../../../src/gossip/cli/gossip_campaign.ts";
 import {
   findPersistentViolations,
-  PERSISTENT_DOCUMENT,
+  PERSISTENT_REPORTER,
 } from "../../../src/persistent/cli/persistent_campaign.ts";
-import { findRingViolations, RING_DOCUMENT } from "../../../src/token_ring/cli/ring_campaign.ts";
+import { findRingViolations, RING_REPORTER } from "../../../src/token_ring/cli/ring_campaign.ts";
 import { epidemicRow } from "../../../src/gossip/cli/epidemics.ts";
 
 const CAMPAIGN = { seed: 1, runs: 3, failedRuns: 1, counts: [["token hops", 1234]] } as const;
@@ -47,7 +47,7 @@ function firstOf<P>(part: (seed: number) => P, fits: (part: P) => boolean): P {
 }
 
 /** Whether a run violates a property. */
-function violates(world: SimulatedWorld | null, property: string): boolean {
+function violates(world: SimulatedRunReport | null, property: string): boolean {
   return world!.run.properties.some((one) => one.property === property && one.sentence !== null);
 }
 
@@ -56,7 +56,7 @@ function ringPart(bug: string, seed: number) {
   const options = { ...drawRingRun(seed), makeRing: RING_BUGS.get(bug)!.makeRing };
   const result = finish(new RingSimulation(options));
   const verdict = { violations: findRingViolations(result), notDemanded: [] };
-  return RING_DOCUMENT.part({ options, result, verdict, tookMs: 1, passed: [] }, CAMPAIGN);
+  return RING_REPORTER.part({ options, result, verdict, tookMs: 1, coverageHits: [] }, CAMPAIGN);
 }
 
 function persistentPart(seed: number, bug: string | null) {
@@ -64,15 +64,18 @@ function persistentPart(seed: number, bug: string | null) {
   const options = { ...drawPersistentRun(seed), ...makers };
   const result = finish(new PersistentSimulation(options));
   const verdict = { violations: findPersistentViolations(result), notDemanded: [] };
-  return PERSISTENT_DOCUMENT.part({ options, result, verdict, tookMs: 1, passed: [] }, CAMPAIGN);
+  return PERSISTENT_REPORTER.part(
+    { options, result, verdict, tookMs: 1, coverageHits: [] },
+    CAMPAIGN,
+  );
 }
 
 function gossipPart(seed: number, bug: string | null) {
   const makeNode = bug === null ? {} : { makeNode: GOSSIP_BUGS.get(bug)!.makeNode };
   const options = { ...drawGossipRun(seed), ...makeNode };
   const result = finish(new GossipSimulation(options));
-  const verdict = judgeGossipRun(options, result);
-  return GOSSIP_DOCUMENT.part({ options, result, verdict, tookMs: 1, passed: [] }, CAMPAIGN)
+  const verdict = checkGossipRun(options, result);
+  return GOSSIP_REPORTER.part({ options, result, verdict, tookMs: 1, coverageHits: [] }, CAMPAIGN)
     .gossip!;
 }
 
@@ -84,7 +87,7 @@ function makeReport(): ReportData {
     const { requests } = part.ring as RingReport;
     return violates(part.ring!, "fencing") && !violates(part.ring!, "served") &&
       requests.total > 50 && requests.total < 500 && requests.items.some((use) =>
-        use.grantedAt === use.askedAt
+        use.grantedAt === use.requestedAt
       );
   });
   const persistent = firstOf((seed) => persistentPart(seed, null), (part) => {
@@ -97,8 +100,8 @@ function makeReport(): ReportData {
   });
   return reportData({
     title: "Three kinds of runs",
-    made: { version: "1.2.3", command: "mpcomm simulate tokenring --seed 1", facts: [] },
-    story: [],
+    provenance: { version: "1.2.3", command: "mpcomm simulate tokenring --seed 1", facts: [] },
+    summary: [],
     ...ring,
     ...persistent,
     gossip: { epidemic: epidemics(), swarm },

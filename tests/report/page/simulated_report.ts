@@ -1,6 +1,6 @@
 /** Deterministic reports of simulated runs. */
 
-import { judge } from "../../../src/multicast/checkers/judge.ts";
+import { checkRun } from "../../../src/multicast/checkers/judge.ts";
 import { runEvent } from "../../../src/multicast/cli/judge_run.ts";
 import { multicastReport, reportRun } from "../../../src/multicast/cli/multicast_report.ts";
 import type { Order } from "../../../src/core/protocol/process.ts";
@@ -44,7 +44,7 @@ function simulatedOrder(
     faultPeriodMs: 1000,
     livenessMs: 60_000,
   });
-  const judgement = judge(run);
+  const judgement = checkRun(run);
   const all = Array.from({ length: processes }, (_, process) => process);
   return reportRun({
     run,

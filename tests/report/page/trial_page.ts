@@ -2,19 +2,19 @@
 
 import assert from "node:assert/strict";
 import { REPORT_FORMAT } from "../../../src/report/report_data.ts";
-import { forgetfulReport, REMARK } from "../../trial/report/forgetful_report.ts";
+import { forgetfulReport, STDERR_LINE } from "../../trial/report/forgetful_report.ts";
 import { browserTest } from "./browser.ts";
 
 const report = {
   format: REPORT_FORMAT,
   title: "broadcast: ./node",
-  made: { version: "0", command: "mpcomm test broadcast -- ./node", facts: [] },
-  story: ["Wrong: validity was violated."],
+  provenance: { version: "0", command: "mpcomm test broadcast -- ./node", facts: [] },
+  summary: ["Wrong: validity was violated."],
   orders: [],
   ring: null,
   gossip: null,
   persistent: null,
-  trial: forgetfulReport().trial,
+  testRun: forgetfulReport().testRun,
 } as const;
 
 browserTest(
@@ -30,7 +30,7 @@ browserTest(
     assert.ok(row!.y > view!.y && row!.y < view!.y + view!.height);
     assert.match(await page.locator(".tester-sheet").innerText(), /sends to n0 \(cut off\)/);
     const remark = page.locator(".tester-row.stderr .tester-event");
-    assert.equal(await remark.innerText(), `n1: ${REMARK}`);
+    assert.equal(await remark.innerText(), `n1: ${STDERR_LINE}`);
     assert.ok(
       (await remark.boundingBox())!.x > (await chosen.locator(".tester-event").boundingBox())!.x,
     );

@@ -82,7 +82,7 @@ Deno.test("runs that cost more than the baseline are a violation, whose replay r
     dim: String,
   };
   const printer = new CampaignPrinter(planNumbers({ isCursed: false }), terminal as Terminal);
-  printer.printExcess(7, now, compareCosts(now.costs, before.costs.figures));
+  printer.printCostRegression(7, now, compareCosts(now.costs, before.costs.stats));
   const replay = `mpcomm simulate numbers --seed 7 --runs 200 --swarm --seed-from ${SEED_VERSION}`;
   const { property, ...violation } = only({ events: printed as PrintedEvent[] }, "violation");
   assert.deepEqual([property, violation.replay, now.violations], ["costs", replay, 1]);
@@ -98,7 +98,7 @@ Deno.test("what has been done with a failed run isn't suggested again", () => {
   const tally = new SimulationTally([], {});
   tally.runs = tally.failedRuns = 1;
   const hints: string[] = [];
-  const terminal: Partial<Terminal> = { say: (hint) => void hints.push(hint) };
+  const terminal: Partial<Terminal> = { print: (hint) => void hints.push(hint) };
   const printer = new CampaignPrinter(planNumbers({ isCursed: false }), terminal as Terminal);
   const done = { each: false, shrink: true, report: "run.html", save: "run.json" };
   printer.printHint(tally, { each: false });

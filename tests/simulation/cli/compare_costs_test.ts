@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/core/protocol/random.ts";
-import { chanceOfMore } from "../../../src/simulation/cli/chance.ts";
+import { hypergeometricTail } from "../../../src/simulation/cli/chance.ts";
 import { compareCosts } from "../../../src/simulation/cli/compare_costs.ts";
 import { CostTally } from "../../../src/simulation/cli/cost_tally.ts";
 
@@ -17,10 +17,11 @@ function tallyOf(runs: number, seed: number, slower = 1): CostTally {
   return tally;
 }
 
-const BASELINE = tallyOf(10_000, 0).figures;
+const BASELINE = tallyOf(10_000, 0).stats;
 
 Deno.test("the chance is that of drawing from an urn", () => {
-  const chance = (found: number) => chanceOfMore({ found, sample: 50, marked: 60, all: 1000 });
+  const chance = (found: number) =>
+    hypergeometricTail({ found, sample: 50, marked: 60, all: 1000 });
   assert.equal(chance(3), 1);
   // Summed up with whole numbers.
   const choices = (n: bigint, k: bigint): bigint => k === 0n ? 1n : choices(n - 1n, k - 1n) * n / k;
@@ -51,7 +52,7 @@ Deno.test("two thousand runs show that something takes a third longer", () => {
 Deno.test("the statistics have the median, the tail, and the number of runs above each threshold", () => {
   const tally = new CostTally();
   for (let cost = 1; cost <= 100; cost++) tally.add({ cost });
-  assert.deepEqual(tally.figures, {
+  assert.deepEqual(tally.stats, {
     cost: {
       runs: 100,
       median: 50,
@@ -61,7 +62,7 @@ Deno.test("the statistics have the median, the tail, and the number of runs abov
   });
   // A delay of zero, for instance, explains no delay at all.
   for (const cost of [NaN, Infinity]) tally.add({ cost, other: cost });
-  assert.deepEqual(Object.keys(tally.figures), ["cost"]);
+  assert.deepEqual(Object.keys(tally.stats), ["cost"]);
   assert.equal(tally.above("cost", 98.5), 2);
   assert.equal(tally.above("other", 0), 0);
 });

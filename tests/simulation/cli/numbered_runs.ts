@@ -1,7 +1,7 @@
 /** A campaign whose runs only report which thread simulated them. */
 
 import type { CampaignPlan } from "../../../src/simulation/cli/campaign_plan.ts";
-import { RUN_THREAD, serveRuns } from "../../../src/simulation/cli/run_server.ts";
+import { serveRuns, WORKER_NAME } from "../../../src/simulation/cli/run_server.ts";
 import type { FinishedRun } from "../../../src/simulation/cli/finished_run.ts";
 
 /** What is to go wrong. */
@@ -12,7 +12,7 @@ interface Flaws {
 
 /** Whether a run was simulated by one of the campaign's threads. */
 export function isFromThread({ result }: FinishedRun): boolean {
-  return result.traceHash === RUN_THREAD;
+  return result.traceHash === WORKER_NAME;
 }
 
 /** A campaign in which all runs from threads are violations. */
@@ -26,16 +26,16 @@ export function planNumbers({ isCursed }: Flaws): CampaignPlan<FinishedRun> {
     source: { module: import.meta.url, data: { isCursed } },
     run: (seed) => ({ seed }),
     simulate({ seed }) {
-      if (isCursed && name === RUN_THREAD) throw new RangeError("cursed");
+      if (isCursed && name === WORKER_NAME) throw new RangeError("cursed");
       const result = { events: seed, virtualMs: 1, faults: {}, traceHash: String(name) };
       return { ...result, advance: () => true, result: () => result };
     },
-    judge: (_, { traceHash }) => {
+    check: (_, { traceHash }) => {
       const violation = { property: "alone", witness: "a thread took part" };
-      return { violations: traceHash === RUN_THREAD ? [violation] : [], notDemanded: [] };
+      return { violations: traceHash === WORKER_NAME ? [violation] : [], notDemanded: [] };
     },
-    landmarks: [],
-    noCounts: {},
+    coveragePoints: [],
+    zeroCounts: {},
   };
   return plan as CampaignPlan<FinishedRun>;
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
 import type { Terminal } from "../../../src/core/cli/terminal/terminal.ts";
 import { Campaign } from "../../../src/simulation/cli/campaign.ts";
-import { seedOf } from "../../../src/simulation/cli/campaign_plan.ts";
+import { nthSeed } from "../../../src/simulation/cli/campaign_plan.ts";
 import type { CampaignPrinter } from "../../../src/simulation/cli/campaign_printer.ts";
 import { keepRun } from "../../../src/simulation/cli/keep_run.ts";
 import type { FinishedRun } from "../../../src/simulation/cli/finished_run.ts";
@@ -19,7 +19,7 @@ function endlessCampaign(isCursed: boolean, stop = new AbortController()) {
     printRun: (run) => void runs.push(run),
     printViolations() {},
     // Other threads are heard between two turns only.
-    room: () => setImmediate(),
+    waitForReader: () => setImmediate(),
   };
   return { campaign, runs, run: () => campaign.run(printer as CampaignPrinter<FinishedRun>) };
 }
@@ -28,7 +28,7 @@ ioTest("threads go on where the campaign is, in the order of the seeds", async (
   const { campaign, runs, run } = endlessCampaign(false);
   await run();
   assert.ok(isFromThread(runs.at(-1)!) && !isFromThread(runs[0]!));
-  assert.ok(runs.every(({ options }, i) => options.seed === seedOf(campaign.seed, i)));
+  assert.ok(runs.every(({ options }, i) => options.seed === nthSeed(campaign.seed, i)));
   assert.equal(campaign.tally.runs, runs.length);
 });
 
@@ -36,7 +36,7 @@ ioTest("what goes wrong in a thread ends the campaign, which names the seed", as
   const { campaign, runs, run } = endlessCampaign(true);
   await assert.rejects(run, ({ name, message }) => {
     assert.equal(name, "RangeError");
-    assert.equal(message, `seed ${seedOf(campaign.seed, runs.length)}: cursed`);
+    assert.equal(message, `seed ${nthSeed(campaign.seed, runs.length)}: cursed`);
     return true;
   });
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { KnobSet, type Turned } from "../../../src/simulation/cli/knobs.ts";
-import { shrink, type StatedRun } from "../../../src/simulation/cli/shrink.ts";
+import { KnobSet, type OptionValues } from "../../../src/simulation/cli/knobs.ts";
+import { type Candidate, shrink } from "../../../src/simulation/cli/shrink.ts";
 import {
   DELIVERY_KNOBS,
   FAULT_PERIOD_KNOB,
@@ -26,7 +26,7 @@ const SIMPLICITY = {
 };
 
 /** A run with everything that can be taken away. */
-const LARGE: Turned = {
+const LARGE: OptionValues = {
   "--peers": 8,
   "--messages": 140,
   "--fault-period": 4321,
@@ -41,14 +41,14 @@ const LARGE: Turned = {
 
 /** The smallest run that is found, and how many runs that took. */
 async function smallestThat(
-  fails: (turned: Turned, seed: number) => boolean,
+  fails: (turned: OptionValues, seed: number) => boolean,
   seed = 1,
-): Promise<StatedRun & { readonly found: number }> {
+): Promise<Candidate & { readonly found: number }> {
   let tried = 0;
   let found = 0;
-  const smallest = await shrink({ seed, turned: LARGE }, SIMPLICITY, (run) => {
+  const smallest = await shrink({ seed, options: LARGE }, SIMPLICITY, (run) => {
     tried++;
-    const hasFailed = fails(run.turned, run.seed);
+    const hasFailed = fails(run.options, run.seed);
     if (hasFailed) found = tried;
     return Promise.resolve(hasFailed);
   });
@@ -56,11 +56,11 @@ async function smallestThat(
 }
 
 Deno.test("only what the failure needs is left", async () => {
-  const { turned, found } = await smallestThat((turned) =>
+  const { options, found } = await smallestThat((turned) =>
     Number(turned["--peers"]) >= 3 && Number(turned["--messages"]) >= 7 &&
     Number(turned["--pauses"]) >= 2
   );
-  assert.deepEqual(turned, {
+  assert.deepEqual(options, {
     "--peers": 3,
     "--messages": 7,
     "--fault-period": 100,
@@ -70,17 +70,17 @@ Deno.test("only what the failure needs is left", async () => {
 });
 
 Deno.test("what always fails ends with next to nothing, soon", async () => {
-  const { turned, found } = await smallestThat(() => true);
-  assert.deepEqual(turned, { "--peers": 1, "--messages": 1, "--fault-period": 100 });
+  const { options, found } = await smallestThat(() => true);
+  assert.deepEqual(options, { "--peers": 1, "--messages": 1, "--fault-period": 100 });
   assert.equal(found, 4);
 });
 
 Deno.test("values become plain where they can't be left out", async () => {
-  const { turned } = await smallestThat((turned) =>
+  const { options } = await smallestThat((turned) =>
     Number(turned["--loss"]) > 0.15 && Number(turned["--pause-max"]) >= 1100 &&
     Number(turned["--fault-period"]) > 700 && turned["--interval"] !== undefined
   );
-  assert.deepEqual(turned, {
+  assert.deepEqual(options, {
     "--peers": 1,
     "--messages": 1,
     "--fault-period": 800,
@@ -91,42 +91,42 @@ Deno.test("values become plain where they can't be left out", async () => {
 });
 
 Deno.test("a count that must differ from its default comes as near as it can", async () => {
-  const { turned } = await smallestThat(({ "--window": window }) => Number(window) <= 100);
-  assert.ok(Number(turned["--window"]) > 60, String(turned["--window"]));
+  const { options } = await smallestThat(({ "--window": window }) => Number(window) <= 100);
+  assert.ok(Number(options["--window"]) > 60, String(options["--window"]));
 });
 
 Deno.test("what the checkers allow stays as it is", async () => {
-  const run = { seed: 1, turned: { "--peers": 3, "--loss": 0.1, "--liveness": 600_000 } };
-  const { turned } = await shrink(run, SIMPLICITY, () => Promise.resolve(true));
-  assert.deepEqual(turned, { "--peers": 1, "--liveness": 600_000 });
+  const run = { seed: 1, options: { "--peers": 3, "--loss": 0.1, "--liveness": 600_000 } };
+  const { options } = await shrink(run, SIMPLICITY, () => Promise.resolve(true));
+  assert.deepEqual(options, { "--peers": 1, "--liveness": 600_000 });
 });
 
 Deno.test("a failure that needs luck is looked for under other seeds", async () => {
-  const { seed, turned } = await smallestThat(
+  const { seed, options } = await smallestThat(
     ({ "--peers": peers }, seed) => peers === 8 || seed % 5 === 3,
     2 ** 32 - 2,
   );
-  assert.equal(turned["--peers"], 1);
+  assert.equal(options["--peers"], 1);
   assert.equal(seed % 5, 3);
   assert.ok(seed < 2 ** 32, "seeds wrap around where the option ends");
 });
 
 Deno.test("where nothing smaller fails, the run stays as it is, and no run is tried twice", async () => {
   const seen = new Set<string>();
-  const { turned } = await smallestThat((turned, seed) => {
+  const { options } = await smallestThat((turned, seed) => {
     const run = JSON.stringify([turned, seed]);
     assert.ok(!seen.has(run), run);
     seen.add(run);
     return false;
   });
-  assert.equal(turned, LARGE);
+  assert.equal(options, LARGE);
 });
 
 Deno.test("the search ends when the failure test returns null", async () => {
   let asked = 0;
-  const { turned } = await shrink({ seed: 1, turned: LARGE }, SIMPLICITY, ({ turned }) => {
-    return Promise.resolve(++asked === 4 ? null : turned["--loss"] !== undefined);
+  const { options } = await shrink({ seed: 1, options: LARGE }, SIMPLICITY, ({ options }) => {
+    return Promise.resolve(++asked === 4 ? null : options["--loss"] !== undefined);
   });
   assert.equal(asked, 4);
-  assert.notEqual(turned, LARGE);
+  assert.notEqual(options, LARGE);
 });

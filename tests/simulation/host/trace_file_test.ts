@@ -4,7 +4,7 @@ import {
   parseRun,
   readRun,
   type SavedRun,
-  TRACE_BEGINNING,
+  TRACE_PREFIX,
   writeRun,
 } from "../../../src/simulation/host/trace_file.ts";
 import { inFolder } from "../../core/cli/reports.ts";
@@ -80,12 +80,12 @@ const RUN: SavedRun = {
 Deno.test("format 1 is read and written", () => {
   assert.deepEqual(parseRun(FORMAT_1), RUN);
   assert.equal(formatRun(RUN), FORMAT_1);
-  assert.ok(FORMAT_1.startsWith(TRACE_BEGINNING));
+  assert.ok(FORMAT_1.startsWith(TRACE_PREFIX));
 });
 
 Deno.test("a truncated or foreign file is refused", () => {
   // Without its last line break it is still complete.
-  for (let length = TRACE_BEGINNING.length; length < FORMAT_1.length - 1; length += 7) {
+  for (let length = TRACE_PREFIX.length; length < FORMAT_1.length - 1; length += 7) {
     assert.throws(() => parseRun(FORMAT_1.slice(0, length)), { message: "cut off or damaged" });
   }
   for (const text of ["", "{}", "null", "[1]", "7", "<!doctype html>", '{"mpcomm":"run"}']) {

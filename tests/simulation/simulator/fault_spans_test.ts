@@ -11,7 +11,7 @@ Deno.test("a fault spans from its start to its end, and doesn't start twice", ()
   time.at(9, () => spans.end("pause", 1));
   time.at(9, () => spans.end("pause", 3));
   time.at(10, () => spans.up(2));
-  time.at(11, () => spans.ofLinks("cut", [{ from: 0, to: 1 }], 20));
+  time.at(11, () => spans.addLinkFault("cut", [{ from: 0, to: 1 }], 20));
   time.at(12, () => spans.begin("leave", 2));
   while (time.step()) {
     // Run all actions.

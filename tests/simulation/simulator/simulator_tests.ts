@@ -46,8 +46,8 @@ interface Evidence {
  * A regression run that a campaign found. The options are written out, so that they don't depend on
  * what the swarm draws.
  */
-export interface FoundRun<Options> {
-  readonly story: string;
+export interface RegressionRun<Options> {
+  readonly title: string;
   /** Some seeds that fail without the fix. */
   readonly seeds: readonly number[];
   readonly options: Partial<Options>;
@@ -62,7 +62,7 @@ export class SimulatorTests<Options, Result extends { traceHash: string; history
   }
 
   /** Simulates a run, and asserts that it has no violations. */
-  keep(options: Options, replay?: string): Result {
+  runClean(options: Options, replay?: string): Result {
     const result = finish(this.#simulator.begin(options));
     assert.deepEqual(this.#simulator.violations(options, result), [], replay);
     return result;
@@ -75,7 +75,7 @@ export class SimulatorTests<Options, Result extends { traceHash: string; history
   real(seed: number): Result {
     const { name, draw } = this.#simulator;
     const replay = `mpcomm simulate ${name} --swarm --seed ${seed}`;
-    return this.#results.getOrInsertComputed(seed, () => this.keep(draw(seed), replay));
+    return this.#results.getOrInsertComputed(seed, () => this.runClean(draw(seed), replay));
   }
 
   /** Tests seeds that vary between test runs. */
@@ -106,13 +106,13 @@ export class SimulatorTests<Options, Result extends { traceHash: string; history
   }
 
   /** @param complete Fills in the remaining options with defaults. */
-  testFoundRuns(
-    found: readonly FoundRun<Options>[],
+  testRegressions(
+    found: readonly RegressionRun<Options>[],
     complete: (seed: number, options: Partial<Options>) => Options,
   ): void {
-    for (const { story: title, seeds, options } of found) {
+    for (const { title, seeds, options } of found) {
       Deno.test(`nothing is violated when ${title}`, () => {
-        for (const seed of seeds) this.keep(complete(seed, options), `seed ${seed}`);
+        for (const seed of seeds) this.runClean(complete(seed, options), `seed ${seed}`);
       });
     }
   }
@@ -123,7 +123,7 @@ export class SimulatorTests<Options, Result extends { traceHash: string; history
    * @param seeds `from` is the first seed, unless the evidence has its own.
    * @param make Returns the options that plant a bug, on top of those that the seed draws.
    */
-  testMistakes<Bug extends PlantedBug>(
+  testBugs<Bug extends PlantedBug>(
     bugs: ReadonlyMap<string, Bug>,
     seeds: { readonly from: number; readonly runs: number },
     make: (bug: Bug) => Partial<Options>,

@@ -1,27 +1,27 @@
 import assert from "node:assert/strict";
-import { streamOf } from "../../../src/simulation/simulator/streams.ts";
+import { randomStream } from "../../../src/simulation/simulator/streams.ts";
 import { TraceDraws } from "../../../src/simulation/simulator/trace_draws.ts";
 
 /** Draws from a stream, from a fork of it, and from another stream. */
 function draw(seed: number, draws?: TraceDraws): number[] {
   const options = { seed, ...(draws === undefined ? {} : { draws }) };
-  const one = streamOf(options, 1, 7);
-  const other = streamOf(options, 2);
+  const one = randomStream(options, 1, 7);
+  const other = randomStream(options, 2);
   return [one.uint32(), one.fork(3).fork(4).float(), one.uint32(), other.exponential(5)];
 }
 
 Deno.test("recording the streams doesn't change them", () => {
   const draws = new TraceDraws(5);
   assert.deepEqual(draw(5, draws), draw(5));
-  assert.deepEqual(Object.keys(draws.noted).sort(), ["1,7", "1,7,3", "1,7,3,4", "2"]);
+  assert.deepEqual(Object.keys(draws.recorded).sort(), ["1,7", "1,7,3", "1,7,3,4", "2"]);
 });
 
 Deno.test("recorded streams repeat their numbers under another seed, forks included", () => {
   const draws = new TraceDraws(5);
   const drawn = draw(5, draws);
-  const again = new TraceDraws(6, draws.noted);
+  const again = new TraceDraws(6, draws.recorded);
   assert.deepEqual(draw(6, again), drawn);
-  assert.deepEqual(again.noted, draws.noted);
+  assert.deepEqual(again.recorded, draws.recorded);
 });
 
 Deno.test("streams that weren't recorded come from the seed", () => {

@@ -16,7 +16,7 @@ import {
   checkExclusion,
   checkFencing,
   checkOneToken,
-  judgeRing,
+  checkRing,
 } from "../../../src/token_ring/checkers/judge_ring.ts";
 
 const NODES = 3;
@@ -65,13 +65,13 @@ class HistoryBuilder {
       bounds: { hopMs: 1, grantMs: 100, noticeMs: 500, repairMs: 1000 },
       crashes: [],
       calm: [],
-      knowledge: [known, known, known],
+      finalStates: [known, known, known],
       ...change,
     };
   }
 
-  judge(change: Partial<RingHistory> = {}): string[] {
-    return judgeRing(this.history(change)).map(({ property, witness }) =>
+  check(change: Partial<RingHistory> = {}): string[] {
+    return checkRing(this.history(change)).map(({ property, witness }) =>
       `${property}: ${witness}`
     );
   }
@@ -88,7 +88,7 @@ Deno.test("a correct history has no violations", () => {
     .ask(2, 0, 1).grant(2, 1, 1).ask(3, 1, 2).ask(4, 2, 3).end(5, 1)
     .arrive(6, 1, 2).grant(6, 2, 2).end(7, 2)
     .arrive(7, 2, 3).withdraw(8, 3).ask(9, 2, 4).grant(9, 4, 3).end(9, 4);
-  assert.deepEqual(builder.judge(), []);
+  assert.deepEqual(builder.check(), []);
 });
 
 Deno.test("two nodes use the lock at the same time", () => {
@@ -96,7 +96,7 @@ Deno.test("two nodes use the lock at the same time", () => {
     9,
     2,
   );
-  assert.deepEqual(builder.judge(), [
+  assert.deepEqual(builder.check(), [
     "exclusion: node 1 got the lock at 0.008 s with fencing number 8, while node 0 used it until " +
     "0.009 s with 7",
   ]);
@@ -105,7 +105,7 @@ Deno.test("two nodes use the lock at the same time", () => {
 Deno.test("a long use overlaps with one that is not the next", () => {
   const builder = round().ask(4, 0, 1).ask(4, 1, 2).ask(4, 2, 3)
     .grant(5, 1, 7).grant(5, 2, 8).end(5, 2).grant(6, 3, 9);
-  const [first] = builder.judge({ quietAt: Infinity, settledAt: Infinity });
+  const [first] = builder.check({ quietAt: Infinity, settledAt: Infinity });
   assert.match(first!, /^exclusion: node 1 got the lock at 0.005 s/);
 });
 
@@ -114,19 +114,19 @@ Deno.test("one use may end at the moment the next starts, in either order of eve
     9,
     2,
   );
-  assert.deepEqual(builder.judge(), []);
+  assert.deepEqual(builder.check(), []);
 });
 
 Deno.test("a use that never ends", () => {
   const builder = round().ask(4, 0, 1).ask(4, 1, 2).grant(5, 1, 7).grant(8, 2, 8);
-  assert.match(builder.judge()[0]!, /^exclusion: .* while node 0 used it until the end with 7$/);
+  assert.match(builder.check()[0]!, /^exclusion: .* while node 0 used it until the end with 7$/);
 });
 
 Deno.test("a fencing number that repeats or decreases", () => {
   for (const fence of [7, 6]) {
     const builder = round().ask(4, 0, 1).ask(4, 1, 2)
       .grant(5, 1, 7).end(6, 1).grant(8, 2, fence).end(9, 2);
-    assert.deepEqual(builder.judge(), [
+    assert.deepEqual(builder.check(), [
       `fencing: node 1 got the lock with fencing number ${fence} at 0.008 s, after node 0 got it ` +
       "with 7",
     ]);
@@ -136,7 +136,7 @@ Deno.test("a fencing number that repeats or decreases", () => {
 Deno.test("a token that arrives twice, too early, or with a lower number", () => {
   for (const [sequence, arrivedAt] of [[3, 2], [5, 2], [2, 0]] as const) {
     const builder = round().arrive(4, arrivedAt, sequence);
-    assert.deepEqual(builder.judge(), [
+    assert.deepEqual(builder.check(), [
       `one-token: in epoch 1 token ${sequence} arrived at node ${arrivedAt} at 0.004 s, after token 3 had ` +
       `arrived at node 2: this one first appeared at node ${arrivedAt}, and the other was created at node 0 at ` +
       "0.001 s",
@@ -152,34 +152,34 @@ Deno.test("a superseded token beside a new one is still unique in its epoch", ()
     2,
   );
   const known = { epoch: 2, view: 1, members: [0, 1, 2], isCutOff: false };
-  assert.deepEqual(builder.judge({ settledAt: 4, knowledge: [known, known, known] }), []);
+  assert.deepEqual(builder.check({ settledAt: 4, finalStates: [known, known, known] }), []);
 });
 
 Deno.test("the token is replaced although there are no faults", () => {
-  assert.deepEqual(round().arrive(5, 0, 9, 2).judge(), [
+  assert.deepEqual(round().arrive(5, 0, 9, 2).check(), [
     "alive: although there were no more faults, a token of epoch 2 arrived at node 0 at 0.005 s, " +
     "after one of epoch 1 had arrived at node 0",
   ]);
-  assert.deepEqual(round().arrive(5, 0, 9, 2).arrive(6, 1, 10, 2).judge({ settledAt: 6 }), []);
+  assert.deepEqual(round().arrive(5, 0, 9, 2).arrive(6, 1, 10, 2).check({ settledAt: 6 }), []);
 });
 
 Deno.test("no token exists although there are no faults", () => {
-  assert.deepEqual(round().judge({ settledAt: 4 }), [
+  assert.deepEqual(round().check({ settledAt: 4 }), [
     "alive: there was no token, although there were no more faults",
   ]);
-  assert.deepEqual(round().judge({ settledAt: 4, quietAt: Infinity }), []);
+  assert.deepEqual(round().check({ settledAt: 4, quietAt: Infinity }), []);
 });
 
 Deno.test("at the end a node is down, outside the view, or in a different state", () => {
   const known = { epoch: 1, view: 3, members: [0, 1, 2], isCutOff: false };
-  assert.deepEqual(round().judge({ knowledge: [known, null, known] }), [
+  assert.deepEqual(round().check({ finalStates: [known, null, known] }), [
     "alive: node 1 wasn't up at the end",
   ]);
-  assert.deepEqual(round().judge({ knowledge: [known, known, { ...known, members: [0, 2] }] }), [
+  assert.deepEqual(round().check({ finalStates: [known, known, { ...known, members: [0, 2] }] }), [
     "alive: at the end, node 2 had a view of 2 of 3 nodes",
   ]);
   for (const other of [{ epoch: 2 }, { view: 4 }, { members: [0, 2, 1] }]) {
-    const [witness] = round().judge({ knowledge: [known, known, { ...known, ...other }] });
+    const [witness] = round().check({ finalStates: [known, known, { ...known, ...other }] });
     assert.match(
       witness!,
       /^alive: at the end, node 0 had epoch 1 and view 3 \(0, 1, 2\), and node 2 /,
@@ -188,26 +188,26 @@ Deno.test("at the end a node is down, outside the view, or in a different state"
 });
 
 Deno.test("a request waits forever, unless the run ended before the ring settled", () => {
-  assert.deepEqual(round().ask(5, 1, 1).judge(), [
+  assert.deepEqual(round().ask(5, 1, 1).check(), [
     "served: node 1 asked for the lock at 0.005 s, and was still waiting at the end, at 1 s",
   ]);
-  assert.deepEqual(round().ask(5, 1, 1).judge({ settledAt: Infinity, quietAt: Infinity }), []);
+  assert.deepEqual(round().ask(5, 1, 1).check({ settledAt: Infinity, quietAt: Infinity }), []);
 });
 
 Deno.test("the token passes by a waiter", () => {
   const builder = new HistoryBuilder().arrive(1, 0, 1).ask(2, 2, 1)
     .arrive(3, 1, 2).arrive(4, 0, 3).arrive(5, 1, 4).arrive(6, 2, 5).grant(6, 1, 1).end(7, 1);
-  assert.deepEqual(builder.judge(), [
+  assert.deepEqual(builder.check(), [
     "rotation: the token arrived at node 1 a second time at 0.005 s, while node 2 had been " +
     "waiting for it since 0.002 s",
   ]);
-  assert.deepEqual(builder.judge({ settledAt: 3.5 }), []);
+  assert.deepEqual(builder.check({ settledAt: 3.5 }), []);
 });
 
 Deno.test("the token's owner serves itself repeatedly while another node waits", () => {
   const wait = (laterMs: number) =>
     round().ask(10, 0, 1).ask(10 + laterMs, 2, 2).grant(30, 2, 1).end(30, 2)
-      .arrive(31, 0, 4).grant(31, 1, 2).end(32, 1).judge();
+      .arrive(31, 0, 4).grant(31, 1, 2).end(32, 1).check();
   assert.deepEqual(wait(NOTICE_MS), []);
   assert.deepEqual(wait(NOTICE_MS + 1), [
     "rotation: node 2 got the lock at 0.03 s for a request made at 0.021 s, when the token " +
@@ -223,7 +223,7 @@ Deno.test("a free lock is not granted in time", () => {
       900,
       1,
     )
-      .arrive(901, 2, 3).judge({ bounds });
+      .arrive(901, 2, 3).check({ bounds });
   assert.deepEqual(waiting(601), []);
   assert.deepEqual(waiting(602), [
     "pace: node 1 asked for the lock at 0.002 s and waited for 0.602 s while it was free; the " +
@@ -237,13 +237,13 @@ Deno.test("time in which others use the lock is no delay", () => {
     1,
   )
     .arrive(891, 1, 2).grant(892, 2, 2).end(893, 2).arrive(894, 2, 3);
-  assert.deepEqual(builder.judge(), []);
+  assert.deepEqual(builder.check(), []);
 });
 
 Deno.test("a late replacement of a lost token only counts if there is no other fault", () => {
   const builder = new HistoryBuilder().arrive(1, 0, 1).arrive(1500, 1, 2, 2).arrive(1501, 2, 3, 2);
   const check = (calmUntil: number) =>
-    builder.judge({
+    builder.check({
       settledAt: 1501,
       quietAt: 1600,
       endAt: 1700,
@@ -258,7 +258,7 @@ Deno.test("a late replacement of a lost token only counts if there is no other f
 
 Deno.test("candidates ask for one epoch after another without backoff", () => {
   const check = (epoch: number) =>
-    new HistoryBuilder().arrive(1, 0, 1).arrive(100, 1, 2, epoch).judge({
+    new HistoryBuilder().arrive(1, 0, 1).arrive(100, 1, 2, epoch).check({
       settledAt: 100,
       quietAt: Infinity,
       bounds: {
@@ -280,7 +280,7 @@ Deno.test("candidates ask for one epoch after another without backoff", () => {
 Deno.test("a token is replaced in a period without faults", () => {
   const builder = new HistoryBuilder().arrive(1, 0, 1).arrive(50, 1, 2, 2).arrive(51, 2, 3, 2);
   const check = (since: number) =>
-    builder.judge({ settledAt: 51, calm: [{ since, until: Infinity }] });
+    builder.check({ settledAt: 51, calm: [{ since, until: Infinity }] });
   assert.deepEqual(check(50), []);
   assert.deepEqual(check(20), [
     "alive: at 0.05 s a new token of epoch 2 arrived at node 1, although there had been no faults " +
@@ -290,7 +290,7 @@ Deno.test("a token is replaced in a period without faults", () => {
 
 Deno.test("a ring takes too long to create a token after the faults have ended", () => {
   const builder = new HistoryBuilder().arrive(1, 0, 1).arrive(50, 1, 2, 2).arrive(51, 2, 3, 2);
-  assert.deepEqual(builder.judge({ settledAt: 50 }), [
+  assert.deepEqual(builder.check({ settledAt: 50 }), [
     "alive: the last token was seen at 0.001 s, and a new one was created only at 0.05 s, " +
     "long after the last fault",
   ]);
@@ -298,7 +298,7 @@ Deno.test("a ring takes too long to create a token after the faults have ended",
 
 Deno.test("a node still reports no quorum at the end", () => {
   const known = { epoch: 1, view: 1, members: [0, 1, 2], isCutOff: false };
-  assert.deepEqual(round().judge({ knowledge: [known, { ...known, isCutOff: true }, known] }), [
+  assert.deepEqual(round().check({ finalStates: [known, { ...known, isCutOff: true }, known] }), [
     "alive: at the end, node 1 reported no quorum",
   ]);
 });
@@ -375,7 +375,7 @@ Deno.test(
     const hasQuorum = [true, true, false];
     const fault = { since: 100, until: 800, healthy: [0, 1], waitMs: 200, hasQuorum };
     const witness = (builder: HistoryBuilder, reportsQuorum = hasQuorum) =>
-      judgeRing(builder.history({ lasting: { ...fault, reportsQuorum } }))
+      checkRing(builder.history({ persistentFault: { ...fault, reportsQuorum } }))
         .find(({ property }) => property === "majority")?.witness ?? "none";
     // Time before the period doesn't count, nor time in which the lock is used, nor the minority.
     const served = new HistoryBuilder().ask(0, 0, 1).ask(0, 1, 2).ask(0, 2, 3)
@@ -396,6 +396,6 @@ Deno.test(
 
 Deno.test("a violation has the node and the time as fields", () => {
   const history = new HistoryBuilder().arrive(0, 0, 1).ask(500, 1, 1).history({});
-  const violation = judgeRing(history).find(({ property }) => property === "served");
+  const violation = checkRing(history).find(({ property }) => property === "served");
   assert.deepEqual(violation?.place, { message: null, processes: [1], at: 500 });
 });

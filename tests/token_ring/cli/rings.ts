@@ -22,7 +22,7 @@ export const SHORTEST_LEASE = "1s";
 
 /** The nodes of a machines file. */
 export class Ring extends Nodes {
-  protected readonly usual = ["--pace", "20ms", "--json"];
+  protected readonly defaults = ["--pace", "20ms", "--json"];
   readonly #lease: string;
 
   /** Creates a ring of these nodes without starting them. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { LockHandle, LockListener } from "../../../src/token_ring/host/ring_lock.ts";
 import { Terminal } from "../../../src/core/cli/terminal/terminal.ts";
-import { describeMinority, TokenringOutput } from "../../../src/token_ring/cli/tokenring_output.ts";
+import { describeNoQuorum, TokenringOutput } from "../../../src/token_ring/cli/tokenring_output.ts";
 import { TokenringSession } from "../../../src/token_ring/cli/tokenring_session.ts";
 import {
   RING_COMMAND_TABLE,
@@ -142,8 +142,10 @@ Deno.test("at the end a held lock is released, and a waiting request is cancelle
 
 Deno.test("fast tokens are printed in batches, completely, and before later events", () => {
   const { session, output, streams } = makeSession();
-  for (let value = 1; value <= 100; value++) session.follow({ type: "token", value, epoch: 1 });
-  session.follow({ type: "holder", name: "b", fence: 7 });
+  for (let value = 1; value <= 100; value++) {
+    session.handleEvent({ type: "token", value, epoch: 1 });
+  }
+  session.handleEvent({ type: "holder", name: "b", fence: 7 });
   const events = streams.events;
   assert.deepEqual(
     events.slice(0, 100).map(({ value }) => value),
@@ -155,7 +157,7 @@ Deno.test("fast tokens are printed in batches, completely, and before later even
 
 Deno.test("a missing quorum is described in a sentence", () => {
   assert.equal(
-    describeMinority(2, 5),
+    describeNoQuorum(2, 5),
     "no quorum: only 2 of 5 machines answer; 3 are needed, so this node is not granted the lock",
   );
 });

@@ -7,7 +7,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import {
-  type CommandEnd,
+  type CommandExit,
   GuardedCommand,
 } from "../../../src/token_ring/host/guard/guarded_command.ts";
 import { writeExecutable } from "../../executable_file.ts";
@@ -93,7 +93,7 @@ export class GuardedScript implements AsyncDisposable {
   }
 
   /** Waits for its end. */
-  get ended(): Promise<CommandEnd> {
+  get ended(): Promise<CommandExit> {
     return this.command.ended;
   }
 

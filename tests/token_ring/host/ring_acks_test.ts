@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { RingAcks } from "../../../src/token_ring/host/ring_acks.ts";
+import { DelayedAcks } from "../../../src/token_ring/host/ring_acks.ts";
 import type { TokenAck } from "../../../src/token_ring/protocol/messages.ts";
 
 /** Delayed acks, and the ones that were sent. */
 class Acks implements Disposable {
   readonly sent: string[] = [];
   #wake: () => void = () => {};
-  readonly acks = new RingAcks((to, { sequence }) => {
+  readonly acks = new DelayedAcks((to, { sequence }) => {
     this.sent.push(`${sequence} to ${to}`);
     this.#wake();
   });

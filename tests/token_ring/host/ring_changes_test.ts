@@ -92,7 +92,7 @@ ioTest("in a rolling change from three machines to five, one list grants at a ti
     /waiting for c to finish the change.* restart this node/,
   );
   const before = await machines.fence("a");
-  assert.equal(machines.nodes.get("d")!.figures.grants, 0);
+  assert.equal(machines.nodes.get("d")!.stats.grants, 0);
   await machines.run("b", "abcde");
   assert.ok(await late > before);
 });

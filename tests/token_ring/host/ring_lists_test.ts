@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Address } from "../../../src/core/protocol/address.ts";
-import { differencesOf } from "../../../src/token_ring/host/ring_differences.ts";
-import { RingLists } from "../../../src/token_ring/host/ring_lists.ts";
+import { describeDifferences } from "../../../src/token_ring/host/ring_differences.ts";
+import { ListExchange } from "../../../src/token_ring/host/ring_lists.ts";
 import {
   identifyRing,
   RingDestinations,
@@ -25,12 +25,12 @@ class Node {
   readonly heard: { readonly from: string; readonly message: RingMessage }[] = [];
   readonly #changed = new News(() => `${this.name} heard ${this.heard.length}`);
   /** How many datagrams about lists it has sent. */
-  told = 0;
+  listDatagrams = 0;
 
   private constructor(
     readonly name: string,
     readonly machines: readonly RingMachine[],
-    readonly lists: RingLists,
+    readonly lists: ListExchange,
   ) {}
 
   static async open(
@@ -41,7 +41,7 @@ class Node {
   ): Promise<Node> {
     const self = machines.findIndex((machine) => machine.name === name);
     const { address } = machines[self]!;
-    const lists = new RingLists({
+    const lists = new ListExchange({
       self,
       machines,
       leaseMs,
@@ -49,7 +49,7 @@ class Node {
       isSealed: false,
       destinations: new RingDestinations(machines, { address, onHeard: null }),
       send(bytes, { host }) {
-        node.told++;
+        node.listDatagrams++;
         all.get(host)?.receive(bytes, address);
       },
       receive: (bytes, from) => node.receive(bytes, from),
@@ -73,10 +73,10 @@ class Node {
     this.#changed.tell();
   }
 
-  say(message: RingMessage, to: Node): void {
+  send(message: RingMessage, to: Node): void {
     const number = this.machines.findIndex(({ name }) => name === to.name);
     const self = this.machines.find(({ name }) => name === this.name)!;
-    to.receive(this.lists.of(number).encode(message), self.address);
+    to.receive(this.lists.codecFor(number).encode(message), self.address);
   }
 
   async hears(): Promise<void> {
@@ -106,11 +106,11 @@ Deno.test("nodes with the same machines in any order agree on the nodes in a mes
   const cem = await Node.open(all, "cem", [...MACHINES.slice(3), ...MACHINES.slice(0, 3)]);
   for (const [one, other] of [[ada, ben], [cem, ada], [ben, cem], [ben, ada]] as const) {
     // A message in an unknown list is decoded slightly later.
-    one.say({ type: "leave", incarnation: 1 }, other);
+    one.send({ type: "leave", incarnation: 1 }, other);
     await other.hears();
     for (const message of Object.values(RING_MESSAGES)) {
       for (const [from, to] of [[one, other], [other, one]] as const) {
-        from.say(message, to);
+        from.send(message, to);
         const heard = to.heard.pop()!;
         assert.equal(heard.from, from.name);
         assert.deepEqual(named(heard.message, to.machines), named(message, from.machines));
@@ -126,9 +126,9 @@ Deno.test("nodes with the same file never exchange lists", async () => {
     await Node.open(all, "ada", MACHINES.toReversed()),
     await Node.open(all, "ben", MACHINES.toReversed()),
   ];
-  for (const message of Object.values(RING_MESSAGES)) ada.say(message, ben);
+  for (const message of Object.values(RING_MESSAGES)) ada.send(message, ben);
   assert.equal(ben.heard.length, Object.values(RING_MESSAGES).length);
-  assert.equal(ada.told + ben.told, 0);
+  assert.equal(ada.listDatagrams + ben.listDatagrams, 0);
 });
 
 Deno.test("nodes of different rings both report the difference", async () => {
@@ -143,13 +143,13 @@ Deno.test("nodes of different rings both report the difference", async () => {
     const all = new Map<string, Node>();
     const ada = await Node.open(all, "ada", [a, b, c]);
     const ben = await Node.open(all, "ben", machines, leaseMs);
-    ben.say(RING_MESSAGES.hello, ada);
+    ben.send(RING_MESSAGES.hello, ada);
     const warning = await ada.warned();
     assert.ok(warning.startsWith("ben (10.0.0.2:7001) is in another ring: "), warning);
     assert.ok(warning.includes(toAda), warning);
     assert.ok((await ben.warned()).includes(toBen), ben.warnings[0]);
     assert.deepEqual(ada.otherLists[0], ["ben", machines.length]);
-    for (let i = 0; i < 9; i++) ben.say(RING_MESSAGES.hello, ada);
+    for (let i = 0; i < 9; i++) ben.send(RING_MESSAGES.hello, ada);
     assert.deepEqual([ada.warnings.length, ben.warnings.length, ada.heard.length], [1, 1, 0]);
   }
 });
@@ -159,12 +159,12 @@ Deno.test("every node of another list learns of the ring: immediately, late, or 
   const ada = await Node.open(all, "ada", MACHINES.slice(0, 3));
   const dan = await Node.open(all, "dan", MACHINES);
   const eva = await Node.open(all, "eva", MACHINES);
-  for (const node of [dan, eva]) node.say(RING_MESSAGES.hello, ada);
+  for (const node of [dan, eva]) node.send(RING_MESSAGES.hello, ada);
   await Promise.all([ada, dan, eva].map((node) => node.warned()));
   for (const name of ["fay", "dan"]) {
     await new Promise((resolve) => setTimeout(resolve, 60));
     const late = await Node.open(all, name, MACHINES);
-    late.say(RING_MESSAGES.hello, ada);
+    late.send(RING_MESSAGES.hello, ada);
     assert.match(await late.warned(), /^ada .* is in another ring/);
   }
 });
@@ -172,8 +172,8 @@ Deno.test("every node of another list learns of the ring: immediately, late, or 
 Deno.test("a list that has a machine twice is another ring's", () => {
   const ours = { machines: MACHINES, leaseMs: 1500 };
   const theirs = { machines: [...MACHINES, MACHINES[0]!], leaseMs: 1500 };
-  assert.equal(differencesOf(theirs, ours), "its machines file lists a machine twice");
-  assert.equal(differencesOf(ours, ours), null);
+  assert.equal(describeDifferences(theirs, ours), "its machines file lists a machine twice");
+  assert.equal(describeDifferences(ours, ours), null);
 });
 
 Deno.test("a list that doesn't match its ID is rejected", async () => {
@@ -186,7 +186,7 @@ Deno.test("a list that doesn't match its ID is rejected", async () => {
     if (decodeListPart(bytes)?.machines.length) listDatagrams.push(bytes);
     else receive(bytes, from);
   };
-  liar.say(RING_MESSAGES.hello, ada);
+  liar.send(RING_MESSAGES.hello, ada);
   assert.ok(listDatagrams.length > 0);
   const [part] = listDatagrams;
   const changed = part!.slice();

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { TcpServer } from "../../../src/core/host/tcp_server.ts";
 import {
-  isTaken,
+  isAddressInUse,
   type RingEvent,
   RingNode,
   type TokenRingHostOptions,
 } from "../../../src/token_ring/host/ring_node.ts";
 import { RingClient } from "../../../src/token_ring/host/ring_client.ts";
-import { addressOf } from "../../../src/token_ring/host/ring_machines.ts";
-import { openToStay } from "../../../src/token_ring/host/ring_place.ts";
+import { localNodeAddress } from "../../../src/token_ring/host/ring_machines.ts";
+import { openPermanentNode } from "../../../src/token_ring/host/ring_place.ts";
 import { freePort, freePorts } from "../../free_ports.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
 import { ioTest } from "../../permissions.ts";
@@ -30,7 +30,7 @@ class SingleNodeRing extends TemporaryFolder {
   };
 
   open(stop: AbortSignal = new AbortController().signal): Promise<RingNode | null> {
-    return openToStay(this.options, stop);
+    return openPermanentNode(this.options, stop);
   }
 }
 
@@ -98,7 +98,7 @@ ioTest("it can be stopped while it waits", async () => {
 ioTest("a permanent node doesn't hand over its address", async () => {
   using ring = new SingleNodeRing();
   const first = await ring.open();
-  await assert.rejects(ring.open(), (error) => isTaken(error));
+  await assert.rejects(ring.open(), (error) => isAddressInUse(error));
   await first!.leave();
 });
 
@@ -108,7 +108,7 @@ ioTest(
     using ring = new SingleNodeRing();
     const first = await ring.open();
     first!.start();
-    const client = await RingClient.connect(await addressOf(ring.options));
+    const client = await RingClient.connect(await localNodeAddress(ring.options));
     const granted = Promise.withResolvers<number>();
     const lost = Promise.withResolvers<string>();
     const handle = client.lock({
@@ -155,7 +155,9 @@ ioTest("a node that is leaving can be asked until its address is free", async ()
   await together.promise;
   await second.close();
   const leaving = first.leave(); // No node acknowledges the departure.
-  const client = await RingClient.connect(await addressOf({ machines, self: 0, leaseMs: 1000 }));
+  const client = await RingClient.connect(
+    await localNodeAddress({ machines, self: 0, leaseMs: 1000 }),
+  );
   assert.equal(await client.tryStatus(), null);
   client.close();
   await leaving;

@@ -33,12 +33,12 @@ class StateFolder extends TemporaryFolder {
   readonly path: string = `${this}/deep/vote.json`;
 
   /** Returns a node's default path below this folder. */
-  usualPath({ list, node }: VoteFileOwner): string {
+  defaultPath({ list, node }: VoteFileOwner): string {
     return `${this}/deep/${list}-${node}.json`;
   }
 
-  async openUsual(owner: VoteFileOwner): Promise<RingVoteFile> {
-    return await RingVoteFile.openUsual(owner, this.usualPath(owner));
+  async openDefault(owner: VoteFileOwner): Promise<RingVoteFile> {
+    return await RingVoteFile.openDefault(owner, this.defaultPath(owner));
   }
 }
 
@@ -56,7 +56,7 @@ ioTest("a vote outlives the process that cast it, killed or not", async () => {
   assert.deepEqual(first.vote, { epoch: 3, candidate: 2 });
   const second = await RingVoteFile.open(state.path, OWNER);
   assert.deepEqual(second.vote, { epoch: 3, candidate: 2 });
-  second.end(0);
+  second.recordExit(0);
   assert.deepEqual((await RingVoteFile.open(state.path, OWNER)).vote, { epoch: 3, candidate: 2 });
 });
 
@@ -73,18 +73,18 @@ ioTest(
     let uptime = 1000;
     const open = (leaseMs = 1500) =>
       RingVoteFile.open(state.path, { ...OWNER, leaseMs }, () => uptime);
-    (await open()).end(700); // Over at 1001.7 at the latest: the clock counts whole seconds.
+    (await open()).recordExit(700); // Over at 1001.7 at the latest: the clock counts whole seconds.
     uptime = 1001;
     assert.equal((await open()).quarantineMs, 1500);
 
-    (await open()).end(700);
+    (await open()).recordExit(700);
     uptime = 1004;
     assert.equal((await open()).quarantineMs, 0);
 
     // This process has recorded no exit, and the earlier one's no longer counts.
     assert.equal((await open()).quarantineMs, 1500);
 
-    (await open()).end(-5000); // Over long ago.
+    (await open()).recordExit(-5000); // Over long ago.
     uptime = 1005;
     assert.equal((await open()).quarantineMs, 0);
   },
@@ -96,7 +96,7 @@ ioTest(
     using state = new StateFolder();
     let uptime = 1000;
     const open = () => RingVoteFile.open(state.path, OWNER, () => uptime);
-    (await open()).end(700);
+    (await open()).recordExit(700);
     uptime = 5;
     assert.equal((await open()).quarantineMs, 1500);
   },
@@ -196,7 +196,7 @@ ioTest("at the default path a vote is found by its ring, and kept in one file", 
   using state = new StateFolder();
   const folder = `${state}/deep`;
   const open = (owner: VoteFileOwner) =>
-    RingVoteFile.openUsual(owner, `${folder}/${owner.list}-${owner.node}.json`);
+    RingVoteFile.openDefault(owner, `${folder}/${owner.list}-${owner.node}.json`);
   const files = () => Array.from(Deno.readDirSync(folder), ({ name }) => name).sort();
   (await open(OWNER)).store({ epoch: 7, candidate: 2 });
   assert.deepEqual(files(), [`${OWNER.list}-a.json`]);
@@ -231,7 +231,7 @@ ioTest("with other machines, a node remembers its vote and its previous list", a
     for (const isUsual of [true, false]) {
       using state = new StateFolder();
       const open = (owner: VoteFileOwner) =>
-        isUsual ? state.openUsual(owner) : RingVoteFile.open(state.path, owner);
+        isUsual ? state.openDefault(owner) : RingVoteFile.open(state.path, owner);
       const first = await open(OWNER);
       first.storeList(0, false);
       first.store({ epoch: 7, candidate: 2 });
@@ -251,31 +251,31 @@ ioTest("with other machines, a node remembers its vote and its previous list", a
 
 ioTest("a list that the node has never used is forgotten", async () => {
   using state = new StateFolder();
-  (await state.openUsual(OWNER)).storeList(0, false);
-  await state.openUsual(await makeOwner("a 1", "x 8", "y 9"));
-  assert.deepEqual((await state.openUsual(FIVE)).lists.previous, [THREE_LINES]);
-  assert.deepEqual((await state.openUsual(OWNER)).lists.previous, []);
+  (await state.openDefault(OWNER)).storeList(0, false);
+  await state.openDefault(await makeOwner("a 1", "x 8", "y 9"));
+  assert.deepEqual((await state.openDefault(FIVE)).lists.previous, [THREE_LINES]);
+  assert.deepEqual((await state.openDefault(OWNER)).lists.previous, []);
 });
 
 ioTest("a ring at other addresses is a separate one, whose numbers begin higher", async () => {
   using state = new StateFolder();
-  const first = await state.openUsual(OWNER);
+  const first = await state.openDefault(OWNER);
   first.storeList(0, false);
   first.store({ epoch: 7, candidate: 2 });
-  const other = await state.openUsual(await makeOwner("a 11", "b 12", "c 13"));
+  const other = await state.openDefault(await makeOwner("a 11", "b 12", "c 13"));
   assert.deepEqual([other.lists.previous, other.lists.floor, other.quarantineMs], [[], 8, 0]);
   other.store({ epoch: 30, candidate: 0 });
-  const again = await state.openUsual(OWNER);
+  const again = await state.openDefault(OWNER);
   assert.deepEqual([again.vote, again.lists.floor], [{ epoch: 7, candidate: 2 }, 0]);
   assert.equal(again.otherFloor, 31);
 });
 
 ioTest("a renamed node continues above the numbers of the node that had its address", async () => {
   using state = new StateFolder();
-  (await state.openUsual(OWNER)).store({ epoch: 7, candidate: 2 });
+  (await state.openDefault(OWNER)).store({ epoch: 7, candidate: 2 });
   const machines = OWNER.machines.map(({ name, address }) => ({ name: `${name}2`, address }));
   const { ring, list } = await identifyRing(machines, 1500);
-  const renamed = await state.openUsual({ ...OWNER, ring, list, machines, node: "a2" });
+  const renamed = await state.openDefault({ ...OWNER, ring, list, machines, node: "a2" });
   assert.equal(renamed.lists.floor, 8);
 });
 
@@ -285,10 +285,10 @@ ioTest("of the files that ac5d6a40 has left for two lists, the later one counts"
     await Deno.mkdir(`${state}/deep`);
     for (const owner of [OWNER, FIVE]) {
       const released = { ...JSON.parse(releasedFile(owner.list, 5, 2)), machines: owner.ring };
-      await Deno.writeTextFile(state.usualPath(owner), JSON.stringify(released));
-      if (owner !== latest) await Deno.utime(state.usualPath(owner), 1000, 1000);
+      await Deno.writeTextFile(state.defaultPath(owner), JSON.stringify(released));
+      if (owner !== latest) await Deno.utime(state.defaultPath(owner), 1000, 1000);
     }
-    const { previous, floor } = (await state.openUsual(FIVE)).lists;
+    const { previous, floor } = (await state.openDefault(FIVE)).lists;
     assert.deepEqual([previous, floor], latest === OWNER ? [[THREE_LINES], 6] : [[], 0]);
   }
 });
@@ -299,13 +299,13 @@ ioTest(
     using state = new StateFolder();
     const b = { ...OWNER, node: "b", self: 0, bound: "10.0.0.1:2" };
     for (const owner of [OWNER, b]) {
-      const file = await state.openUsual(owner);
+      const file = await state.openDefault(owner);
       file.storeList(0, false);
       file.store({ epoch: owner === b ? 9 : 7, candidate: 0 });
     }
-    const alone = await state.openUsual(await makeOwner("a 1"));
+    const alone = await state.openDefault(await makeOwner("a 1"));
     {
-      using _running = new VoteFileLock(state.usualPath(b), "b");
+      using _running = new VoteFileLock(state.defaultPath(b), "b");
       assert.deepEqual(await alone.switchStopped(), []);
     }
     const [switched] = await alone.switchStopped();
@@ -315,20 +315,20 @@ ioTest(
       1500,
     ]);
     assert.deepEqual(await alone.switchStopped(), []);
-    const again = await state.openUsual(b);
+    const again = await state.openDefault(b);
     assert.deepEqual([again.lists.previous, again.vote.epoch], [[alone.lists.current], 9]);
   },
 );
 
 ioTest("the file of a node that still runs with its previous list isn't taken over", async () => {
   using state = new StateFolder();
-  await state.openUsual(OWNER);
+  await state.openDefault(OWNER);
   const moved = await makeOwner("a 11", "b 2", "c 3");
   {
-    using _running = new VoteFileLock(state.usualPath(OWNER), "a");
-    await assert.rejects(state.openUsual(moved), /a is already running at another address/);
+    using _running = new VoteFileLock(state.defaultPath(OWNER), "a");
+    await assert.rejects(state.openDefault(moved), /a is already running at another address/);
   }
-  await state.openUsual(moved);
+  await state.openDefault(moved);
 });
 
 ioTest(
@@ -338,8 +338,8 @@ ioTest(
     for (const owner of [FIVE, await makeOwner("a 1", "b 2")]) {
       using state = new StateFolder();
       await Deno.mkdir(`${state}/deep`);
-      await Deno.writeTextFile(state.usualPath(OWNER), JSON.stringify(released));
-      const { lists, warning } = await state.openUsual(owner);
+      await Deno.writeTextFile(state.defaultPath(OWNER), JSON.stringify(released));
+      const { lists, warning } = await state.openDefault(owner);
       assert.equal(lists.floor, 6);
       assert.deepEqual(lists.previous, owner === FIVE ? [THREE_LINES] : []);
       assert.equal(warning !== null, owner !== FIVE);

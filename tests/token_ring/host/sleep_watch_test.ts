@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
-import { SleepWatch } from "../../../src/token_ring/host/sleep_watch.ts";
+import { SleepDetector } from "../../../src/token_ring/host/sleep_watch.ts";
 
 /** A machine's clocks. */
 class Machine {
   wall = { now: () => 0, aheadMs: 0 };
   steadyMs = 5000;
   startedMs = 900_000;
-  readonly watch = new SleepWatch({
+  readonly watch = new SleepDetector({
     wall: this.wall,
     // Linux rounds up.
     uptime: () => Math.ceil(this.startedMs / 1000),
-    steady: () => this.steadyMs,
+    monotonic: () => this.steadyMs,
   });
 
   run(ms: number): void {

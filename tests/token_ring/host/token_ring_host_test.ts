@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import { RingClient } from "../../../src/token_ring/host/ring_client.ts";
 import type { LockListener } from "../../../src/token_ring/host/ring_lock.ts";
-import { isTaken, type RingEvent, RingNode } from "../../../src/token_ring/host/ring_node.ts";
+import {
+  isAddressInUse,
+  type RingEvent,
+  RingNode,
+} from "../../../src/token_ring/host/ring_node.ts";
 import { connectTcp } from "../../../src/core/host/tcp_client.ts";
 import { freePort } from "../../free_ports.ts";
 import { News } from "../../news.ts";
@@ -319,8 +323,8 @@ ioTest("malformed datagrams are counted, and have no other effect", async () => 
 
 ioTest("an address in use is distinguished from other failures", async () => {
   await using all = await Nodes.open(1);
-  await assert.rejects(all.openNode(0), (error) => isTaken(error));
-  assert.ok(!isTaken(new Error("something else")));
+  await assert.rejects(all.openNode(0), (error) => isAddressInUse(error));
+  assert.ok(!isAddressInUse(new Error("something else")));
 });
 
 Deno.test("a ring is identified by its machines, and a list by its order, notation and lease", async () => {

@@ -21,11 +21,11 @@ Deno.test("a node never votes in an epoch below one that it has voted in or seen
   const node = acceptor();
   node.cast(5, 1, 0);
   assert.equal(node.mayVote(4, 1, 0), false);
-  node.heard(9);
+  node.observeEpoch(9);
   assert.equal(node.mayVote(5, 1, 0), false, "its own vote is outdated, too");
   assert.equal(node.mayVote(9, 1, 0), false, "the token of 9 was made without it");
   assert.equal(node.mayVote(10, 1, 0), true);
-  node.heard(2);
+  node.observeEpoch(2);
   assert.equal(node.highest, 9, "it never goes back");
 });
 
@@ -104,7 +104,7 @@ Deno.test("for any inputs, votes only increase, with one per epoch and none duri
     let last = 0;
     for (const { afterMs, what, epoch, candidate } of all) {
       now += afterMs;
-      if (what === "heard") node.heard(epoch);
+      if (what === "heard") node.observeEpoch(epoch);
       else if (what !== "vote") {
         node.support(epoch, what === "own", now);
         supportedAt = now;

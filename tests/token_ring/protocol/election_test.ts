@@ -4,7 +4,7 @@ import { Acceptor } from "../../../src/token_ring/protocol/acceptor.ts";
 import { Campaign, Election } from "../../../src/token_ring/protocol/election.ts";
 import {
   MAX_EPOCH,
-  type Promised,
+  type PromiseMessage,
   type Refuse,
 } from "../../../src/token_ring/protocol/messages.ts";
 import { ringTimes } from "../../../src/token_ring/protocol/ring_options.ts";
@@ -28,7 +28,7 @@ function candidate(): Election {
   return one;
 }
 
-function promise(epoch: number, incarnation = 1, last = NOTHING, viewNumber = 0): Promised {
+function promise(epoch: number, incarnation = 1, last = NOTHING, viewNumber = 0): PromiseMessage {
   return { type: "promise", epoch, incarnation, next: null, last, viewNumber };
 }
 
@@ -66,7 +66,7 @@ Deno.test("the answers to a pre-vote tell the candidate which epoch to ask for",
 
 Deno.test("a node that has just seen the token gives a pre-vote only to a better-informed candidate", () => {
   const { election: one } = election(4);
-  one.sign(100);
+  one.resetTimer(100);
   assert.equal(one.preVoteWaitMs(false, 100), times.freshMs);
   assert.equal(one.preVoteWaitMs(true, 100), 0);
   assert.equal(one.preVoteWaitMs(false, 100 + times.freshMs), 0);
@@ -87,27 +87,32 @@ Deno.test("a node with an earlier epoch and no heartbeat campaigns immediately, 
 
 Deno.test("a node that has seen a heartbeat waits for the next one, started or not", () => {
   const { election: one } = election(4);
-  one.sign(10);
+  one.resetTimer(10);
   one.start(50);
-  assert.ok(one.deadline >= 10 + times.lossMs && one.deadline <= 10 + 1.25 * times.lossMs);
-  assert.equal(one.advance(NOTHING, 0, 10 + times.lossMs - 1), null);
+  assert.ok(
+    one.deadline >= 10 + times.electionTimeoutMs &&
+      one.deadline <= 10 + 1.25 * times.electionTimeoutMs,
+  );
+  assert.equal(one.advance(NOTHING, 0, 10 + times.electionTimeoutMs - 1), null);
 });
 
 Deno.test("each heartbeat postpones the campaign, and nodes have different timeouts", () => {
   const deadlines = [1, 2, 3, 4, 5].map((seed) => {
     const { election: one } = election(4, seed);
-    one.sign(700);
+    one.resetTimer(700);
     return one.deadline;
   });
   for (const deadline of deadlines) {
-    assert.ok(deadline >= 700 + times.lossMs && deadline <= 700 + 1.25 * times.lossMs);
+    assert.ok(
+      deadline >= 700 + times.electionTimeoutMs && deadline <= 700 + 1.25 * times.electionTimeoutMs,
+    );
   }
   assert.equal(new Set(deadlines).size, deadlines.length);
 });
 
 Deno.test("shortly after a heartbeat, a candidate with an older token gets no vote", () => {
   const { election: one } = election();
-  one.sign(100);
+  one.resetTimer(100);
   assert.deepEqual(one.refusal(1, 1, true, 100), { promised: 0, waitMs: times.freshMs });
   assert.equal(one.refusal(1, 1, false, 100), null, "the other knows as much");
   assert.equal(one.refusal(1, 1, true, 100 + times.freshMs), null);
@@ -136,7 +141,7 @@ Deno.test("a vote for another epoch, or twice by one node, makes no majority", (
 Deno.test("votes received before a heartbeat don't count after it", () => {
   const one = candidate();
   one.promised(1, promise(1), 1);
-  one.sign(1);
+  one.resetTimer(1);
   one.promised(2, promise(1), 1);
   one.promised(3, promise(1), 1);
   assert.equal(one.result(2), null);
@@ -211,7 +216,7 @@ Deno.test("a node that supports a token doesn't campaign until its support has e
 
 Deno.test("a superseded token is replaced immediately, above the epoch that superseded it", () => {
   const { election: one } = election(4);
-  one.sign(100);
+  one.resetTimer(100);
   one.challenged(9, 150);
   assert.equal(one.deadline, 150);
   assert.equal(proposed(one, 150), 10);
@@ -223,8 +228,8 @@ Deno.test("a voter gives its candidate less time than the election timeout", () 
   one.voted(200);
   assert.ok(one.deadline >= 200 + times.campaignMaxMs);
   assert.ok(one.deadline <= 200 + 2 * times.campaignMaxMs);
-  one.sign(300);
-  assert.ok(one.deadline >= 300 + times.lossMs, "with a sign, patience is as before");
+  one.resetTimer(300);
+  assert.ok(one.deadline >= 300 + times.electionTimeoutMs, "with a sign, patience is as before");
 });
 
 Deno.test("after the last epoch there are no more, and no deadline", () => {

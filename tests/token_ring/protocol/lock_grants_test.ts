@@ -1,13 +1,16 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { LockGrants, LockQueue } from "../../../src/token_ring/protocol/lock_grants.ts";
-import { fenceOf, type Token } from "../../../src/token_ring/protocol/messages.ts";
+import { fencingNumber, type Token } from "../../../src/token_ring/protocol/messages.ts";
 import type { TokenRingOutbox } from "../../../src/token_ring/protocol/outbox.ts";
-import { heldMs, type TokenRingOptions } from "../../../src/token_ring/protocol/ring_options.ts";
+import {
+  safeLeaseMs,
+  type TokenRingOptions,
+} from "../../../src/token_ring/protocol/ring_options.ts";
 
 const LEASE_MS = 1000;
 const NEEDED_MS = 250;
-const SPAN_MS = heldMs(LEASE_MS);
+const SPAN_MS = safeLeaseMs(LEASE_MS);
 const OPTIONS: TokenRingOptions = {
   self: 0,
   size: 3,
@@ -35,7 +38,7 @@ function lockAtNode(): { grants: LockGrants; told: unknown[][] } {
     store: tell("store"),
     storeList: tell("storeList"),
     arrived: tell("arrived"),
-    viewed: tell("viewed"),
+    viewChanged: tell("viewed"),
     quorum: tell("quorum"),
     granted: tell("granted"),
     extended: tell("extended"),
@@ -55,7 +58,7 @@ Deno.test("a grant needs enough lease for its user to be warned of the expiry", 
   const { grants, told } = lockAtNode();
   grants.queue.add(7);
   assert.deepEqual([grants.isWanted, grants.isDue], [true, false], "the token hasn't come");
-  grants.queue.serveAll();
+  grants.queue.scheduleAll();
   assert.ok(grants.isDue);
   assert.equal(grants.mayGrant(TOKEN, 0), false);
   support(grants, 0);
@@ -64,14 +67,14 @@ Deno.test("a grant needs enough lease for its user to be warned of the expiry", 
   assert.equal(grants.mayGrant({ ...TOKEN, epoch: 3 }, 0), false, "that is another token's lease");
   const granted = grants.grant(TOKEN);
   assert.equal(granted.grants, TOKEN.grants + 1);
-  assert.deepEqual(told, [["granted", 7, fenceOf(granted), SPAN_MS]]);
+  assert.deepEqual(told, [["granted", 7, fencingNumber(granted), SPAN_MS]]);
   assert.deepEqual([grants.isInUse, grants.isNeeded, grants.isWanted], [true, true, false]);
 });
 
 Deno.test("more support extends the grant in use, and without it the grant is lost", () => {
   const { grants, told } = lockAtNode();
   grants.queue.add(7);
-  grants.queue.serveAll();
+  grants.queue.scheduleAll();
   support(grants, 0);
   grants.grant(TOKEN);
   told.length = 0;
@@ -89,7 +92,7 @@ Deno.test("more support extends the grant in use, and without it the grant is lo
 Deno.test("releasing returns whether the request held the lock", () => {
   const { grants, told } = lockAtNode();
   for (const request of [1, 2, 3]) grants.queue.add(request);
-  grants.queue.serveAll();
+  grants.queue.scheduleAll();
   support(grants, 0);
   const once = grants.grant(TOKEN);
   assert.equal(grants.isDue, false, "somebody uses it");
@@ -103,7 +106,7 @@ Deno.test("releasing returns whether the request held the lock", () => {
 Deno.test("at the end nothing waits, nothing is in use, and there is no lease", () => {
   const { grants, told } = lockAtNode();
   for (const request of [1, 2]) grants.queue.add(request);
-  grants.queue.serveAll();
+  grants.queue.scheduleAll();
   support(grants, 0);
   grants.grant(TOKEN);
   told.length = 0;
@@ -128,21 +131,21 @@ Deno.test("no request is served before the token arrives", () => {
 
 Deno.test("the requests waiting when the token arrives are served in order, and later ones aren't", () => {
   const queue = queueOf(1, 2);
-  queue.serveAll();
+  queue.scheduleAll();
   queue.add(3);
   assert.equal(queue.take(), 1);
   assert.equal(queue.next, 2);
   assert.equal(queue.take(), 2);
   assert.equal(queue.next, null, "3 waits for the next visit");
   assert.equal(queue.size, 1);
-  queue.serveAll();
+  queue.scheduleAll();
   assert.equal(queue.take(), 3);
   assert.ok(queue.isEmpty);
 });
 
 Deno.test("a request that is withdrawn makes room for none that came later", () => {
   const queue = queueOf(1, 2, 3);
-  queue.serveAll();
+  queue.scheduleAll();
   queue.add(4);
   queue.remove(2);
   assert.deepEqual([queue.take(), queue.take()], [1, 3]);
@@ -153,7 +156,7 @@ Deno.test("a request that is withdrawn makes room for none that came later", () 
 
 Deno.test("withdrawing a later request takes no other request's turn away", () => {
   const queue = queueOf(1, 2);
-  queue.serveAll();
+  queue.scheduleAll();
   queue.add(3);
   queue.remove(3);
   queue.remove(99);
@@ -162,7 +165,7 @@ Deno.test("withdrawing a later request takes no other request's turn away", () =
 
 Deno.test("after clearing, no request waits and no turn is left over", () => {
   const queue = queueOf(1, 2);
-  queue.serveAll();
+  queue.scheduleAll();
   queue.add(3);
   queue.clear();
   assert.deepEqual([queue.size, queue.next], [0, null]);
@@ -183,7 +186,7 @@ Deno.test("for any requests and withdrawals, each visit serves those that were w
         queue.add(requests);
       } else if (step === "visit") {
         turns = [...waiting];
-        queue.serveAll();
+        queue.scheduleAll();
       } else if (step === "remove" && waiting.length > 0) {
         const request = waiting[picks.next().value! % waiting.length]!;
         waiting.splice(waiting.indexOf(request), 1);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { ProcessId } from "../../../src/core/protocol/process.ts";
-import { fenceOf, GRANTS_PER_EPOCH } from "../../../src/token_ring/protocol/messages.ts";
-import { heldMs } from "../../../src/token_ring/protocol/ring_options.ts";
+import { fencingNumber, GRANTS_PER_EPOCH } from "../../../src/token_ring/protocol/messages.ts";
+import { safeLeaseMs } from "../../../src/token_ring/protocol/ring_options.ts";
 import { epochsOf, hold, LEASE_MS, startedRing } from "./started_ring.ts";
 import { HOP_MS, VirtualRing } from "./virtual_ring.ts";
 
@@ -99,7 +99,7 @@ Deno.test("a lease counts from when the request was sent, however late the answe
   hold(ring, owner);
   const { leaseUntil } = ring.of("granted", owner)[0]!;
   assert.ok(ring.clock(owner) - asked >= 800);
-  assert.equal(leaseUntil, asked + heldMs(LEASE_MS));
+  assert.equal(leaseUntil, asked + safeLeaseMs(LEASE_MS));
 });
 
 Deno.test("a node whose answers arrive too late to leave any lease isn't granted the lock", () => {
@@ -246,10 +246,10 @@ Deno.test("when an epoch has no fencing numbers left, a higher one begins", () =
   ring.runUntil(() => ring.isGranted(owner, next), 3000);
   const [one, two] = ring.of("granted", owner);
   assert.equal(one!.request, last);
-  assert.equal(one!.fence, fenceOf({ epoch, grants: GRANTS_PER_EPOCH - 1 }));
+  assert.equal(one!.fence, fencingNumber({ epoch, grants: GRANTS_PER_EPOCH - 1 }));
   const higher = Math.floor(two!.fence / GRANTS_PER_EPOCH);
   assert.ok(higher > epoch);
-  assert.equal(two!.fence, fenceOf({ epoch: higher, grants: 1 }));
+  assert.equal(two!.fence, fencingNumber({ epoch: higher, grants: 1 }));
 });
 
 Deno.test("many concurrent users at all nodes are all served", () => {

@@ -8,14 +8,14 @@ function token(epoch: number, sequence: number): Token {
   return { epoch, sequence, grants: 0, view: { number: 1, members: [TO] }, waiting: [] };
 }
 
-function handover(patienceMs = 600): Handover {
-  return new Handover(token(3, 40), TO, patienceMs, 1000);
+function handover(failureTimeoutMs = 600): Handover {
+  return new Handover(token(3, 40), TO, failureTimeoutMs, 1000);
 }
 
 /** Returns the retransmission times up to a limit, polling at each deadline. */
 function resends(of: Handover, untilMs: number): number[] {
   const times: number[] = [];
-  while (of.deadline < Math.min(of.endsAt, untilMs)) {
+  while (of.deadline < Math.min(of.timeoutAt, untilMs)) {
     const at = of.deadline;
     if (of.isDue(at)) times.push(at - 1000);
   }
@@ -42,7 +42,7 @@ Deno.test("after a sleep the token is retransmitted once, not for each missed de
 
 Deno.test("the handover times out, and the timeout is a deadline", () => {
   const sent = handover(30);
-  assert.equal(sent.endsAt, 1030);
+  assert.equal(sent.timeoutAt, 1030);
   sent.isDue(1020);
   assert.equal(sent.deadline, 1030);
 });
@@ -58,14 +58,14 @@ Deno.test("the receiver's ack, or any later version of the token, completes the 
 
 Deno.test("a token version is new once, and a higher epoch is new whatever its sequence", () => {
   const location = new TokenLocation(0);
-  assert.ok(location.isNews(token(1, 1)));
-  location.came(token(1, 7));
-  assert.deepEqual([1, 7, 8].map((sequence) => location.isNews(token(1, sequence))), [
+  assert.ok(location.isNew(token(1, 1)));
+  location.arrived(token(1, 7));
+  assert.deepEqual([1, 7, 8].map((sequence) => location.isNew(token(1, sequence))), [
     false,
     false,
     true,
   ]);
-  assert.ok(location.isNews(token(2, 1)));
+  assert.ok(location.isNew(token(2, 1)));
   assert.deepEqual([6, 7].map((sequence) => location.isOutdated(token(1, sequence))), [
     true,
     false,
@@ -75,7 +75,7 @@ Deno.test("a token version is new once, and a higher epoch is new whatever its s
 Deno.test("a passed token is in transit until another node reports it or a later version", () => {
   for (const seen of [token(1, 8), token(1, 9), token(2, 1)]) {
     const location = new TokenLocation(0);
-    location.came(token(1, 7));
+    location.arrived(token(1, 7));
     assert.deepEqual([location.owner, location.epoch], [0, 1]);
     location.passed(new Handover(token(1, 8), TO, 600, 0));
     assert.deepEqual([location.here, location.owner, location.epoch], [null, 1, 1]);
@@ -94,22 +94,22 @@ Deno.test("a version seen elsewhere is remembered, unless it is older", () => {
   assert.deepEqual(location.last, { epoch: 2, sequence: 5 });
   location.ownedBy(3, 77);
   assert.deepEqual([location.owner, location.fence], [3, 77]);
-  location.came(token(2, 6));
+  location.arrived(token(2, 6));
   assert.equal(location.fence, null, "that was a grant of another node");
 });
 
 Deno.test("retiring an epoch retires the older ones too, but not the next", () => {
   const location = new TokenLocation(0);
-  assert.equal(location.isDoomed(1), false);
-  location.doom(4);
-  location.doom(2);
-  assert.deepEqual([2, 4, 5].map((epoch) => location.isDoomed(epoch)), [true, true, false]);
+  assert.equal(location.isRetired(1), false);
+  location.retire(4);
+  location.retire(2);
+  assert.deepEqual([2, 4, 5].map((epoch) => location.isRetired(epoch)), [true, true, false]);
 });
 
 Deno.test("a lost token has no owner, but its version is remembered", () => {
   const location = new TokenLocation(0);
-  location.came(token(3, 4));
+  location.arrived(token(3, 4));
   location.lost();
   assert.deepEqual([location.here, location.epoch, location.owner], [null, null, null]);
-  assert.equal(location.isNews(token(3, 4)), false);
+  assert.equal(location.isNew(token(3, 4)), false);
 });

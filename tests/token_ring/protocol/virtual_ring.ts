@@ -263,7 +263,7 @@ export class VirtualRing extends VirtualWorld {
       store: (vote) => record({ type: "stored", vote }),
       storeList: () => {}, // The list never changes here.
       arrived: (token) => record({ type: "arrived", token }),
-      viewed: (view) => record({ type: "viewed", view }),
+      viewChanged: (view) => record({ type: "viewed", view }),
       quorum: (hasQuorum, reached) => record({ type: "quorum", hasQuorum, reached }),
       granted: (request, fence, leaseUntil) => {
         record({ type: "granted", request, fence, leaseUntil });

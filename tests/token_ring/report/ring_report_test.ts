@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import {
-  RING_MEANINGS,
+  RING_PROPERTY_DESCRIPTIONS,
   type RingEvent,
   type RingHistory,
 } from "../../../src/token_ring/history/ring_history.ts";
 import {
   RING_ITEMS_MAX,
   ringReport,
-  type RingReportParts,
+  type RingReportInput,
 } from "../../../src/token_ring/report/ring_report.ts";
 import { ringSteps } from "../../../src/token_ring/report/model/steps/ring_steps.ts";
 
@@ -16,7 +16,7 @@ const CAMPAIGN = { seed: 7, runs: 1, failedRuns: 0, counts: [["hops", 3]] } as c
 function reportOf(
   events: readonly RingEvent[],
   changes: Partial<RingHistory> = {},
-  parts: Partial<RingReportParts> = {},
+  parts: Partial<RingReportInput> = {},
 ) {
   const history: RingHistory = {
     nodes: 3,
@@ -28,7 +28,7 @@ function reportOf(
     bounds: { hopMs: 1, grantMs: 100, noticeMs: 500, repairMs: 1000 },
     crashes: [],
     calm: [],
-    knowledge: [],
+    finalStates: [],
     ...changes,
   };
   const others = { spans: [], healedAt: 50, violations: [], campaign: CAMPAIGN, ...parts };
@@ -44,7 +44,7 @@ function granted(at: number, node: number, request: number, fence: number): Ring
 }
 
 Deno.test("a token's visit lasts until it arrives at another node", () => {
-  const { stays: visits } = reportOf([
+  const { visits } = reportOf([
     arrived(10, 0, 1, 1),
     arrived(20, 1, 1, 2),
     arrived(35, 0, 1, 3),
@@ -58,7 +58,7 @@ Deno.test("a token's visit lasts until it arrives at another node", () => {
 });
 
 Deno.test("a lost token's last visit lasts until its replacement appears", () => {
-  const { stays: visits } = reportOf([
+  const { visits } = reportOf([
     arrived(10, 0, 1, 1),
     arrived(20, 1, 1, 2),
     arrived(70, 2, 2, 1),
@@ -71,7 +71,7 @@ Deno.test("a lost token's last visit lasts until its replacement appears", () =>
 });
 
 Deno.test("tokens of two epochs may be at two nodes simultaneously", () => {
-  const { stays: visits } = reportOf([
+  const { visits } = reportOf([
     arrived(10, 0, 1, 1),
     arrived(30, 2, 2, 1),
     arrived(40, 1, 1, 2),
@@ -96,9 +96,9 @@ Deno.test("a request is granted and ended, or withdrawn, or still waiting", () =
   ]);
   const isViolation = false;
   assert.deepEqual(requests.items, [
-    { node: 0, askedAt: 1, grantedAt: 5, endedAt: 9, fence: 1_000_000_001, isWrong: isViolation },
-    { node: 1, askedAt: 2, grantedAt: null, endedAt: 6, fence: null, isWrong: isViolation },
-    { node: 2, askedAt: 3, grantedAt: null, endedAt: null, fence: null, isWrong: isViolation },
+    { node: 0, requestedAt: 1, grantedAt: 5, endedAt: 9, fence: 1_000_000_001, isViolation },
+    { node: 1, requestedAt: 2, grantedAt: null, endedAt: 6, fence: null, isViolation },
+    { node: 2, requestedAt: 3, grantedAt: null, endedAt: null, fence: null, isViolation },
   ]);
   assert.equal(focusAt, null);
 });
@@ -112,7 +112,7 @@ Deno.test("a grant while the lock is held is a violation, and gets the focus", (
     { event: "ended", at: 9, node: 0, request: 1 },
     { event: "ended", at: 9, node: 1, request: 2 },
   ]);
-  assert.deepEqual(requests.items.map(({ isWrong: isViolation }) => isViolation), [false, true]);
+  assert.deepEqual(requests.items.map(({ isViolation }) => isViolation), [false, true]);
   assert.equal(focusAt, 7);
 });
 
@@ -124,7 +124,7 @@ Deno.test("a fencing number that doesn't increase is a violation", () => {
     { event: "asked", at: 4, node: 1, request: 2 },
     granted(5, 1, 2, 9),
   ]);
-  assert.deepEqual(requests.items.map(({ isWrong: isViolation }) => isViolation), [false, true]);
+  assert.deepEqual(requests.items.map(({ isViolation }) => isViolation), [false, true]);
   assert.equal(focusAt, 5);
 });
 
@@ -144,7 +144,7 @@ Deno.test("of a long run, the part around the violation is kept", () => {
   assert.equal(requests.total, 6000);
   assert.equal(requests.items.length, RING_ITEMS_MAX);
   assert.equal(requests.first, 1000);
-  assert.equal(requests.items[0]?.askedAt, 1000);
+  assert.equal(requests.items[0]?.requestedAt, 1000);
 });
 
 Deno.test("times that were never reached are null, and faults are included", () => {
@@ -164,7 +164,7 @@ Deno.test("times that were never reached are null, and faults are included", () 
 });
 
 Deno.test("each checked property has a description, in verdict order", () => {
-  assert.deepEqual(Object.keys(RING_MEANINGS), [
+  assert.deepEqual(Object.keys(RING_PROPERTY_DESCRIPTIONS), [
     "exclusion",
     "fencing",
     "one-token",
@@ -198,7 +198,7 @@ Deno.test("the steps of a ring show a violation at its location", () => {
       spans: [{ kind: "pause", process: 0, links: [], at: 12, end: 35 }],
     },
   );
-  assert.deepEqual(ringSteps(ring).map(({ at, words: text }) => `${at} ${text}`), [
+  assert.deepEqual(ringSteps(ring).map(({ at, text }) => `${at} ${text}`), [
     "10 node 0 had a new token, of epoch 1",
     "11 node 0 requested the lock",
     "12 node 0 got the lock after 1.00 ms, with fencing number 5",

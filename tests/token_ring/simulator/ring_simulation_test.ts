@@ -20,7 +20,7 @@ import { drawRingRun } from "../../../src/token_ring/simulator/ring_swarm.ts";
 import { effort } from "../../effort.ts";
 import {
   finish,
-  type FoundRun,
+  type RegressionRun,
   SimulatorTests,
 } from "../../simulation/simulator/simulator_tests.ts";
 
@@ -152,7 +152,7 @@ const TWO_HOLDERS = /^node \d got the lock at .* while node \d used it until/;
 const HELD_UP = /although the lock was free|^the token was replaced at/;
 const LOWER_FENCE = /^node \d got the lock with fencing number [\d,]+ at .* after node \d got it/;
 
-RING.testMistakes(RING_BUGS, { from: 1, runs: 400 }, ({ makeRing }) => ({ makeRing }), {
+RING.testBugs(RING_BUGS, { from: 1, runs: 400 }, ({ makeRing }) => ({ makeRing }), {
   "start-twice": {
     witness: /^in epoch \d+ token \d+ arrived at node \d at .* s, after token \d+ had arrived/,
   },
@@ -183,10 +183,10 @@ RING.testMistakes(RING_BUGS, { from: 1, runs: 400 }, ({ makeRing }) => ({ makeRi
   "new-list-forgets-support": { witness: TWO_HOLDERS },
 });
 
-const FOUND: readonly FoundRun<RingSimulationOptions>[] = [
+const FOUND: readonly RegressionRun<RingSimulationOptions>[] = [
   {
     // Its time to go on was over, but it was needed: the node was called again and again, for nothing.
-    story: "a node needs the token for longer than it rests, and can't get a lease",
+    title: "a node needs the token for longer than it rests, and can't get a lease",
     seeds: [1, 2, 3],
     options: {
       paceMs: 100,
@@ -195,13 +195,13 @@ const FOUND: readonly FoundRun<RingSimulationOptions>[] = [
   },
   {
     // Each node passed it on before its sign was due, so those far away took it for lost.
-    story: "a token goes round that rests at each node for less than a sixth of a lease",
+    title: "a token goes round that rests at each node for less than a sixth of a lease",
     seeds: [3, 4, 5],
     options: { nodes: 9, paceMs: 153, pauseMaxMs: 5000, faultPeriodMs: 5000 },
   },
   {
     // Who refused the token was heard only while it was in use, and it was always in use.
-    story: "the lock is always in use, and one node knows of a higher epoch than its holder",
+    title: "the lock is always in use, and one node knows of a higher epoch than its holder",
     seeds: [361],
     options: {
       pauseMinMs: 0,
@@ -219,7 +219,7 @@ const FOUND: readonly FoundRun<RingSimulationOptions>[] = [
   },
   {
     // All asked for votes when the lease was over, divided them, and did so again a lease later.
-    story: "several wait for the lock of one that was cut off, and all have asked for votes",
+    title: "several wait for the lock of one that was cut off, and all have asked for votes",
     seeds: [4881],
     options: {
       leaseMs: 1113,
@@ -229,8 +229,8 @@ const FOUND: readonly FoundRun<RingSimulationOptions>[] = [
       holdMaxMs: 15.009,
       longHoldRate: 0.861,
       longHoldMaxMs: 2226,
-      giveUpRate: 0.2,
-      patienceMaxMs: 215.113,
+      timedRequestRate: 0.2,
+      requestTimeoutMaxMs: 215.113,
       faultPeriodMs: 11_130,
       recoveryMs: 11_130,
       loadMs: 2882.81,
@@ -248,7 +248,7 @@ const FOUND: readonly FoundRun<RingSimulationOptions>[] = [
   },
   {
     // The last node announced a view without members to all machines.
-    story: "two nodes leave again and again, each of them as the last one, too",
+    title: "two nodes leave again and again, each of them as the last one, too",
     seeds: [4, 25, 27],
     options: {
       nodes: 2,
@@ -269,7 +269,7 @@ const FOUND: readonly FoundRun<RingSimulationOptions>[] = [
   },
   {
     // Its successor had just heard its greeting, took it for new, and sent the token to it.
-    story: "nodes leave with the token soon after they came",
+    title: "nodes leave with the token soon after they came",
     seeds: [29, 47],
     options: {
       paceMs: 50,
@@ -282,4 +282,4 @@ const FOUND: readonly FoundRun<RingSimulationOptions>[] = [
   },
 ];
 
-RING.testFoundRuns(FOUND, (seed, options) => ({ ...plainRingRun(seed), ...options }));
+RING.testRegressions(FOUND, (seed, options) => ({ ...plainRingRun(seed), ...options }));

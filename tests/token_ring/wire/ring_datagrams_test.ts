@@ -13,7 +13,7 @@ import {
   MAX_INCARNATION,
   MAX_WAIT_MS,
   RingDatagrams,
-  type RingReading,
+  type RingDecodeResult,
 } from "../../../src/token_ring/wire/ring_datagrams.ts";
 import { GROUP, RING_MESSAGES, SIZE } from "./ring_fixture.ts";
 import { testMessageReader, withElements } from "../../core/wire/message_reader_tests.ts";
@@ -166,7 +166,7 @@ Deno.test("the forged datagrams are valid before they are changed", () => {
   assert.equal(typeof RECEIVER.decode(forged("token", { 10: [1, 11, null] })), "object");
 });
 
-testMessageReader<Exclude<RingReading, string>>({
+testMessageReader<Exclude<RingDecodeResult, string>>({
   what: "a ring's datagram",
   read: (bytes) => RECEIVER.decode(bytes),
   write: ({ from, message }) =>

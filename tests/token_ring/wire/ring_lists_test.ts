@@ -3,8 +3,8 @@ import {
   decodeListPart,
   encodeListPart,
   LIST_KIND,
-  partsOf,
   type RingListPart,
+  splitList,
 } from "../../../src/token_ring/wire/ring_lists.ts";
 import { decodeValue, encodeValue } from "../../../src/core/wire/msgpack.ts";
 
@@ -19,7 +19,7 @@ const HEAD = { group: 77, from: 3, leaseMs: 1500, isQuestion: true, size: MACHIN
 
 Deno.test("a list arrives in parts that fit into datagrams", () => {
   const read: RingListPart["machines"][number][] = [];
-  for (const part of partsOf(MACHINES)) {
+  for (const part of splitList(MACHINES)) {
     const bytes = encodeListPart({ ...HEAD, ...part });
     assert.ok(bytes.length <= 1200, `${bytes.length} bytes`);
     const { first, machines, ...head } = decodeListPart(bytes)!;

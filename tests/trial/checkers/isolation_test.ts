@@ -98,7 +98,7 @@ for (const [name, level, data, ...transactions] of ANOMALIES) {
 
 Deno.test("a cycle is explained step by step, with its transactions", () => {
   const script = history("registers", ["w0=1", "then w0=2", "then w1=1", "then r0=1"]);
-  const { sentence, advice } = script.judge("txn-rw-register").reason!;
+  const { sentence, advice } = script.check("txn-rw-register").reason!;
   assert.equal(
     sentence,
     "no order explains these transactions: T1 had ended before T2 began; " +

@@ -1,7 +1,7 @@
 /** Hand-written records of test runs. */
 
 import { NO_PLAN } from "../../../src/core/protocol/fault_plan.ts";
-import { judgeTrial } from "../../../src/trial/checkers/judge_trial.ts";
+import { checkRun } from "../../../src/trial/checkers/judge_trial.ts";
 
 // deno-lint-ignore no-explicit-any
 type Any = any;
@@ -70,14 +70,14 @@ export class Script {
     };
   }
 
-  judge(workload: string, claims = {}) {
+  check(workload: string, claims = {}) {
     const defaults = { order: ["total"], isolation: "strict-serializable", timeoutMs: 5000 };
-    return judgeTrial(this.record, { workload, availability: 0, ...defaults, ...claims } as Any);
+    return checkRun(this.record, { workload, availability: 0, ...defaults, ...claims } as Any);
   }
 
   /** "right", or the property that decides, and its sentence. */
   verdict(workload: string, claims = {}): string {
-    const { reason } = this.judge(workload, claims);
+    const { reason } = this.check(workload, claims);
     return reason === null ? "right" : `${reason.property}: ${reason.sentence}`;
   }
 }

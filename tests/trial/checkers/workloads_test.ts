@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Random } from "../../../src/core/protocol/random.ts";
-import { SET_WORDS, staleTimes } from "../../../src/trial/checkers/sets.ts";
+import { SET_SCHEMAS, staleTimes } from "../../../src/trial/checkers/sets.ts";
 import { effort } from "../../effort.ts";
 import { Script } from "./scripted.ts";
 
@@ -10,7 +10,7 @@ const add = (element: number) => ({ type: "add", element });
 Deno.test("a transaction that reads 0 from an empty key gets advice about null", () => {
   const { reason } = new Script()
     .ask(0, { type: "txn", txn: [["r", 3, null]] }, { txn: [["r", 3, 0]] })
-    .judge("txn-rw-register");
+    .check("txn-rw-register");
   assert.equal(reason!.sentence, "T1 read 0 from key 3, which no transaction had written");
   assert.match(reason!.advice!, /^A key without a value must be read as null\. /);
 });
@@ -59,7 +59,7 @@ Deno.test("a node that answers no final read fails", () => {
 Deno.test("an element is stale until the start of the last read that misses it", () => {
   const { record } = new Script().ask(0, add(1)).ask(1, READ, { value: [] }).ask(0, add(2))
     .ask(0, READ, { value: [1, 2] }).ask(2, READ, { value: [2] }).ask(2, READ, { value: [1, 2] });
-  assert.deepEqual(staleTimes(record, SET_WORDS["g-set"]), [35, 0]);
+  assert.deepEqual(staleTimes(record, SET_SCHEMAS["g-set"]), [35, 0]);
 });
 
 Deno.test("a counter may end with exactly the sums that its indeterminate adds allow", () => {

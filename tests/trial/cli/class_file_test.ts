@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { parseOptions } from "../../../src/core/cli/parse_options.ts";
 import { parseClass } from "../../../src/trial/cli/class_file.ts";
 import { command } from "../../../src/trial/cli/test_command.ts";
-import { testWords } from "../../../src/trial/cli/test_options.ts";
+import { testArgs } from "../../../src/trial/cli/test_options.ts";
 import { ioTest } from "../../permissions.ts";
 
 /** Returns each test of a file as its name and its arguments. */
 async function read(text: string, ...args: string[]): Promise<string[][]> {
   const options = parseOptions(command, [...args, "--grade", "class.txt"]);
   const assignments = await parseClass(text, "class.txt", options.workload, options);
-  return assignments.map(({ name, test }) => [name, ...testWords(test).slice(1)]);
+  return assignments.map(({ name, test }) => [name, ...testArgs(test).slice(1)]);
 }
 
 const ADA = ["ada", "g-set", "--link", "delay=1ms,loss=2%", "--", "python3", "my set.py", "a,b"];

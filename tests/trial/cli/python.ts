@@ -23,7 +23,7 @@ function findPython(): string {
 export const PYTHON = [PATH, "-E", "-B"];
 
 /** Long enough for a busy machine. */
-export const PATIENT = "--timeout 60s";
+export const LONG_TIMEOUT = "--timeout 60s";
 
 /** A test that needs Python. */
 export function pythonTest(name: string, fn: () => Promise<void>): void {
@@ -35,5 +35,5 @@ export async function test(options: string, ...command: string[]) {
   const ending = await runToEnd(["test", ...options.split(" "), "--json", "--", ...command]);
   // deno-lint-ignore no-explicit-any
   const verdict: any = ending.events.find(({ event }) => event === "verdict");
-  return { ...ending, verdict, said: `${verdict?.sentence}. ${verdict?.advice}` };
+  return { ...ending, verdict, message: `${verdict?.sentence}. ${verdict?.advice}` };
 }

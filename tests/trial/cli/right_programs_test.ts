@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { WORKLOADS } from "../../../src/trial/protocol/messages.ts";
 import { effort } from "../../effort.ts";
-import { PATIENT, PROGRAMS, PYTHON, pythonTest, test } from "./python.ts";
+import { LONG_TIMEOUT, PROGRAMS, PYTHON, pythonTest, test } from "./python.ts";
 
 const LINK = "--link delay=5ms,jitter=5ms,loss=5%,duplicate=5%";
 const ALL = "--faults cut,stop,crash,restart";
@@ -39,7 +39,7 @@ Deno.test("each workload has a right program", () => {
 for (const [options, program] of Object.entries(RIGHT)) {
   pythonTest(`${program} is right: ${options}`, async () => {
     const [file, ...args] = program.split(" ");
-    const common = `${LINK} ${PATIENT} --settle 60s --time 2s --no-shrink`;
+    const common = `${LINK} ${LONG_TIMEOUT} --settle 60s --time 2s --no-shrink`;
     // Run ten at a time, to stay within the tests' time limit for a process.
     for (let done = 0; done < effort(1); done += 10) {
       const runs = Math.min(10, effort(1) - done);

@@ -3,16 +3,16 @@ import { parseOptions } from "../../../src/core/cli/parse_options.ts";
 import { shrink } from "../../../src/trial/cli/shrink.ts";
 import { smallerTests } from "../../../src/trial/cli/smaller_tests.ts";
 import { command } from "../../../src/trial/cli/test_command.ts";
-import { choiceWords, type Test } from "../../../src/trial/cli/test_options.ts";
-import { checkTest, seeded, sizeOf } from "../../../src/trial/cli/test_settings.ts";
-import { faultsIn } from "../../../src/trial/history/trial_history.ts";
+import { formatFlags, type TestSpec } from "../../../src/trial/cli/test_options.ts";
+import { checkTest, testSize, withSeed } from "../../../src/trial/cli/test_settings.ts";
+import { injectedFaults } from "../../../src/trial/history/trial_history.ts";
 import { effort } from "../../effort.ts";
-import type { JudgedRun } from "../../../src/trial/cli/judged_run.ts";
-import type { TrialRecord } from "../../../src/trial/protocol/trial_record.ts";
+import type { CheckedRun } from "../../../src/trial/cli/judged_run.ts";
+import type { RunRecord } from "../../../src/trial/protocol/trial_record.ts";
 
 function testOf(options: string, seed = 1) {
-  return seeded(
-    parseOptions(command, [...options.split(" "), "--", "node"]) as unknown as Test,
+  return withSeed(
+    parseOptions(command, [...options.split(" "), "--", "node"]) as unknown as TestSpec,
     seed,
   );
 }
@@ -23,9 +23,9 @@ async function shrunk(options: string, violated: (test) => string | false, mayMe
     checkTest(test);
     const property = violated(test);
     const reason = property &&
-      { property, mayMend, witness: { nodes: [], at: sizeOf(test).timeMs } };
+      { property, mayMend, witness: { nodes: [], at: testSize(test).timeMs } };
     const verdict = reason ? "wrong" : "right";
-    return { test, verdict, reason, record: { trouble: null } } as unknown as JudgedRun;
+    return { test, verdict, reason, record: { trouble: null } } as unknown as CheckedRun;
   };
   const result = await shrink(run(testOf(options)), {
     run: (test) => Promise.resolve(run(test)),
@@ -33,10 +33,10 @@ async function shrunk(options: string, violated: (test) => string | false, mayMe
     stop: new AbortController().signal,
     onProgress: () => {},
   });
-  return result && choiceWords(result.smallest.test).join(" ");
+  return result && formatFlags(result.smallest.test).join(" ");
 }
 
-const requests = (test) => sizeOf(test).rate * sizeOf(test).timeMs / 1000;
+const requests = (test) => testSize(test).rate * testSize(test).timeMs / 1000;
 
 Deno.test("shrinking keeps only what is needed to fail", async () => {
   const options = "g-set --topology lan --link delay=5ms,loss=1%,duplicate=1% --stop 0@1s-2s " +
@@ -54,7 +54,10 @@ Deno.test("shrinking keeps only what is needed to fail", async () => {
 });
 
 Deno.test("a smaller run that fails in another way doesn't count", async () => {
-  const args = await shrunk("g-set", (test) => sizeOf(test).nodes >= 3 ? "validity" : "integrity");
+  const args = await shrunk(
+    "g-set",
+    (test) => testSize(test).nodes >= 3 ? "validity" : "integrity",
+  );
   assert.match(args!, /^--nodes 3 /);
 });
 
@@ -77,7 +80,7 @@ Deno.test("a seed's faults can be written as options, include each kind, and lea
       seed,
     );
     checkTest(test);
-    assert.deepEqual(parseOptions(command, ["g-set", ...choiceWords(test), "--", "node"]), test);
+    assert.deepEqual(parseOptions(command, ["g-set", ...formatFlags(test), "--", "node"]), test);
     const gone = test.crashes.length - test.restarts.length;
     assert.ok(2 * gone < nodes || nodes === 2 && gone === 1);
     if (time === "5m" && nodes > 2) {
@@ -89,7 +92,7 @@ Deno.test("a seed's faults can be written as options, include each kind, and lea
 Deno.test("a crash ends with its own restart, in whatever order the options come", () => {
   const test = testOf("g-set --crash 2@1s --crash 2@5s --restart 2@6s --restart 2@2s");
   const record = { plan: test, requests: [], endedAt: 7000, trouble: null };
-  const faults = faultsIn(record as unknown as TrialRecord);
+  const faults = injectedFaults(record as unknown as RunRecord);
   assert.deepEqual(faults.map(({ at, end }) => [at, end]), [[1000, 2000], [5000, 6000]]);
   const smaller = smallerTests(test, { nodes: [], at: 7000 });
   assert.deepEqual(smaller.get("crash 0")!.restarts, [{ process: 2, atMs: 6000 }]);

@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { parseOptions } from "../../../src/core/cli/parse_options.ts";
-import { shellWords } from "../../../src/core/host/shell_quote.ts";
-import { HTML_BEGINNING } from "../../../src/report/html_beginning.ts";
-import { runnerFor } from "../../../src/trial/cli/judged_run.ts";
+import { shellSplit } from "../../../src/core/host/shell_quote.ts";
+import { HTML_PREFIX } from "../../../src/report/html_beginning.ts";
+import { createRunner } from "../../../src/trial/cli/judged_run.ts";
 import { command as testCommand } from "../../../src/trial/cli/test_command.ts";
-import { seeded } from "../../../src/trial/cli/test_settings.ts";
+import { withSeed } from "../../../src/trial/cli/test_settings.ts";
 import { ProcessTag, RunningProcess, runToEnd } from "../../core/cli/processes.ts";
 import { refuses } from "../../core/cli/run_here.ts";
 import { writeExecutable } from "../../executable_file.ts";
 import { TemporaryFolder } from "../../temporary_folder.ts";
-import { PATIENT, PROGRAMS, PYTHON, pythonTest, test } from "./python.ts";
+import { LONG_TIMEOUT, PROGRAMS, PYTHON, pythonTest, test } from "./python.ts";
 import ECHO from "../../../examples/16_test/echo.py" with { type: "text" };
 import { ioTest } from "../../permissions.ts";
-import type { Test } from "../../../src/trial/cli/test_options.ts";
+import type { TestSpec } from "../../../src/trial/cli/test_options.ts";
 
 const ANSWER = 'answer["echo"] = body["echo"]';
 const PRINT = /print\((.*), flush=True\)/;
@@ -26,13 +26,13 @@ function changed(from: string | RegExp, to: string): string[] {
 const MISBEHAVING: [does: string, options: string, command: string[], expected: RegExp][] = [
   [
     "prints a line that isn't JSON",
-    PATIENT,
+    LONG_TIMEOUT,
     changed(ANSWER, "print('got it', flush=True)"),
     /^n0 printed a line that isn't JSON: got it \(line 2 of its output\).* to stderr$/,
   ],
   [
     "forgets the newline",
-    PATIENT,
+    LONG_TIMEOUT,
     changed(PRINT, "print($1, end='', flush=True)"),
     /^n0 printed a message without a line break.*init_ok.*\(line 1 .*with a newline$/,
   ],
@@ -50,26 +50,26 @@ const MISBEHAVING: [does: string, options: string, command: string[], expected: 
   ],
   [
     "exits immediately",
-    PATIENT,
+    LONG_TIMEOUT,
     ["true"],
     /^n0 exited with code 0 before .* reads stdin, line by line/,
   ],
-  ["is killed", PATIENT, ["sh", "-c", "kill -SEGV $$"], /^n0 was killed by SIGSEGV/],
+  ["is killed", LONG_TIMEOUT, ["sh", "-c", "kill -SEGV $$"], /^n0 was killed by SIGSEGV/],
   [
     "prints one endless line",
-    PATIENT,
+    LONG_TIMEOUT,
     ["cat", "/dev/zero"],
     /^n0 printed more than 16 MiB without/,
   ],
   [
     "floods without reading",
-    PATIENT,
+    LONG_TIMEOUT,
     ["yes", JSON.stringify({ src: "n0", dest: "n0", body: { text: "x".repeat(5000) } })],
     /^n0 has 64 MiB of messages waiting/,
   ],
   [
     "has a child that takes too much memory",
-    `${PATIENT} --max-memory 60MiB`,
+    `${LONG_TIMEOUT} --max-memory 60MiB`,
     ["sh", "-c", `${PYTHON.join(" ")} -c 'x = b"x" * 10**8; input(); input()'; true`],
     /^n0 used \d+ MiB of memory, but the limit is 60\. /,
   ],
@@ -79,7 +79,7 @@ for (const [does, options, command, expected] of MISBEHAVING) {
   pythonTest(`a program that ${does} gets a diagnostic`, async () => {
     const run = await test(`echo ${options}`, ...command);
     assert.deepEqual([run.code, run.verdict.property], [3, "protocol"], run.stderr);
-    assert.match(run.said, expected);
+    assert.match(run.message, expected);
   });
 }
 
@@ -102,7 +102,7 @@ pythonTest("--trace has all messages and stderr, and --report makes a page", asy
     `${ANSWER}; print("é", body["echo"], file=sys.stderr, flush=True)`,
   );
   const { events, code } = await test(
-    `echo ${PATIENT} --trace --report ${folder}/r.html`,
+    `echo ${LONG_TIMEOUT} --trace --report ${folder}/r.html`,
     ...command,
   );
   const [{ asked }] = events.find(({ event }) => event === "trial")!.requests as {
@@ -116,7 +116,7 @@ pythonTest("--trace has all messages and stderr, and --report makes a page", asy
 
 pythonTest("a multicast's report has the deliveries, too", async () => {
   using folder = new TemporaryFolder();
-  const options = `multicast --order fifo --nodes 2 --time 200ms ${PATIENT} --settle 60s`;
+  const options = `multicast --order fifo --nodes 2 --time 200ms ${LONG_TIMEOUT} --settle 60s`;
   const command = [...PYTHON, `${PROGRAMS}/multicast.py`, "fifo"];
   assert.equal((await test(`${options} --report ${folder}/r.html`, ...command)).code, 0);
   assert.match(Deno.readTextFileSync(`${folder}/r.html`), /"matrix":\{"total":[1-9]/);
@@ -127,11 +127,11 @@ pythonTest(
   async () => {
     const command = [...PYTHON, `${PROGRAMS}/mistakes.py`, "CountsAlone"];
     const options =
-      `unique-ids --nodes 3 --time 1s --faults cut --link loss=1% --runs 5 ${PATIENT}`;
+      `unique-ids --nodes 3 --time 1s --faults cut --link loss=1% --runs 5 ${LONG_TIMEOUT}`;
     const { verdict: { smallest } } = await test(`${options} --seed 1`, ...command);
     assert.match(smallest.command, /^mpcomm test unique-ids --nodes 2 (--rate \d+ )?--time \d+ms /);
     assert.doesNotMatch(smallest.command, /--cut|--link|--faults|--runs/);
-    const again = await runToEnd(shellWords(smallest.command).slice(1));
+    const again = await runToEnd(shellSplit(smallest.command).slice(1));
     assert.match(again.stdout, /^Wrong: uniqueness was violated/m);
     assert.equal(again.code, 3);
   },
@@ -147,7 +147,7 @@ for (const end of ["--max-time", "SIGINT", "SIGKILL"] as const) {
     if (Deno.build.os !== "linux") return;
     using folder = new TemporaryFolder();
     const tag = new ProcessTag();
-    const options = `--nodes 2 --time 10m --rate 20 --stop 1@0s-9m ${PATIENT} --trace --json`;
+    const options = `--nodes 2 --time 10m --rate 20 --stop 1@0s-9m ${LONG_TIMEOUT} --trace --json`;
     await using running = RunningProcess.start([
       "test",
       "echo",
@@ -234,7 +234,7 @@ pythonTest("grading again removes old pages, and overwrites nothing else", async
   Deno.writeTextFileSync(page, "mine");
   await refuses(args, /ada-echo\.html already exists and is not an mpcomm report/);
   assert.equal(Deno.readTextFileSync(page), "mine");
-  Deno.writeTextFileSync(page, HTML_BEGINNING);
+  Deno.writeTextFileSync(page, HTML_PREFIX);
   assert.equal((await runToEnd(args)).code, 3);
   assert.throws(() => Deno.statSync(page), Deno.errors.NotFound);
 });
@@ -242,7 +242,9 @@ pythonTest("grading again removes old pages, and overwrites nothing else", async
 pythonTest("a crash kills a node's daemons, too", async () => {
   if (Deno.build.os !== "linux") return;
   const tag = new ProcessTag();
-  const options = `echo --nodes 2 --time 10m --crash 1@0s ${PATIENT} --trace --json`.split(" ");
+  const options = `echo --nodes 2 --time 10m --crash 1@0s ${LONG_TIMEOUT} --trace --json`.split(
+    " ",
+  );
   await using running = RunningProcess.start(
     ["test", ...options, "--", "sh", "-c", PROCESS_TREE, `${PROGRAMS}/echo.py`],
     { env: tag.env },
@@ -307,7 +309,7 @@ pythonTest("an exception that a node survived is shown with the violation", asyn
   const thread =
     "import threading; t = threading.Thread(target=lambda: 1 / 0); t.start(); t.join()";
   const { stderr } = await test(
-    `echo ${PATIENT}`,
+    `echo ${LONG_TIMEOUT}`,
     ...changed(ANSWER, `${thread}; answer["echo"] = 0`),
   );
   assert.match(
@@ -319,11 +321,11 @@ pythonTest("an exception that a node survived is shown with the violation", asyn
 ioTest("while a node is silent, progress is reported and time advances", async () => {
   const options = parseOptions(testCommand, ["echo", "--timeout", "60s", "--", "sleep", "600"]);
   const stop = new AbortController();
-  const run = runnerFor(null, {
+  const run = createRunner(null, {
     isTranscribed: false,
     onProgress: (phase, { endedAt }) => phase === "start" && endedAt > 400 && stop.abort(),
   });
-  assert.equal(await run(seeded(options as unknown as Test, 1), stop.signal), null);
+  assert.equal(await run(withSeed(options as unknown as TestSpec, 1), stop.signal), null);
 });
 
 const WRONG_USAGE: Readonly<Record<string, RegExp>> = {

@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import source from "../../../examples/16_test/mistakes.py" with { type: "text" };
 import { WORKLOADS } from "../../../src/trial/protocol/messages.ts";
-import { PATIENT, PROGRAMS, PYTHON, pythonTest, test } from "./python.ts";
+import { LONG_TIMEOUT, PROGRAMS, PYTHON, pythonTest, test } from "./python.ts";
 
 const FILE = `${PROGRAMS}/mistakes.py`;
 
@@ -66,9 +66,9 @@ for (const [name, options] of BUGGY_PROGRAMS) {
     // A program that never converges would use up a long settling time.
     const settle = property === "validity" || property === "agreement" ? "500ms" : "60s";
     const common =
-      `${PATIENT} --settle ${settle} --time 1s --seed 1 --runs 30 --jobs 1 --no-shrink`;
+      `${LONG_TIMEOUT} --settle ${settle} --time 1s --seed 1 --runs 30 --jobs 1 --no-shrink`;
     const run = await test(`${options} ${common}`, ...PYTHON, FILE, name);
     assert.deepEqual([run.code, run.verdict.property], [3, property], run.stderr);
-    assert.match(run.said, expected);
+    assert.match(run.message, expected);
   });
 }

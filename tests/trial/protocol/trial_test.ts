@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { neighboursIn } from "../../../src/trial/protocol/workloads/neighbours.ts";
-import { echo, gossip, type Turn, virtualTrial } from "./virtual_trial.ts";
+import { echo, gossip, type Turn, virtualRun } from "./virtual_trial.ts";
 
 const BAD_LINK = { delayMs: 20, jitterMs: 20, lossRate: 0.2, duplicateRate: 0.2 };
 const isNode = (name: string) => /^n\d/.test(name);
-const between = (flights: ReturnType<typeof virtualTrial>["flights"]) =>
+const between = (flights: ReturnType<typeof virtualRun>["flights"]) =>
   flights.filter(({ from, to }) => isNode(from) && isNode(to));
 
 /** A program that handles each `echo` with `act` instead of answering it. */
@@ -13,7 +13,7 @@ function onEcho(act: (turn: Turn) => void) {
 }
 
 Deno.test("each node receives init and then its neighbours, before any request", () => {
-  const { lines } = virtualTrial(gossip, { workload: "broadcast", neighbours: "line" });
+  const { lines } = virtualRun(gossip, { workload: "broadcast", neighbours: "line" });
   assert.deepEqual(JSON.parse(lines[1]), {
     id: 1,
     src: "c1",
@@ -27,7 +27,7 @@ Deno.test("each node receives init and then its neighbours, before any request",
 
 Deno.test("a node receives no peer message before it has printed something itself", () => {
   const heard: string[] = [];
-  const { lines, verdict } = virtualTrial(() => {
+  const { lines, verdict } = virtualRun(() => {
     let init: Turn;
     return (turn) => {
       const { name, body, send, reply } = turn;
@@ -43,7 +43,7 @@ Deno.test("a node receives no peer message before it has printed something itsel
   }, { nodes: 2 });
   assert.deepEqual([verdict, ...heard.slice(0, 2)], ["right", "init", "hello"]);
   assert.equal(lines.filter((line) => line.includes("hello")).length, 2);
-  const mute = virtualTrial(() => ({ name, send }) => {
+  const mute = virtualRun(() => ({ name, send }) => {
     if (name === "n0") send("n1", { type: "hello" });
     return name === "n0";
   }, { nodes: 2 });
@@ -64,20 +64,20 @@ Deno.test("neighbours are arranged as Maelstrom arranges them", () => {
 });
 
 Deno.test("clients send requests at the given rate, for the given time", () => {
-  const { record: { requests } } = virtualTrial(echo, { rate: 1000, timeMs: 4000 });
+  const { record: { requests } } = virtualRun(echo, { rate: 1000, timeMs: 4000 });
   assert.ok(Math.abs(requests.length - 4000) < 200, `${requests.length}`);
-  assert.ok(requests.at(-1)!.askedAt <= 4000 && requests.at(-1)!.askedAt > 3980);
+  assert.ok(requests.at(-1)!.requestedAt <= 4000 && requests.at(-1)!.requestedAt > 3980);
 });
 
 Deno.test("a seed decides all requests and the fate of each message", () => {
   const run = (seed: number) =>
-    JSON.stringify(virtualTrial(gossip, { workload: "broadcast", link: BAD_LINK, seed }).flights);
+    JSON.stringify(virtualRun(gossip, { workload: "broadcast", link: BAD_LINK, seed }).flights);
   assert.equal(run(7), run(7));
   assert.notEqual(run(7), run(8));
 });
 
 Deno.test("links lose and duplicate messages until the requests end, and delay them throughout", () => {
-  const { flights, record, beganAt, verdict } = virtualTrial(gossip, {
+  const { flights, record, beganAt, verdict } = virtualRun(gossip, {
     workload: "broadcast",
     link: BAD_LINK,
   });
@@ -100,7 +100,7 @@ Deno.test("links lose and duplicate messages until the requests end, and delay t
 Deno.test("a cut drops exactly the messages that are sent across it or in flight", () => {
   const cuts = [{ parts: [[0], [1]], fromMs: 300, untilMs: 600 }];
   const options = { workload: "broadcast", link: { delayMs: 50 }, plan: { cuts } };
-  const { flights, beganAt } = virtualTrial(gossip, options);
+  const { flights, beganAt } = virtualRun(gossip, options);
   for (const { from, to, sentAt, fate } of between(flights)) {
     const isAcross = from !== "n2" && to !== "n2";
     const isThen = sentAt - beganAt > 250 && sentAt - beganAt < 600;
@@ -109,7 +109,7 @@ Deno.test("a cut drops exactly the messages that are sent across it or in flight
 });
 
 Deno.test("services are delayed, but never lost, duplicated or cut off", () => {
-  const { flights } = virtualTrial(
+  const { flights } = virtualRun(
     onEcho(({ send, reply, body }) => {
       send("lin-tso", { type: "ts", msg_id: 1 });
       reply({ echo: body.echo });
@@ -130,7 +130,7 @@ Deno.test("nodes are paused, killed and restarted as planned, and dead nodes rec
     crashes: [{ process: 1, atMs: 500 }],
     restarts: [{ process: 1, atMs: 700 }],
   };
-  const { controls, flights, beganAt } = virtualTrial(gossip, { workload: "broadcast", plan });
+  const { controls, flights, beganAt } = virtualRun(gossip, { workload: "broadcast", plan });
   assert.deepEqual(controls.slice(3), [
     [100, "stop", 0],
     [400, "continue", 0],
@@ -147,13 +147,13 @@ Deno.test("a request that a node forwards may be answered by another one", () =>
   const forwarding = onEcho(({ name, src, body, send, reply }) =>
     name === "n0" ? reply({ echo: body.echo }) : send("n0", body, src)
   );
-  const { verdict } = virtualTrial(forwarding, { availability: 1, link: { duplicateRate: 0.5 } });
+  const { verdict } = virtualRun(forwarding, { availability: 1, link: { duplicateRate: 0.5 } });
   assert.equal(verdict, "right");
 });
 
 Deno.test("an answer counts after its client has moved on, but not beyond the timeout", () => {
   const slow = (options: object) =>
-    virtualTrial(echo, {
+    virtualRun(echo, {
       timeMs: 3000,
       availability: 1,
       plan: { stops: [{ process: 0, fromMs: 100, untilMs: 2600 }] },
@@ -161,7 +161,7 @@ Deno.test("an answer counts after its client has moved on, but not beyond the ti
     });
   const { record: { requests, skipped }, verdict } = slow({});
   assert.ok(
-    requests.filter(({ askedAt: requestedAt, answeredAt }) => answeredAt - requestedAt > 1000)
+    requests.filter(({ requestedAt, answeredAt }) => answeredAt - requestedAt > 1000)
       .length > 2,
   );
   assert.ok(requests.every(({ outcome }) => outcome === "ok") && skipped > 0);
@@ -171,19 +171,19 @@ Deno.test("an answer counts after its client has moved on, but not beyond the ti
       ? reply({ echo: body.echo })
       : send(others[0] ?? name, { ...body, isBack: true }, src)
   );
-  const late = virtualTrial(detour, { link: { delayMs: 300 }, timeoutMs: 200, availability: 1 });
+  const late = virtualRun(detour, { link: { delayMs: 300 }, timeoutMs: 200, availability: 1 });
   assert.match(late.reason!.sentence!, /didn't succeed in time.* and answered only at 0\.300 s$/);
 });
 
 Deno.test("a program that has converged finishes early, and one that hasn't gets all its time", () => {
-  const quick = virtualTrial(gossip, { workload: "broadcast" });
+  const quick = virtualRun(gossip, { workload: "broadcast" });
   assert.ok(quick.verdict === "right" && quick.record.endedAt < 1500);
   const catchingUp = (afterMs: number) => () => {
     const inner = gossip();
     return (turn: Turn) => inner({ ...turn, others: turn.now > afterMs ? turn.others : [] });
   };
-  assert.equal(virtualTrial(catchingUp(10_000), { workload: "broadcast" }).verdict, "right");
-  const never = virtualTrial(catchingUp(12_000), { workload: "broadcast" });
+  assert.equal(virtualRun(catchingUp(10_000), { workload: "broadcast" }).verdict, "right");
+  const never = virtualRun(catchingUp(12_000), { workload: "broadcast" });
   assert.equal(never.reason!.property, "validity");
   assert.equal(Math.round(never.record.endedAt), 11_000);
 });
@@ -194,11 +194,11 @@ Deno.test("one correct final round isn't enough", () => {
     return (turn: Turn) =>
       turn.now > 1050 && turn.body.type === "read" ? turn.reply({ messages: null }) : inner(turn);
   };
-  assert.equal(virtualTrial(forgetting, { workload: "broadcast" }).verdict, "wrong");
+  assert.equal(virtualRun(forgetting, { workload: "broadcast" }).verdict, "wrong");
 });
 
 Deno.test("a node is asked for its next multicast only when it has answered the last", () => {
-  const { record: { requests } } = virtualTrial(() => {
+  const { record: { requests } } = virtualRun(() => {
     let asked: Turn;
     return (turn) => {
       if (turn.body.type === "multicast") (asked = turn).send("lin-tso", { type: "ts" });
@@ -207,7 +207,7 @@ Deno.test("a node is asked for its next multicast only when it has answered the 
   }, { workload: "multicast", link: { delayMs: 50 }, settleMs: 0 });
   const own = requests.filter(({ node }) => node === 1);
   assert.deepEqual(own.slice(0, 2).map(({ body }) => body.message), ["n1:1", "n1:2"]);
-  assert.ok(own.slice(1).every(({ askedAt: requestedAt }, i) => requestedAt >= own[i]!.answeredAt));
+  assert.ok(own.slice(1).every(({ requestedAt }, i) => requestedAt >= own[i]!.answeredAt));
 });
 
 const NODE_ERRORS: [does: string, act: (turn: Turn) => void, expected: RegExp][] = [
@@ -228,25 +228,25 @@ const NODE_ERRORS: [does: string, act: (turn: Turn) => void, expected: RegExp][]
 
 for (const [does, act, expected] of NODE_ERRORS) {
   Deno.test(`a program that ${does} gets a diagnostic`, () => {
-    const { verdict, reason } = virtualTrial(onEcho(act));
+    const { verdict, reason } = virtualRun(onEcho(act));
     assert.deepEqual([verdict, reason!.property], ["wrong", "protocol"]);
     assert.match(`${reason!.sentence}. ${reason!.advice}`, expected);
   });
 }
 
 Deno.test("a node that doesn't answer init is named after twice the timeout", () => {
-  const { record, reason } = virtualTrial(() => ({ name }) => name !== "n1");
+  const { record, reason } = virtualRun(() => ({ name }) => name !== "n1");
   assert.equal(reason!.sentence, "n1 didn't answer init within 10 s");
   assert.equal(Math.round(record.endedAt), 10_000);
 });
 
 Deno.test("a program that only fails is inconclusive, and one that supports nothing is wrong", () => {
   const failing = (code: number) =>
-    virtualTrial(onEcho(({ reply }) => reply({ type: "error", code })));
+    virtualRun(onEcho(({ reply }) => reply({ type: "error", code })));
   assert.equal(failing(11).verdict, "inconclusive");
   assert.match(failing(11).reason!.sentence!, /^no echo succeeded.*with error 11$/);
   assert.equal(failing(10).verdict, "wrong");
-  assert.equal(virtualTrial(echo, { rate: 0 }).verdict, "inconclusive");
+  assert.equal(virtualRun(echo, { rate: 0 }).verdict, "inconclusive");
 });
 
 Deno.test("requests that a crash has hit don't count against availability", () => {
@@ -254,14 +254,14 @@ Deno.test("requests that a crash has hit don't count against availability", () =
     stops: [{ process: 0, fromMs: 0, untilMs: 900 }],
     crashes: [{ process: 0, atMs: 500 }],
   };
-  const { verdict, record } = virtualTrial(echo, { plan, availability: 1 });
+  const { verdict, record } = virtualRun(echo, { plan, availability: 1 });
   assert.ok(record.requests.some(({ answer }) => answer === null));
   assert.equal(verdict, "right");
 });
 
 Deno.test("a restarted node receives its neighbours only after it has answered init", () => {
   const plan = { crashes: [{ process: 1, atMs: 500 }], restarts: [{ process: 1, atMs: 700 }] };
-  const { flights, beganAt } = virtualTrial(gossip, { workload: "broadcast", plan });
+  const { flights, beganAt } = virtualRun(gossip, { workload: "broadcast", plan });
   const types = flights.filter(({ from, to, endedAt }) =>
     (from === "n1" || to === "n1") && endedAt - beganAt >= 700
   ).map(({ body }) => body.type);
@@ -274,12 +274,12 @@ Deno.test("a request lost in a crash isn't expected of the restarted node", () =
     crashes: [{ process: 0, atMs: 99 }],
     restarts: [{ process: 0, atMs: 300 }],
   };
-  assert.equal(virtualTrial(echo, { nodes: 1, timeMs: 300, plan }).verdict, "inconclusive");
+  assert.equal(virtualRun(echo, { nodes: 1, timeMs: 300, plan }).verdict, "inconclusive");
 });
 
 Deno.test("a cut that is shorter than a message's delay still drops it", () => {
   const plan = { cuts: [{ parts: [[0], [1, 2]], fromMs: 500, untilMs: 510 }] };
-  const { flights, beganAt } = virtualTrial(gossip, {
+  const { flights, beganAt } = virtualRun(gossip, {
     workload: "broadcast",
     link: { delayMs: 300 },
     plan,
@@ -291,7 +291,7 @@ Deno.test("a cut that is shorter than a message's delay still drops it", () => {
 });
 
 Deno.test("a service answers the client whose request a node has forwarded", () => {
-  const { verdict, record } = virtualTrial(
+  const { verdict, record } = virtualRun(
     () => ({ src, body, send }) => body.type !== "init" && send("lin-kv", body, src) || undefined,
     { workload: "lin-kv", availability: 1, link: { delayMs: 5 } },
   );
@@ -300,7 +300,7 @@ Deno.test("a service answers the client whose request a node has forwarded", () 
 
 Deno.test("a delivery is of a message, and of nothing long", () => {
   for (const message of [undefined, "x".repeat(1000)]) {
-    const { reason } = virtualTrial(
+    const { reason } = virtualRun(
       () => ({ body, send }) => void (body.message && send("app", { type: "deliver", message })),
       { workload: "multicast" },
     );
@@ -310,7 +310,7 @@ Deno.test("a delivery is of a message, and of nothing long", () => {
 
 Deno.test("a program doesn't get away with answering only its first multicast", () => {
   const once = (later: (turn: Turn) => void) =>
-    virtualTrial(() => (turn) => {
+    virtualRun(() => (turn) => {
       const { body: { type, message }, send, reply } = turn;
       if (type !== "multicast") return;
       if (message !== "n0:1") return later(turn);
@@ -333,7 +333,7 @@ Deno.test("a program that is still converging at the end gets advice about --set
       if (body.type === "read") reply({ messages: messages.slice(0, now / 1000) });
     };
   };
-  const { reason } = virtualTrial(slow, { workload: "broadcast", nodes: 1 });
+  const { reason } = virtualRun(slow, { workload: "broadcast", nodes: 1 });
   assert.match(reason!.advice!, /^Nodes were still changing .* --settle$/);
 });
 
@@ -348,7 +348,7 @@ Deno.test("the same elements in another order are no sign of catching up", () =>
       reply({ messages });
     };
   };
-  const { reason } = virtualTrial(unordered, { workload: "broadcast", nodes: 2, timeMs: 4000 });
+  const { reason } = virtualRun(unordered, { workload: "broadcast", nodes: 2, timeMs: 4000 });
   assert.equal(reason!.advice, "The nodes never sent each other a message");
 });
 
@@ -368,17 +368,17 @@ Deno.test("a program may refuse to poll a log that no client has sent to", () =>
     };
   };
   for (let seed = 1; seed <= 30; seed++) {
-    const { reason } = virtualTrial(strict, { workload: "kafka", nodes: 1, timeMs: 2500, seed });
+    const { reason } = virtualRun(strict, { workload: "kafka", nodes: 1, timeMs: 2500, seed });
     assert.equal(reason?.sentence, undefined, `seed ${seed}`);
   }
 });
 
 Deno.test("nothing is checked while the last messages are in flight", () => {
-  const { flights, record, beganAt } = virtualTrial(gossip, {
+  const { flights, record, beganAt } = virtualRun(gossip, {
     workload: "broadcast",
     link: { delayMs: 300 },
   });
-  const { askedAt: requestedAt } = record.requests.find(({ isFinal }) => isFinal)!;
+  const { requestedAt } = record.requests.find(({ isFinal }) => isFinal)!;
   const earlier = between(flights).filter(({ sentAt }) => sentAt - beganAt < requestedAt - 0.01);
   assert.ok(
     requestedAt < 1310 && earlier.every(({ endedAt }) => endedAt - beganAt < requestedAt + 0.01),

@@ -1,11 +1,11 @@
 /** Executes a test run in virtual time, with functions as nodes. */
 
-import { LinkFate } from "../../../src/core/host/links/link_fate.ts";
+import { LinkModel } from "../../../src/core/host/links/link_fate.ts";
 import { PERFECT_LINK } from "../../../src/core/host/links/link_spec.ts";
 import { NO_PLAN } from "../../../src/core/protocol/fault_plan.ts";
 import { Random } from "../../../src/core/protocol/random.ts";
-import { judgeTrial, standingOf } from "../../../src/trial/checkers/judge_trial.ts";
-import { Trial } from "../../../src/trial/protocol/trial.ts";
+import { checkRun, interimVerdict } from "../../../src/trial/checkers/judge_trial.ts";
+import { TestRun } from "../../../src/trial/protocol/trial.ts";
 import { parseLine } from "../../../src/trial/wire/node_lines.ts";
 
 // deno-lint-ignore no-explicit-any
@@ -28,7 +28,7 @@ export interface Turn {
 export type VirtualProgram = () => (turn: Turn) => unknown;
 
 /** Executes a test run to its end, and checks it. Each step takes a microsecond. */
-export function virtualTrial(program: VirtualProgram, options: Any = {}) {
+export function virtualRun(program: VirtualProgram, options: Any = {}) {
   const { nodes = 3, seed = 1, link = {}, workload = "echo", plan = {} } = options;
   const spec = { ...PERFECT_LINK, ...link };
   const claims = {
@@ -44,7 +44,7 @@ export function virtualTrial(program: VirtualProgram, options: Any = {}) {
   const [flights, controls, lines]: Any[][] = [[], [], []];
   const [inboxes, handlers, stopped]: [string[][], Any[], Set<number>] = [[], [], new Set()];
   let now = 0;
-  const testRun = new Trial({
+  const testRun = new TestRun({
     ...claims,
     nodes,
     seed,
@@ -56,10 +56,10 @@ export function virtualTrial(program: VirtualProgram, options: Any = {}) {
     awaitsAll: claims.availability > 0,
     delayMs: spec.delayMs + spec.jitterMs,
     linkOf(from, to) {
-      const fate = new LinkFate(spec, new Random([seed, 9, from, to]));
+      const fate = new LinkModel(spec, new Random([seed, 9, from, to]));
       return { delayMs: spec.delayMs, next: () => fate.next() };
     },
-    standingOf: (record) => standingOf(record, claims),
+    interimVerdict: (record) => interimVerdict(record, claims),
     ...options,
     plan: { ...NO_PLAN, ...plan },
   }, {
@@ -69,7 +69,7 @@ export function virtualTrial(program: VirtualProgram, options: Any = {}) {
       lines.push(line);
     },
     control(node, action) {
-      controls.push([Math.round(now - testRun.beganAt!), action, node]);
+      controls.push([Math.round(now - testRun.loadStartedAt!), action, node]);
       if (action === "start") handlers[node] = program();
       if (action === "start" || action === "kill") inboxes[node] = [];
       stopped[action === "stop" ? "add" : "delete"](node);
@@ -80,7 +80,7 @@ export function virtualTrial(program: VirtualProgram, options: Any = {}) {
     const name = names[node]!;
     const send = (dest: string, body: object, src: unknown = name, times = 1) => {
       const message = parseLine(JSON.stringify({ src, dest, body }));
-      for (let i = 0; i < times; i++) testRun.take(node, message as Any, now);
+      for (let i = 0; i < times; i++) testRun.handleMessage(node, message as Any, now);
     };
     const reply = (more = {}) =>
       send(src, { type: `${body.type}_ok`, in_reply_to: body.msg_id, ...more });
@@ -99,11 +99,11 @@ export function virtualTrial(program: VirtualProgram, options: Any = {}) {
   const { record } = testRun;
   return {
     record,
-    beganAt: testRun.beganAt!,
+    beganAt: testRun.loadStartedAt!,
     flights,
     controls,
     lines,
-    ...judgeTrial(record, claims),
+    ...checkRun(record, claims),
   };
 }
 

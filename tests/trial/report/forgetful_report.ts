@@ -1,11 +1,11 @@
 /** The report of a broadcast that sends each message once, and so loses some at a cut. */
 
-import { trialReport } from "../../../src/trial/report/trial_report.ts";
-import { summarize, tellSummary } from "../../../src/trial/report/trial_summary.ts";
-import { type VirtualProgram, virtualTrial } from "../protocol/virtual_trial.ts";
+import { testRunReport } from "../../../src/trial/report/trial_report.ts";
+import { describeSummary, summarize } from "../../../src/trial/report/trial_summary.ts";
+import { type VirtualProgram, virtualRun } from "../protocol/virtual_trial.ts";
 
 /** What n1 writes to stderr. */
-export const REMARK = "<img src=x onerror=alert(1)> </script> is only text";
+export const STDERR_LINE = "<img src=x onerror=alert(1)> </script> is only text";
 
 /** Reads return the set only after `shownAt`, because long answers slow the test down. */
 const forgetful = (shownAt: number): VirtualProgram => () => {
@@ -26,14 +26,14 @@ const forgetful = (shownAt: number): VirtualProgram => () => {
 export function forgetfulReport({ rate = 100, timeMs = 1000, cutAt = 500 } = {}) {
   const plan = { cuts: [{ parts: [[0], [1, 2]], fromMs: cutAt, untilMs: cutAt + 200 }] };
   const options = { workload: "broadcast", link: { delayMs: 5 }, settleMs: 200 };
-  const run = virtualTrial(forgetful(timeMs), { ...options, plan, rate, timeMs });
+  const run = virtualRun(forgetful(timeMs), { ...options, plan, rate, timeMs });
   const { record, beganAt } = run;
   const flights = run.flights.map((flight) => (
     { ...flight, sentAt: flight.sentAt - beganAt, endedAt: flight.endedAt - beganAt }
   ));
-  const stderrLines = [{ node: 1, at: run.reason!.witness!.at, text: REMARK }];
+  const stderrLines = [{ node: 1, at: run.reason!.witness!.at, text: STDERR_LINE }];
   const summary = summarize(record);
-  const parts = { summary, numbers: tellSummary(summary, false), lastWords: [] };
-  const transcript = { flights, remarks: stderrLines, isWhole: true };
-  return { record, trial: trialReport({ ...run, ...parts, transcript }) };
+  const parts = { summary, statsText: describeSummary(summary, false), stderrExcerpt: [] };
+  const transcript = { flights, stderrLines, isComplete: true };
+  return { record, testRun: testRunReport({ ...run, ...parts, transcript }) };
 }

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { headOf, rowsOf, textOf } from "../../../src/trial/report/event_rows.ts";
+import { eventHeading, eventText, filterRows } from "../../../src/trial/report/event_rows.ts";
 import { summarize } from "../../../src/trial/report/trial_summary.ts";
 import { forgetfulReport } from "./forgetful_report.ts";
 
 const ALL = { hidden: new Set<never>(), lane: null, search: "" };
 
 Deno.test("events are in time order, and each message has its two ends", () => {
-  const { events } = forgetfulReport().trial;
+  const { events } = forgetfulReport().testRun;
   assert.ok(events.every(({ at }, i) => i === 0 || events[i - 1].at <= at));
   for (const [index, { kind, twin, fate, lane, other }] of events.entries()) {
     if (kind !== "send") continue;
@@ -22,7 +22,7 @@ Deno.test("events are in time order, and each message has its two ends", () => {
 });
 
 Deno.test("the witnesses are the request whose message is missing, and the read that misses it", () => {
-  const { lanes, events } = forgetfulReport().trial;
+  const { lanes, events } = forgetfulReport().testRun;
   const witnesses = events.filter(({ isWitness }) => isWitness);
   assert.deepEqual(witnesses.map(({ kind }) => kind), [
     "request",
@@ -31,13 +31,13 @@ Deno.test("the witnesses are the request whose message is missing, and the read 
     "answer",
     "violation",
   ]);
-  assert.match(headOf(lanes, witnesses[0]), /^c\d asks n[12]$/);
+  assert.match(eventHeading(lanes, witnesses[0]), /^c\d asks n[12]$/);
   assert.match(witnesses[2].text!, /"type":"read"/);
 });
 
 Deno.test("a search finds a number as a whole, at both ends of its messages", () => {
-  const diagram = forgetfulReport().trial;
-  const found = rowsOf(diagram, { ...ALL, search: '"message":1' }).map((index) =>
+  const diagram = forgetfulReport().testRun;
+  const found = filterRows(diagram, { ...ALL, search: '"message":1' }).map((index) =>
     diagram.events[index]
   )
     .filter(({ lane }) => lane >= 0);
@@ -48,14 +48,14 @@ Deno.test("a search finds a number as a whole, at both ends of its messages", ()
     "arrival",
     "arrival",
   ]);
-  assert.ok(found.every((event) => /"message":1[,}]/.test(textOf(diagram.events, event))));
+  assert.ok(found.every((event) => /"message":1[,}]/.test(eventText(diagram.events, event))));
   assert.ok(
-    rowsOf(diagram, { ...ALL, search: "[(" }).every((index) => diagram.events[index].lane < 0),
+    filterRows(diagram, { ...ALL, search: "[(" }).every((index) => diagram.events[index].lane < 0),
   );
 });
 
 Deno.test("of too many events, those around the violation are kept, and all witnesses", () => {
-  const { events } = forgetfulReport({ rate: 1000, timeMs: 10_000, cutAt: 9000 }).trial;
+  const { events } = forgetfulReport({ rate: 1000, timeMs: 10_000, cutAt: 9000 }).testRun;
   assert.ok(events.length < 30_020);
   assert.equal(events.filter(({ isWitness }) => isWitness).length, 5);
   assert.equal(events[0].kind, "gap");

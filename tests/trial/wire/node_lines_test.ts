@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { sortedText } from "../../../src/core/protocol/json_text.ts";
+import { canonicalJson } from "../../../src/core/protocol/json_text.ts";
 import { LineSplitter, parseLine } from "../../../src/trial/wire/node_lines.ts";
 import type { Message } from "../../../src/trial/protocol/messages.ts";
 
@@ -30,7 +30,7 @@ Deno.test("a byte order mark, a carriage return and blank lines do no harm", () 
 
 Deno.test("numbers of 64 bits keep all their digits", () => {
   const idOf = (id: string) =>
-    sortedText((parseLine(MESSAGE.replace('"hi"', `[${id}]`)) as Message).body.type);
+    canonicalJson((parseLine(MESSAGE.replace('"hi"', `[${id}]`)) as Message).body.type);
   assert.equal(idOf("7234567890123456789"), "[7234567890123456789]");
   assert.notEqual(idOf("7234567890123456789"), idOf("7234567890123456788"));
   assert.equal(idOf("0.12345678901234567"), `[${Number("0.12345678901234567")}]`);

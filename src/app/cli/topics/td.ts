@@ -4,7 +4,7 @@
  * @module
  */
 
-import { MAX_PARTICIPANTS, MAX_TEXT_BYTES, SILENCE_MS } from "../../host/help_limits.ts";
+import { HEARTBEAT_TIMEOUT_MS, MAX_PARTICIPANTS, MAX_TEXT_BYTES } from "../../host/help_limits.ts";
 import { formatDuration } from "../../../core/host/parse_quantity.ts";
 import { examples, heading, items, paragraph } from "../../../core/cli/topics/topic.ts";
 
@@ -42,7 +42,7 @@ export const blocks = [
     [
       "a crash",
       "From its last heartbeat. An online participant sends one every second; after " +
-      `${formatDuration(SILENCE_MS)} of silence, another process may take its place.`,
+      `${formatDuration(HEARTBEAT_TIMEOUT_MS)} of silence, another process may take its place.`,
     ],
     [
       "coordinator down",

@@ -34,7 +34,7 @@ export function showLivePage(): void {
       case "end":
         return source.close();
       default:
-        return view.take(message);
+        return view.handle(message);
     }
   };
 }

@@ -6,10 +6,10 @@ const END = "\x04";
 const ERASE = ["\x7f", "\b"];
 const KILL = "\x15";
 
-export type HidingInput = Pick<typeof Deno.stdin, "read" | "setRaw">;
+export type RawInput = Pick<typeof Deno.stdin, "read" | "setRaw">;
 
 /** Reads a line without echo. Returns null on Ctrl-C or at the end of the input. */
-export async function readHiddenLine(input: HidingInput = Deno.stdin): Promise<string | null> {
+export async function readHiddenLine(input: RawInput = Deno.stdin): Promise<string | null> {
   const decoder = new TextDecoder();
   const buffer = new Uint8Array(256);
   let line: string[] = [];

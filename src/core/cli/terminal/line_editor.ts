@@ -80,7 +80,7 @@ export class LineEditor implements Footer {
       this.#hasEnded = true;
       if (!this.#isClosed) onEnd();
     });
-    terminal.inTurn(() => this.#setRawMode(true));
+    terminal.runInOrder(() => this.#setRawMode(true));
     emitKeypressEvents(input);
     input.on("keypress", this.#onKeypress);
     input.resume();
@@ -118,7 +118,7 @@ export class LineEditor implements Footer {
     onResize("remove", this.#onResize);
     this.#terminal.setFooter(null);
     this.#readline.close();
-    this.#terminal.inTurn(() => {
+    this.#terminal.runInOrder(() => {
       this.#setRawMode(false);
       const { input } = this.#options;
       input.removeListener("keypress", this.#onKeypress);
@@ -192,12 +192,12 @@ export class LineEditor implements Footer {
   #suspend(): void {
     if (Deno.build.os === "windows") return;
     this.#terminal.setFooter(null);
-    this.#terminal.inTurn(() => {
+    this.#terminal.runInOrder(() => {
       this.#setRawMode(false);
       Deno.kill(Deno.pid, "SIGTSTP");
       setTimeout(() => {
         if (this.#isClosed) return;
-        this.#terminal.inTurn(() => this.#setRawMode(true));
+        this.#terminal.runInOrder(() => this.#setRawMode(true));
         this.#terminal.setFooter(this);
       }, SUSPEND_DELAY_MS);
     });

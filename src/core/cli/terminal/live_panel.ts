@@ -16,8 +16,8 @@ export class LivePanel implements Footer {
   #rows = 0;
 
   /** Whether stdout is human-readable and goes to a terminal that can move its cursor. */
-  static fits(terminal: Terminal): boolean {
-    return terminal.shown && !terminal.json && Deno.env.get("TERM") !== "dumb";
+  static isSupported(terminal: Terminal): boolean {
+    return terminal.isStdoutTerminal && !terminal.json && Deno.env.get("TERM") !== "dumb";
   }
 
   constructor(terminal: Terminal) {
@@ -32,7 +32,7 @@ export class LivePanel implements Footer {
   }
 
   /** Closes the panel and prints its last text in full as ordinary output. */
-  leave(): void {
+  close(): void {
     this.#terminal.setFooter(null);
     if (this.#text !== "") this.#terminal.result(this.#text);
   }
@@ -57,7 +57,10 @@ export class LivePanel implements Footer {
 }
 
 /** Returns the text that `print` would write to a terminal with the given colors and width. */
-export function printedBy(print: (page: Terminal) => void, { colors, width }: Terminal): string {
+export function captureOutput(
+  print: (page: Terminal) => void,
+  { colors, width }: Terminal,
+): string {
   const decoder = new TextDecoder();
   let text = "";
   const sink = {

@@ -25,7 +25,7 @@ export class NameColors {
   readonly #byName = new Map<string, number>();
 
   /** Assigns colors to new names, in the given order. */
-  meet(names: readonly string[]): void {
+  assign(names: readonly string[]): void {
     for (const name of names) {
       if (this.#byName.has(name)) continue;
       const taken = new Set(this.#byName.values());

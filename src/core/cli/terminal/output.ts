@@ -11,7 +11,7 @@ import type { Millis } from "../../protocol/process.ts";
 import type { ByteSource } from "./line_reader.ts";
 import { OutputQueue } from "./output_queue.ts";
 import type { Streams } from "./streams.ts";
-import { type ByteSink, writeFully, writePatiently } from "./write_fully.ts";
+import { type ByteSink, writeFully, writeFullyAsync } from "./write_fully.ts";
 
 /** The abort reason of {@linkcode Output.closed} when the terminal was closed. */
 export const HANG_UP = "the terminal is gone";
@@ -109,20 +109,20 @@ export class Output {
   }
 
   /** Runs an action after all output queued for stdout so far, and before any later output. */
-  inTurn(action: () => void): void {
+  runInOrder(action: () => void): void {
     const { stdout } = this.#streams;
     if (stdout.write === undefined) action();
     else this.#getQueue(stdout).call(action);
   }
 
   /** Returns the number of bytes queued for the sink. */
-  waiting(sink: ByteSink): number {
+  queuedBytes(sink: ByteSink): number {
     return this.#queues.get(sink)?.size ?? 0;
   }
 
   /** Resolves once at most `bytes` are queued for the sink. */
-  async shrunkTo(bytes: number, sink: ByteSink): Promise<void> {
-    await this.#queues.get(sink)?.shrunkTo(bytes);
+  async drainTo(bytes: number, sink: ByteSink): Promise<void> {
+    await this.#queues.get(sink)?.drainTo(bytes);
   }
 
   /**
@@ -131,9 +131,9 @@ export class Output {
    *
    * @throws A sink's pending error.
    */
-  async written(timeoutMs?: Millis): Promise<boolean> {
+  async drain(timeoutMs?: Millis): Promise<boolean> {
     const queues = new Set(this.#queues.values());
-    const all = await Promise.all(Array.from(queues, (queue) => queue.written(timeoutMs)));
+    const all = await Promise.all(Array.from(queues, (queue) => queue.drain(timeoutMs)));
     this.#throwPendingError();
     return all.every((isWritten) => isWritten);
   }
@@ -153,7 +153,7 @@ export class Output {
   async #deliver(sink: ByteSink, bytes: Uint8Array): Promise<void> {
     if (this.#closedSinks.has(sink)) return;
     try {
-      if (!await writePatiently(sink, bytes)) this.#closeSink(sink);
+      if (!await writeFullyAsync(sink, bytes)) this.#closeSink(sink);
     } catch (error) {
       this.#fail(sink, error);
     }

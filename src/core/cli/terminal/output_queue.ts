@@ -89,7 +89,7 @@ export class OutputQueue {
    * Resolves to true once everything queued so far is written, or to false if the reader stalls for
    * `timeoutMs`.
    */
-  async written(timeoutMs: Millis = Infinity): Promise<boolean> {
+  async drain(timeoutMs: Millis = Infinity): Promise<boolean> {
     this.#endDelay();
     const end = this.#put;
     while (this.#done < end) {
@@ -102,7 +102,7 @@ export class OutputQueue {
   }
 
   /** Resolves once at most `bytes` are queued. */
-  async shrunkTo(bytes: number): Promise<void> {
+  async drainTo(bytes: number): Promise<void> {
     this.#endDelay();
     while (this.size > bytes) await this.#progress.promise;
   }

@@ -65,7 +65,7 @@ export class Prompt implements Disposable {
 
   /** Starts reading commands. */
   async open(options: PromptOptions): Promise<void> {
-    if (!options.needsTerminal && this.#terminal.typed && await isInBackground()) return;
+    if (!options.needsTerminal && this.#terminal.isStdinTerminal && await isInBackground()) return;
     if (this.#terminal.interactive) this.#editor = await this.#openEditor(options);
     else void this.#readScript(options);
   }
@@ -92,7 +92,7 @@ export class Prompt implements Disposable {
       onLine: (line) => {
         if (type !== undefined) return type(line);
         // The editor has erased the line, so echo it above its answer.
-        if (line.trim() !== "") terminal.say(terminal.dim(`${prompt}${printable(line)}`));
+        if (line.trim() !== "") terminal.print(terminal.dim(`${prompt}${printable(line)}`));
         void feed(line);
       },
       onInterrupt: () => this.signals.interrupt(),
@@ -110,7 +110,7 @@ export class Prompt implements Disposable {
       await feed(line);
     }
     if (stop.aborted) return;
-    if (this.#terminal.typed || Deno.env.has(LAB_VARIABLE)) await onQuit();
+    if (this.#terminal.isStdinTerminal || Deno.env.has(LAB_VARIABLE)) await onQuit();
     else onScriptEnd?.();
   }
 }

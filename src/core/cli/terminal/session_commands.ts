@@ -34,7 +34,7 @@ export class SessionCommands<Session extends { readonly output: SessionOutput }>
   }
 
   /** The syntax of each command, such as `add NAME`. */
-  get written(): readonly string[] {
+  get usages(): readonly string[] {
     return Array.from(
       this.#rows,
       ([name, { takes }]) => takes === undefined ? name : `${name} ${takes}`,
@@ -43,7 +43,7 @@ export class SessionCommands<Session extends { readonly output: SessionOutput }>
 
   /** One line of help for each command. */
   get help(): readonly string[] {
-    const { written: usages } = this;
+    const { usages } = this;
     const columns = Math.max(...usages.map((each) => each.length)) + 2;
     return Array.from(this.#rows.values(), ({ does }, i) => usages[i]!.padEnd(columns) + does);
   }
@@ -58,12 +58,12 @@ export class SessionCommands<Session extends { readonly output: SessionOutput }>
   }
 
   /** Runs the command in a line, or reports why it is invalid. */
-  async obey(line: string, session: Session): Promise<void> {
+  async execute(line: string, session: Session): Promise<void> {
     const [, word, rest = ""] = /^\s*(\S+)([^]*)$/.exec(line) ?? [];
     if (word === undefined) return;
     const name = this.#ignoresCase ? word.toLowerCase() : word;
     const command = this.find(name);
-    if (command === undefined) return session.output.refuse(word, this.unknown(word));
+    if (command === undefined) return session.output.refuse(word, this.describeUnknown(word));
     try {
       if (command.takes === undefined && rest.trim() !== "") {
         throw new UsageError(`${name} takes no arguments`);
@@ -76,10 +76,10 @@ export class SessionCommands<Session extends { readonly output: SessionOutput }>
   }
 
   /** Returns the error message for an unknown command. */
-  unknown(word: string): string {
+  describeUnknown(word: string): string {
     const similar = this.similar(word);
     const hint = similar === undefined || similar === word
-      ? `use ${this.written.join(", ")}`
+      ? `use ${this.usages.join(", ")}`
       : `did you mean ${similar}?`;
     return `no command ${quote(word)}: ${hint}`;
   }

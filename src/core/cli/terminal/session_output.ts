@@ -33,7 +33,7 @@ export class SessionOutput {
   ok(command: string, summary: string, fields: Readonly<Record<string, unknown>> = {}): void {
     this.event({ event: "ok", command, ...fields });
     if (summary === "") return;
-    this.terminal.say(`${this.terminal.green("ok:")} ${this.wrapped(summary, "ok: ".length)}`);
+    this.terminal.print(`${this.terminal.green("ok:")} ${this.wrap(summary, "ok: ".length)}`);
   }
 
   /** Reports a rejected command. */
@@ -62,19 +62,19 @@ export class SessionOutput {
 
   /** Prints an unsolicited, human-readable notice. */
   protected notice(text: string): void {
-    if (this.interactive) this.terminal.say(this.wrapped(text));
+    if (this.interactive) this.terminal.print(this.wrap(text));
     else this.terminal.notice(text);
   }
 
   /** Formats a chat line that starts at column `indent`. */
-  protected spoken(name: string, text: string, indent = 0): string {
+  protected formatChatLine(name: string, text: string, indent = 0): string {
     const head = `${printable(name)}:`;
-    const line = this.wrapped(`${head} ${printable(text)}`, indent);
+    const line = this.wrap(`${head} ${printable(text)}`, indent);
     return this.interactive ? this.paint(head, name) + line.slice(head.length) : line;
   }
 
   /** Wraps text if the session is interactive. */
-  protected wrapped(text: string, indent = 0): string {
+  protected wrap(text: string, indent = 0): string {
     return this.interactive ? wrapWords(text, indent, this.terminal.width) : text;
   }
 

@@ -20,7 +20,7 @@
 import { styleText } from "node:util";
 import { relayedStreams } from "../lab_relay.ts";
 import { type ByteSource, LineReader, unlessAborted } from "./line_reader.ts";
-import { oneLine, withoutLogins } from "../quote.ts";
+import { oneLine, redactLogins } from "../quote.ts";
 import { Output } from "./output.ts";
 import type { Millis } from "../../protocol/process.ts";
 import { type MaybeTerminal, OWN_STREAMS, type Streams, WIDTH_DEFAULT } from "./streams.ts";
@@ -59,7 +59,7 @@ type Level = "info" | "warn" | "error";
 const ERASE_LINE = "\r\x1b[K";
 
 /** The most output that is queued for a reader. Further lines are dropped and counted. */
-export const WAITING_BYTES_MAX = 16 * 2 ** 20;
+export const MAX_QUEUED_BYTES = 16 * 2 ** 20;
 
 /**
  * While more than this is queued, commands that support backpressure wait, and progress isn't
@@ -129,26 +129,26 @@ export class Terminal {
   }
 
   /** See {@linkcode Output.runInOrder}. */
-  inTurn(action: () => void): void {
-    this.#output.inTurn(action);
+  runInOrder(action: () => void): void {
+    this.#output.runInOrder(action);
   }
 
   /** See {@linkcode Output.drain}. */
-  async written(timeoutMs?: Millis): Promise<boolean> {
-    return await this.#output.written(timeoutMs);
+  async drain(timeoutMs?: Millis): Promise<boolean> {
+    return await this.#output.drain(timeoutMs);
   }
 
   /** Exits after a brief attempt to flush the output. */
   async exit(code: number): Promise<never> {
-    await this.written(EXIT_DRAIN_MS).catch(() => {});
+    await this.drain(EXIT_DRAIN_MS).catch(() => {});
     Deno.exit(code);
   }
 
   /** Resolves once the output queue has room, or the signal is aborted. */
-  async room(signal: AbortSignal): Promise<void> {
+  async waitForRoom(signal: AbortSignal): Promise<void> {
     const { stdout } = this.#streams;
-    if (this.#output.waiting(stdout) <= HIGH_WATER_BYTES) return;
-    await unlessAborted(this.#output.shrunkTo(HIGH_WATER_BYTES, stdout), signal);
+    if (this.#output.queuedBytes(stdout) <= HIGH_WATER_BYTES) return;
+    await unlessAborted(this.#output.drainTo(HIGH_WATER_BYTES, stdout), signal);
   }
 
   /** Standard input, for callers that read it themselves. */
@@ -165,21 +165,21 @@ export class Terminal {
     return stdin.isTerminal() && stdout.isTerminal();
   }
 
-  get typed(): boolean {
+  get isStdinTerminal(): boolean {
     return this.#output.isTerminal(this.#streams.stdin);
   }
 
-  get shown(): boolean {
+  get isStdoutTerminal(): boolean {
     return this.#output.isTerminal(this.#streams.stdout);
   }
 
-  get attended(): boolean {
+  get isStderrTerminal(): boolean {
     return this.#output.isTerminal(this.#streams.stderr);
   }
 
   /** Checks whether stdin's terminal was closed, which counts as {@linkcode HANG_UP}. */
   checkInput(): void {
-    if (this.typed && !this.#streams.stdin.isTerminal()) this.#output.hangUp();
+    if (this.isStdinTerminal && !this.#streams.stdin.isTerminal()) this.#output.hangUp();
   }
 
   /** The terminal's width in columns, or 80 if text doesn't go to a terminal. */
@@ -200,7 +200,7 @@ export class Terminal {
   }
 
   /** Prints a line of human-readable text, except with `--quiet`. */
-  say(text: string): void {
+  print(text: string): void {
     if (!this.quiet) this.#printLine(this.#textStream, text);
   }
 
@@ -209,7 +209,7 @@ export class Terminal {
    * `--quiet`.
    */
   request(text: string): void {
-    if (this.attended) this.#printLine(this.#streams.stderr, text);
+    if (this.isStderrTerminal) this.#printLine(this.#streams.stderr, text);
   }
 
   /** Prints a line that isn't part of the results, except with `--quiet`. */
@@ -235,7 +235,7 @@ export class Terminal {
     const stream = this.#streams[to];
     this.#clearProgress();
     this.#output.write(stream, bytes);
-    await this.#output.shrunkTo(HIGH_WATER_BYTES, stream);
+    await this.#output.drainTo(HIGH_WATER_BYTES, stream);
   }
 
   warn(text: string): void {
@@ -255,7 +255,7 @@ export class Terminal {
     if (this.quiet || !stderr.isTerminal() || this.#isLog(stderr)) return;
     if (text === this.#progress) return;
     this.#clearProgress();
-    if (text === "" || this.#output.waiting(stderr) > HIGH_WATER_BYTES) return;
+    if (text === "" || this.#output.queuedBytes(stderr) > HIGH_WATER_BYTES) return;
     const waitForRoom = this.width - 1;
     const line = [...oneLine(text)];
     const cut = line.length <= waitForRoom
@@ -337,7 +337,7 @@ export class Terminal {
 
   #printProblem(level: "warn" | "error", text: string): void {
     const { stderr } = this.#streams;
-    const line = withoutLogins(oneLine(text));
+    const line = redactLogins(oneLine(text));
     if (this.#isLog(stderr)) return this.#printLine(stderr, line, level);
     const name = this.#style(stderr, level === "warn" ? "yellow" : "red", `${this.#command}:`);
     this.#printLine(stderr, `${name} ${level === "warn" ? "warning: " : ""}${line}`);
@@ -386,7 +386,7 @@ export class Terminal {
   /** Returns whether the queue has room for the text. If not, counts its lines as dropped. */
   #tryAdmit(stream: ByteSink & MaybeTerminal, text: string | Uint8Array): boolean {
     const omitted = this.#omitted.get(stream);
-    if (omitted === undefined && this.#output.waiting(stream) <= WAITING_BYTES_MAX) return true;
+    if (omitted === undefined && this.#output.queuedBytes(stream) <= MAX_QUEUED_BYTES) return true;
     this.#omitted.set(stream, (omitted ?? 0) + countLines(text));
     if (omitted === undefined) void this.#resume(stream);
     return false;
@@ -394,7 +394,7 @@ export class Terminal {
 
   /** Reports the number of dropped lines once the queue is half empty. */
   async #resume(stream: ByteSink & MaybeTerminal): Promise<void> {
-    await this.#output.shrunkTo(WAITING_BYTES_MAX / 2, stream);
+    await this.#output.drainTo(MAX_QUEUED_BYTES / 2, stream);
     const lines = this.#omitted.get(stream)!;
     this.#omitted.delete(stream);
     if (lines === 0) return this.#emit(stream, "");

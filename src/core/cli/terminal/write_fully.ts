@@ -34,7 +34,7 @@ export function writeFully(sink: ByteSink, bytes: Uint8Array): boolean {
 }
 
 /** Like {@linkcode writeFully}, but doesn't block the event loop. */
-export async function writePatiently(sink: ByteSink, bytes: Uint8Array): Promise<boolean> {
+export async function writeFullyAsync(sink: ByteSink, bytes: Uint8Array): Promise<boolean> {
   if (sink.write === undefined) return writeFully(sink, bytes);
   let written = 0;
   while (written < bytes.length) {

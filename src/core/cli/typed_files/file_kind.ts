@@ -2,9 +2,9 @@
  * The schema of a user-written file: its fields and their aliases.
  *
  * ```ts
- * import { FileKind } from "./file_kind.ts";
+ * import { FileSchema } from "./file_kind.ts";
  *
- * const kind = new FileKind({
+ * const kind = new FileSchema({
  *   fields: { name: ["who"], age: ["years"] },
  *   columns: ["name", "age"],
  *   expected: "NAME AGE",
@@ -19,7 +19,7 @@
 
 import { quote } from "../quote.ts";
 
-export interface FileKindOptions<Field extends string> {
+export interface FileSchemaOptions<Field extends string> {
   /**
    * The fields, each with its aliases in order of precedence. Case, spaces and punctuation are
    * ignored.
@@ -45,7 +45,7 @@ export interface FileKindOptions<Field extends string> {
    * Whether unknown fields are ignored. Use it only if no field is optional, because a misspelled
    * one would go unnoticed.
    */
-  readonly allowsOthers?: boolean;
+  readonly allowsUnknownFields?: boolean;
   /** Accepted names for the whole list, in lower case. */
   readonly lists?: readonly string[];
   /** The syntax of a line, for error messages. */
@@ -53,7 +53,7 @@ export interface FileKindOptions<Field extends string> {
 }
 
 /** A field as parsed, before it is matched with the schema. */
-export interface FoundField {
+export interface RawField {
   readonly name: string;
   readonly value: string;
   /** One-based. */
@@ -61,12 +61,12 @@ export interface FoundField {
 }
 
 /** An entry as parsed, before it is matched with the schema. */
-export interface FoundEntry {
+export interface RawEntry {
   /** Its first line, one-based. */
   readonly line: number;
   /** Its source text, for error messages. */
   readonly text: string;
-  readonly fields: readonly FoundField[];
+  readonly fields: readonly RawField[];
 }
 
 /** An entry whose fields have been matched with the schema. */
@@ -99,7 +99,7 @@ const REMARKS = new Set([
   "no",
 ]);
 
-export class FileKind<Field extends string> {
+export class FileSchema<Field extends string> {
   readonly columns: readonly Field[];
   readonly expected: string;
   readonly isRestVerbatim: boolean;
@@ -109,10 +109,10 @@ export class FileKind<Field extends string> {
   readonly #allowsUnknownFields: boolean;
   readonly #lists: ReadonlySet<string>;
   /** Keyed by each normalized name and alias. */
-  readonly #fields = new Map<string, { readonly field: Field; readonly place: number }>();
+  readonly #fields = new Map<string, { readonly field: Field; readonly rank: number }>();
 
-  constructor(options: FileKindOptions<Field>) {
-    const { fields, columns, lists, expected, allowsOthers: allowsUnknownFields = false } = options;
+  constructor(options: FileSchemaOptions<Field>) {
+    const { fields, columns, lists, expected, allowsUnknownFields = false } = options;
     this.columns = columns;
     this.expected = expected;
     this.isRestVerbatim = options.isRestVerbatim ?? false;
@@ -123,19 +123,19 @@ export class FileKind<Field extends string> {
     this.#lists = new Set(lists);
     for (const field of Object.keys(fields) as Field[]) {
       [field, ...fields[field]].forEach((alias, rank) => {
-        this.#fields.set(normalizeName(alias), { field, place: rank });
+        this.#fields.set(normalizeName(alias), { field, rank });
       });
     }
   }
 
   /** Returns the field with this name or alias, if any. */
-  fieldCalled(alias: string): Field | undefined {
+  findField(alias: string): Field | undefined {
     return this.#fields.get(normalizeName(alias))?.field;
   }
 
   /** Whether this name or alias refers to a free-text field. */
   isText(alias: string): boolean {
-    const field = this.fieldCalled(alias);
+    const field = this.findField(alias);
     return field !== undefined && this.texts.includes(field);
   }
 
@@ -149,9 +149,9 @@ export class FileKind<Field extends string> {
    *
    * @throws {SyntaxError} with file and line, if a field is unknown or repeated.
    */
-  entry({ line, text, fields }: FoundEntry, fileName: string): Entry<Field> {
-    const found = new Map<Field, FoundField & { readonly place: number }>();
-    let other: FoundField | undefined;
+  entry({ line, text, fields }: RawEntry, fileName: string): Entry<Field> {
+    const found = new Map<Field, RawField & { readonly rank: number }>();
+    let other: RawField | undefined;
     for (const each of fields) {
       if (each.value === "") continue;
       const known = this.#fields.get(normalizeName(each.name));
@@ -159,11 +159,11 @@ export class FileKind<Field extends string> {
         if (!REMARKS.has(normalizeName(each.name))) other ??= each;
         continue;
       }
-      const earlier = found.get(known.field)?.place ?? Infinity;
-      if (known.place === earlier) {
+      const earlier = found.get(known.field)?.rank ?? Infinity;
+      if (known.rank === earlier) {
         throw new SyntaxError(`${fileName}:${each.line}: ${each.name} is given twice`);
       }
-      if (known.place < earlier) found.set(known.field, { ...each, place: known.place });
+      if (known.rank < earlier) found.set(known.field, { ...each, rank: known.rank });
     }
     const unknown = other && `there is no ${quote(other.name)} here: use ${this.#names}`;
     if (other !== undefined && !this.#allowsUnknownFields) {

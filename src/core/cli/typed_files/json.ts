@@ -6,9 +6,9 @@
 import { type IdentifierNode, type ObjectNode, parse, type ValueNode } from "@humanwhocodes/momoa";
 import { commandLine } from "../../host/shell_quote.ts";
 import { quote } from "../quote.ts";
-import type { FileKind, FoundEntry, FoundField } from "./file_kind.ts";
+import type { FileSchema, RawEntry, RawField } from "./file_kind.ts";
 import { trim } from "./rows.ts";
-import { fieldsOf, withKey } from "./table.ts";
+import { parseHeaderlessRow, withKey } from "./table.ts";
 
 /** The maximum nesting of an entry's fields. */
 const DEPTH_MAX = 4;
@@ -19,13 +19,13 @@ const DEPTH_MAX = 4;
  * @throws {SyntaxError} with file and line, if the text isn't valid JSON or isn't a list of
  * entries.
  */
-export function* jsonEntries<Field extends string>(
+export function* parseJsonEntries<Field extends string>(
   text: string,
   fileName: string,
-  schema: FileKind<Field>,
-): Generator<FoundEntry> {
+  schema: FileSchema<Field>,
+): Generator<RawEntry> {
   const file = new JsonFile(text, fileName, schema.isRestVerbatim ? commandLine : undefined);
-  const list = file.listIn(file.root, schema);
+  const list = file.findList(file.root, schema);
   if (list.type === "Array") {
     for (const { value } of list.elements) yield file.entry(value, schema);
   } else if (list.type === "Object") {
@@ -45,7 +45,7 @@ export function* jsonEntries<Field extends string>(
  *
  * @throws {SyntaxError} with file and line, if the text is anything else.
  */
-export function jsonEntry(text: string, fileName: string): FoundEntry {
+export function parseJsonEntry(text: string, fileName: string): RawEntry {
   const file = new JsonFile(text, fileName);
   if (file.root.type !== "Object") throw file.error(file.root, "expected one object");
   return { line: 1, text: file.excerpt(file.root), fields: file.fields(file.root) };
@@ -84,7 +84,7 @@ class JsonFile {
   }
 
   /** Finds the list of entries, which may be inside a wrapper object. */
-  listIn<Field extends string>(root: ValueNode, schema: FileKind<Field>): ValueNode {
+  findList<Field extends string>(root: ValueNode, schema: FileSchema<Field>): ValueNode {
     if (root.type === "Array") return root;
     if (root.type !== "Object") throw this.error(root, `expected ${schema.expected}`);
     // The wrapper may also have a title or a version, but nothing that looks like an entry.
@@ -99,7 +99,7 @@ class JsonFile {
   }
 
   /** Parses an element of the list: an object, an array of values, or a line of text. */
-  entry<Field extends string>(node: ValueNode, schema: FileKind<Field>): FoundEntry {
+  entry<Field extends string>(node: ValueNode, schema: FileSchema<Field>): RawEntry {
     const { line } = node.loc.start;
     const text = this.excerpt(node);
     if (node.type === "Object") return { line, text, fields: this.fields(node) };
@@ -108,11 +108,11 @@ class JsonFile {
       : schema.isRestVerbatim
       ? node.elements.map(({ value }) => this.scalar(value)).join(" ")
       : this.scalar(node).replaceAll(",", " ");
-    return { line, text, fields: fieldsOf({ line, text: row }, schema) };
+    return { line, text, fields: parseHeaderlessRow({ line, text: row }, schema) };
   }
 
   /** Returns an object's fields, flattening nested objects. */
-  fields(node: ObjectNode, depth = 1): readonly FoundField[] {
+  fields(node: ObjectNode, depth = 1): readonly RawField[] {
     if (depth > DEPTH_MAX) throw this.error(node, "expected a value");
     return node.members.flatMap(({ name, value }) =>
       value.type === "Object" ? this.fields(value, depth + 1) : [{

@@ -2,11 +2,11 @@
  * Splits hand-written text or a spreadsheet export into rows and cells.
  *
  * ```ts
- * import { cellsOf, rowsOf } from "./rows.ts";
+ * import { splitCells, parseRows } from "./rows.ts";
  *
- * const [row] = rowsOf('\n"ada; #1" ; 10.0.0.7:5000;;  # in the lab\n');
+ * const [row] = parseRows('\n"ada; #1" ; 10.0.0.7:5000;;  # in the lab\n');
  * console.assert(row!.line === 2);
- * console.assert(cellsOf(row!.text, ";").join("|") === "ada; #1|10.0.0.7:5000||");
+ * console.assert(splitCells(row!.text, ";").join("|") === "ada; #1|10.0.0.7:5000||");
  * ```
  *
  * `#` may start a comment at the start of a line, after whitespace or after a separator;
@@ -51,23 +51,23 @@ const SEPARATOR_PATTERNS: Readonly<Record<Separator, RegExp>> = {
 };
 
 /** Splits text at LF, CRLF or CR. */
-export function linesOf(text: string): readonly string[] {
+export function splitLines(text: string): readonly string[] {
   return text.replace(/^\uFEFF/, "").split(/\r\n|\n|\r/);
 }
 
 /** Returns the non-empty lines. */
-export function rowsOf(text: string): readonly Row[] {
-  return linesOf(text).map((raw, i) => rowOf(raw, i + 1)).filter(({ text }) => text !== "");
+export function parseRows(text: string): readonly Row[] {
+  return splitLines(text).map((raw, i) => parseRow(raw, i + 1)).filter(({ text }) => text !== "");
 }
 
 /** Creates a row from a line up to `end`, which defaults to its first comment. */
-export function rowOf(raw: string, line: number, end = hashesIn(raw, " ").next().value): Row {
+export function parseRow(raw: string, line: number, end = findHashes(raw, " ").next().value): Row {
   const untrimmed = raw.slice(0, end);
   return { line, text: trim(untrimmed), untrimmed, comment: raw.slice(untrimmed.length) };
 }
 
 /** Yields the position of each `#` that may start a comment. */
-export function* hashesIn(raw: string, separator: Separator): Generator<number, undefined> {
+export function* findHashes(raw: string, separator: Separator): Generator<number, undefined> {
   if (!raw.includes("#")) return;
   for (const { 0: found, index } of raw.matchAll(QUOTED_OR_HASH)) {
     const before = raw[index - 1] ?? " ";
@@ -76,7 +76,7 @@ export function* hashesIn(raw: string, separator: Separator): Generator<number, 
 }
 
 /** Splits a row into cells. Empty cells are kept, unless the separator is whitespace. */
-export function cellsOf(row: string, separator: Separator): readonly string[] {
+export function splitCells(row: string, separator: Separator): readonly string[] {
   const text = separator === "|" ? row.replace(/^\||\|$/g, "") : row;
   const cells: string[] = [];
   let start = 0;
@@ -86,31 +86,35 @@ export function cellsOf(row: string, separator: Separator): readonly string[] {
     start = index + found.length;
   }
   cells.push(text.slice(start));
-  return cells.map((cell) => unquoted(trim(cell)));
+  return cells.map((cell) => unquote(trim(cell)));
 }
 
 /** Splits a row into `count` cells. The last one holds the rest of the line verbatim. */
-export function cellsUpTo(row: string, separator: Separator, count: number): readonly string[] {
+export function splitFirstCells(
+  row: string,
+  separator: Separator,
+  count: number,
+): readonly string[] {
   const text = separator === "|" ? row.replace(/^\||\|$/g, "") : row;
   const between = text.matchAll(SEPARATOR_PATTERNS[separator]).filter((match) =>
     match[1] !== undefined
   );
   const last = between.drop(count - 2).next().value;
-  if (last === undefined) return cellsOf(row, separator);
+  if (last === undefined) return splitCells(row, separator);
   const rest = text.slice(last.index + last[1]!.length);
   // A spreadsheet may add empty cells.
-  const [only, ...others] = valuesOf(rest, separator);
+  const [only, ...others] = nonEmptyCells(rest, separator);
   const value = separator !== " " && others.length === 0 ? only ?? "" : trim(rest);
-  return [...cellsOf(text.slice(0, last.index), separator), value];
+  return [...splitCells(text.slice(0, last.index), separator), value];
 }
 
 /** Returns the non-empty cells of a row. */
-export function valuesOf(text: string, separator: Separator): readonly string[] {
-  return cellsOf(text, separator).map(trim).filter((value) => value !== "");
+export function nonEmptyCells(text: string, separator: Separator): readonly string[] {
+  return splitCells(text, separator).map(trim).filter((value) => value !== "");
 }
 
 /** Removes the quotes if the whole text is quoted. */
-export function unquoted(text: string): string {
+export function unquote(text: string): string {
   return IS_QUOTED.test(text) ? text.slice(1, -1).replaceAll('""', '"') : text;
 }
 
@@ -138,12 +142,12 @@ const FIRST = new RegExp(`^(${QUOTED}|[^\\s=,;]+)\\s*(=|:(?!:))?\\s*`, "u");
  * Splits `ada: 10.0.0.7:5000`, `ada = 10.0.0.7:5000` or `ada:10.0.0.7:5000` into key and value.
  * Returns null for any other row.
  */
-export function pairOf(text: string): readonly [left: string, right: string] | null {
+export function splitPair(text: string): readonly [left: string, right: string] | null {
   const [whole, first, mark] = FIRST.exec(text) ?? [];
   if (whole === undefined || first === undefined) return null;
   const right = text.slice(whole.length, /[,;]$/.test(text) ? -1 : undefined);
-  if (mark !== undefined) return right === "" ? null : [unquoted(first), unquoted(right)];
-  if (right !== "") return /[^:]:$/.test(first) ? [first.slice(0, -1), unquoted(right)] : null;
+  if (mark !== undefined) return right === "" ? null : [unquote(first), unquote(right)];
+  if (right !== "") return /[^:]:$/.test(first) ? [first.slice(0, -1), unquote(right)] : null;
   const colon = first.indexOf(":");
   const isPair = colon > 0 && first.lastIndexOf(":") > colon;
   return isPair ? [first.slice(0, colon), first.slice(colon + 1)] : null;

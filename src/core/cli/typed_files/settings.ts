@@ -1,9 +1,14 @@
 /** Parses a program's settings, one per line: either named, or as bare values in a fixed order. */
 
-import { describeDoubt, describeTrailing, isTight, type Warn } from "./comments.ts";
-import type { FileKind, FoundEntry, FoundField } from "./file_kind.ts";
-import { hashesIn, linesOf, type Row, rowOf, unquoted, valuesOf } from "./rows.ts";
-import { fieldIn, fieldsOf, NAMED } from "./table.ts";
+import {
+  describeAmbiguousComment,
+  describeTrailingSeparator,
+  lacksSpaceAfterHash,
+  type Warn,
+} from "./comments.ts";
+import type { FileSchema, RawEntry, RawField } from "./file_kind.ts";
+import { findHashes, nonEmptyCells, parseRow, type Row, splitLines, unquote } from "./rows.ts";
+import { NAMED, parseHeaderlessRow, parseNamedField } from "./table.ts";
 
 /** The comments of INI and properties files, other than `#`. */
 const COMMENT = /^(?:;|!|\/\/)\s/;
@@ -14,13 +19,13 @@ const SECTION = /^\[[^\]]*\]$/;
  *
  * @throws {SyntaxError} with file and line, if there are too many bare values.
  */
-export function settingsIn<Field extends string>(
+export function parseSettings<Field extends string>(
   text: string,
   fileName: string,
-  schema: FileKind<Field>,
+  schema: FileSchema<Field>,
   warn: Warn,
-): FoundEntry {
-  const all = linesOf(text).map((raw, i) => rowOf(raw, i + 1));
+): RawEntry {
+  const all = splitLines(text).map((raw, i) => parseRow(raw, i + 1));
   const rows = flattenColumns(all.filter(({ text }) => text !== "" && !COMMENT.test(text)));
   const line = (rows.at(-1)?.line ?? 0) + 1;
   const named = parseNamedSettings(rows, schema);
@@ -28,14 +33,18 @@ export function settingsIn<Field extends string>(
   const textLines = new Set(
     fields.filter(({ name }) => schema.isText(name)).map(({ line }) => line),
   );
-  const cutTexts = rows.filter(({ line, comment }) => textLines.has(line) && isTight(comment));
+  const cutTexts = rows.filter(({ line, comment }) =>
+    textLines.has(line) && lacksSpaceAfterHash(comment)
+  );
   // Among bare values, `#42` may be a value. Skipping it would shift all later ones.
   const hiddenValues = named !== null || schema.texts.length === 0
     ? []
     : all.filter(({ text, comment }) => text === "" && /^#\d\S*\s*$/.test(comment));
-  for (const row of [...hiddenValues, ...cutTexts]) warn(describeDoubt(row, fileName));
+  for (const row of [...hiddenValues, ...cutTexts]) warn(describeAmbiguousComment(row, fileName));
   for (const { line, text } of rows) {
-    if (textLines.has(line) && /[,;]$/.test(text)) warn(describeTrailing(text, line, fileName));
+    if (textLines.has(line) && /[,;]$/.test(text)) {
+      warn(describeTrailingSeparator(text, line, fileName));
+    }
   }
   return { line, text: "", fields };
 }
@@ -43,8 +52,8 @@ export function settingsIn<Field extends string>(
 /** Parses named settings. Returns null if the rows are bare values. */
 function parseNamedSettings<Field extends string>(
   all: readonly Row[],
-  schema: FileKind<Field>,
-): readonly FoundField[] | null {
+  schema: FileSchema<Field>,
+): readonly RawField[] | null {
   const rows = all.filter(({ text }) => !SECTION.test(text));
   const settings = rows.map((row) => parseSetting(row, schema));
   // A bare value may look like a setting too: `member:1` is an ID.
@@ -59,16 +68,18 @@ function parseNamedSettings<Field extends string>(
 function parsePositionalSettings<Field extends string>(
   rows: readonly Row[],
   fileName: string,
-  schema: FileKind<Field>,
-): readonly FoundField[] {
-  if (rows.length === 1) return fieldsOf(rows[0]!, schema).filter(({ value }) => value !== "");
+  schema: FileSchema<Field>,
+): readonly RawField[] {
+  if (rows.length === 1) {
+    return parseHeaderlessRow(rows[0]!, schema).filter(({ value }) => value !== "");
+  }
   const more = rows[schema.columns.length];
   if (more !== undefined) {
     throw new SyntaxError(`${fileName}:${more.line}: expected the end of the file`);
   }
   return rows.map(({ text, line }, i) => ({
     name: schema.columns[i]!,
-    value: unquoted(text),
+    value: unquote(text),
     line,
   }));
 }
@@ -76,10 +87,10 @@ function parsePositionalSettings<Field extends string>(
 /** Returns null if the line doesn't start with a known name. */
 function parseSetting<Field extends string>(
   { text, line }: Row,
-  schema: FileKind<Field>,
-): FoundField | null {
+  schema: FileSchema<Field>,
+): RawField | null {
   for (const pattern of [NAMED, /^(\S+\s+\S+)\s+(\S[^]*)$/, /^(\S+)\s+(\S[^]*)$/]) {
-    const field = fieldIn(text, line, schema, pattern);
+    const field = parseNamedField(text, line, schema, pattern);
     if (field !== null) return { ...field, value: unescapeProperty(field.value) };
   }
   return null;
@@ -97,7 +108,7 @@ function flattenColumns(rows: readonly Row[]): readonly Row[] {
   if (separator === undefined) return rows;
   return rows.map(({ untrimmed, comment, line }) => {
     const raw = untrimmed + comment;
-    const row = rowOf(raw, line, hashesIn(raw, separator).next().value);
-    return { ...row, text: valuesOf(row.text, separator).join(" ") };
+    const row = parseRow(raw, line, findHashes(raw, separator).next().value);
+    return { ...row, text: nonEmptyCells(row.text, separator).join(" ") };
   }).filter(({ text }) => text !== "");
 }

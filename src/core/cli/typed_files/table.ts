@@ -4,21 +4,21 @@
  */
 
 import { quote } from "../quote.ts";
-import { describeDoubt, type Layout, uncomment, type Warn } from "./comments.ts";
-import type { FileKind, FoundEntry, FoundField } from "./file_kind.ts";
+import { describeAmbiguousComment, type Layout, stripComment, type Warn } from "./comments.ts";
+import type { FileSchema, RawEntry, RawField } from "./file_kind.ts";
 import {
-  cellsOf,
-  cellsUpTo,
-  hashesIn,
-  linesOf,
-  pairOf,
+  findHashes,
+  nonEmptyCells,
+  parseRow,
   type Row,
-  rowOf,
   type Separator,
   SEPARATORS,
+  splitCells,
+  splitFirstCells,
+  splitLines,
+  splitPair,
   trim,
-  unquoted,
-  valuesOf,
+  unquote,
 } from "./rows.ts";
 
 /** The most lines that may precede the header. */
@@ -33,9 +33,9 @@ interface Header {
 }
 
 /** Callbacks of the table parser. */
-export interface ListReader {
+export interface TableCallbacks {
   /** Whether an entry is valid on its own. This resolves lines that can be parsed in two ways. */
-  readonly isValid: (entry: FoundEntry) => boolean;
+  readonly isValid: (entry: RawEntry) => boolean;
   readonly warn: Warn;
 }
 
@@ -47,17 +47,19 @@ const ROW_LENGTH_MAX = 10_000;
  *
  * @throws {SyntaxError} with file and line, if a line is too long, or an entry precedes the header.
  */
-export function* tableEntries<Field extends string>(
+export function* parseTable<Field extends string>(
   text: string,
   fileName: string,
-  schema: FileKind<Field>,
-  { isValid, warn }: ListReader,
-): Generator<FoundEntry> {
-  const lines = linesOf(text).map((raw, i) => withinLimit(raw, i + 1, fileName));
+  schema: FileSchema<Field>,
+  { isValid, warn }: TableCallbacks,
+): Generator<RawEntry> {
+  const lines = splitLines(text).map((raw, i) => withinLimit(raw, i + 1, fileName));
   const header = findHeader(lines, schema);
-  const toEntry = (row: Row): FoundEntry => ({
+  const toEntry = (row: Row): RawEntry => ({
     ...row,
-    fields: header === null ? fieldsOf(row, schema) : parseRowUnderHeader(header, row, schema),
+    fields: header === null
+      ? parseHeaderlessRow(row, schema)
+      : parseRowUnderHeader(header, row, schema),
   });
   const isEntry = (row: Row) => isValid(toEntry(row));
   const separators = header === null
@@ -70,18 +72,18 @@ export function* tableEntries<Field extends string>(
     const layout: Layout = {
       separator,
       names: header?.names ?? schema.columns,
-      hasTitle: header !== null,
+      hasHeader: header !== null,
       isSeparatorShared: separators.size === 0 || separators.has(separator),
       isEntry,
     };
-    const { row, isDoubtful: isAmbiguous } = uncomment(raw, i + 1, layout, schema);
-    if (isAmbiguous) warn(describeDoubt(row, fileName));
+    const { row, isAmbiguous } = stripComment(raw, i + 1, layout, schema);
+    if (isAmbiguous) warn(describeAmbiguousComment(row, fileName));
     if (!HAS_CONTENT.test(row.text)) continue;
     if (header === null || row.line > header.line) rows.push(row);
     else if (isEntry(row)) {
       // Space-separated words may be either an entry or a heading.
       const problem = `${fileName}:${row.line}: ${quote(row.text)} is above the header line`;
-      if (valuesOf(row.text, header.separator).length > 1) {
+      if (nonEmptyCells(row.text, header.separator).length > 1) {
         throw new SyntaxError(`${problem}: move it below`);
       }
       warn(`${problem}, and is treated as a heading`);
@@ -98,7 +100,7 @@ const HAS_CONTENT = /[\p{L}\p{N}]/u;
 /** Returns the line, dropping its comment if the line is too long with it. */
 function withinLimit(raw: string, line: number, fileName: string): string {
   if (raw.length <= ROW_LENGTH_MAX) return raw;
-  const { text, untrimmed } = rowOf(raw, line);
+  const { text, untrimmed } = parseRow(raw, line);
   if (!isRowText(text)) return "";
   if (text.length <= ROW_LENGTH_MAX) return untrimmed.length <= ROW_LENGTH_MAX ? untrimmed : text;
   const problem = `a line has at most ${ROW_LENGTH_MAX} characters: is this the right file?`;
@@ -109,8 +111,8 @@ function withinLimit(raw: string, line: number, fileName: string): string {
  * Guesses the separator of a line in a file without a header. A comment line is judged by its
  * comment.
  */
-function guessSeparator<Field extends string>(raw: string, schema: FileKind<Field>): Separator {
-  const { text } = rowOf(raw, 0);
+function guessSeparator<Field extends string>(raw: string, schema: FileSchema<Field>): Separator {
+  const { text } = parseRow(raw, 0);
   return detectSeparator(HAS_CONTENT.test(text) ? text : trim(raw), schema.columns.length);
 }
 
@@ -119,9 +121,9 @@ function guessSeparator<Field extends string>(raw: string, schema: FileKind<Fiel
  */
 function detectSeparators<Field extends string>(
   lines: readonly string[],
-  schema: FileKind<Field>,
+  schema: FileSchema<Field>,
 ): ReadonlySet<Separator> {
-  const rows = lines.values().map((raw) => rowOf(raw, 0).text).filter(isRowText);
+  const rows = lines.values().map((raw) => parseRow(raw, 0).text).filter(isRowText);
   return new Set(rows.map((text) => detectSeparator(text, schema.columns.length)));
 }
 
@@ -140,15 +142,15 @@ const HEAD = /^(?:\[([^[\]]+)\]|([^\s:]+)\s*:)$/;
  */
 function* parseBlocks<Field extends string>(
   rows: Iterable<Row>,
-  schema: FileKind<Field>,
-): Generator<FoundEntry> {
-  let open: Row & { readonly key: string; readonly fields: FoundField[] } | null = null;
+  schema: FileSchema<Field>,
+): Generator<RawEntry> {
+  let open: Row & { readonly key: string; readonly fields: RawField[] } | null = null;
   for (const row of rows) {
     const text = row.text.replace(HYPHEN, "");
     const isNew = text !== row.text;
     const head = HEAD.exec(text);
     const key = head?.[1] ?? head?.[2];
-    const field = key === undefined ? fieldIn(text, row.line, schema, NAMED) : null;
+    const field = key === undefined ? parseNamedField(text, row.line, schema, NAMED) : null;
     if (open !== null && field !== null && !isNew) {
       open.fields.push(field);
       continue;
@@ -156,11 +158,11 @@ function* parseBlocks<Field extends string>(
     if (open !== null) yield withKey(open, schema);
     open = null;
     if (key !== undefined) {
-      if (!schema.isList(key)) open = { ...row, key: unquoted(key), fields: [] };
+      if (!schema.isList(key)) open = { ...row, key: unquote(key), fields: [] };
     } else if (field !== null && isNew) {
       open = { ...row, key: "", fields: [field] };
     } else {
-      yield { ...row, fields: fieldsOf({ ...row, text }, schema) };
+      yield { ...row, fields: parseHeaderlessRow({ ...row, text }, schema) };
     }
   }
   if (open !== null) yield withKey(open, schema);
@@ -171,14 +173,14 @@ function* parseBlocks<Field extends string>(
  * ada.
  */
 export function withKey<Field extends string>(
-  { key, line, text, fields }: FoundEntry & { readonly key: string },
-  schema: FileKind<Field>,
-): FoundEntry {
+  { key, line, text, fields }: RawEntry & { readonly key: string },
+  schema: FileSchema<Field>,
+): RawEntry {
   const name = schema.columns[0]!;
   if (key === "" || fields.some((field) => field.name.toLowerCase() === name)) {
     return { line, text, fields };
   }
-  const others = fields.filter((field) => schema.fieldCalled(field.name) !== name);
+  const others = fields.filter((field) => schema.findField(field.name) !== name);
   return { line, text, fields: [{ name, value: key, line }, ...others] };
 }
 
@@ -187,31 +189,31 @@ const NAMED_CELL = /^([^=]+)=(?!""$)(.+)$/;
 export const NAMED = /^([^=:]+)[=:](.*)$/;
 
 /** Parses a named field. Returns null if the text doesn't match or the name is unknown. */
-export function fieldIn<Field extends string>(
+export function parseNamedField<Field extends string>(
   text: string,
   line: number,
-  schema: FileKind<Field>,
+  schema: FileSchema<Field>,
   pattern: RegExp,
-): FoundField | null {
+): RawField | null {
   const [, name, value] = pattern.exec(text) ?? [];
-  if (name === undefined || value === undefined || !schema.fieldCalled(name)) return null;
-  return { name: trim(name), value: unquoted(trim(value)), line };
+  if (name === undefined || value === undefined || !schema.findField(name)) return null;
+  return { name: trim(name), value: unquote(trim(value)), line };
 }
 
 function findHeader<Field extends string>(
   lines: readonly string[],
-  schema: FileKind<Field>,
+  schema: FileSchema<Field>,
 ): Header | null {
   let above = 0;
   for (const [i, raw] of lines.entries()) {
-    const { text } = rowOf(raw, i + 1);
+    const { text } = parseRow(raw, i + 1);
     const isRow = isRowText(text);
     const header = isRow || isAboveRowNumbers(lines, i) ? parseHeader(raw, i + 1, schema) : null;
     if (header !== null && (above === 0 || header.separator !== " ")) return header;
     if (!isRow) continue;
     // A spreadsheet may have a heading above its header, but an entry must not be mistaken for one.
     const hasValues = (separator: Separator) =>
-      valuesOf(text.slice(0, hashesIn(text, separator).next().value), separator).length > 1;
+      nonEmptyCells(text.slice(0, findHashes(text, separator).next().value), separator).length > 1;
     if (hasValues(";") || hasValues(",")) break;
     if (/[:=]\s*\d|\d\.\d/.test(text) || ++above > MAX_LINES_ABOVE_HEADER) break;
   }
@@ -226,27 +228,27 @@ function isAboveRowNumbers(lines: readonly string[], i: number): boolean {
   if (separator === undefined) return false;
   const next =
     lines.slice(i + 1, i + 1 + MAX_LINES_ABOVE_HEADER).find((raw) => HAS_CONTENT.test(raw)) ?? "";
-  const header = cellsOf(trim(lines[i]!), separator as Separator);
-  const cells = cellsOf(trim(next), separator as Separator);
+  const header = splitCells(trim(lines[i]!), separator as Separator);
+  const cells = splitCells(trim(next), separator as Separator);
   return /^\d+$/.test(cells[0]!) && cells.length >= header.length;
 }
 
 function parseHeader<Field extends string>(
   raw: string,
   line: number,
-  schema: FileKind<Field>,
+  schema: FileSchema<Field>,
 ): Header | null {
   for (const separator of SEPARATORS) {
     // At the end of a cell, `#` means "number": `Student #`.
-    const comment = hashesIn(raw, separator).find((at) =>
+    const comment = findHashes(raw, separator).find((at) =>
       separator === " " || !raw.slice(at + 1).replace(/^ +/, "").startsWith(separator)
     );
-    const all = rowCells(rowOf(raw, line, comment ?? raw.length), separator);
+    const all = rowCells(parseRow(raw, line, comment ?? raw.length), separator);
     // A comment that fills a cell isn't a column.
     const cells = comment !== undefined && all.at(-1) === "" ? all.slice(0, -1) : all;
     const end = cells.findIndex((cell) => cell.includes("=")); // "HOST REGION ROLES KEY=VALUE"
     const names = end < 0 ? cells : cells.slice(0, end);
-    const known = new Set(names.map((name) => schema.fieldCalled(name)));
+    const known = new Set(names.map((name) => schema.findField(name)));
     known.delete(undefined);
     // "peer host 5000", "name: ada, host: lab1" and "team ./run" are entries.
     const isEntry = names.some((name) => /^\d|:$|^\.{0,2}\/|^--?\w/.test(name));
@@ -258,48 +260,48 @@ function parseHeader<Field extends string>(
 function parseRowUnderHeader<Field extends string>(
   { names, separator }: Header,
   row: Row,
-  schema: FileKind<Field>,
-): readonly FoundField[] {
+  schema: FileSchema<Field>,
+): readonly RawField[] {
   const cells = rowCells(row, separator);
   const headings = names.filter((name) => name !== "");
   const values = cells.filter((cell) => cell !== "");
-  if ((schema.isRestVerbatim ? cells : values).length < 2) return fieldsOf(row, schema);
+  if ((schema.isRestVerbatim ? cells : values).length < 2) return parseHeaderlessRow(row, schema);
   // Repeated tabs may only be there to align the columns.
   const isAligned = separator === "\t" && cells.length !== names.length &&
     values.length === headings.length;
   const [columns, found] = isAligned ? [headings, values] : [names, cells];
   if (schema.isRestVerbatim && !isAligned) {
     const text = separator === "\t" ? row.untrimmed : row.text;
-    return verbatimFields(names, cellsUpTo(text, separator, names.length), row.line);
+    return verbatimFields(names, splitFirstCells(text, separator, names.length), row.line);
   }
   const fields = columns.map((name, i) => ({ name, value: found[i] ?? "", line: row.line }));
   return withRest(fields, found.slice(columns.length), schema);
 }
 
 function rowCells({ text, untrimmed }: Row, separator: Separator): readonly string[] {
-  return cellsOf(separator === "\t" ? untrimmed : text, separator);
+  return splitCells(separator === "\t" ? untrimmed : text, separator);
 }
 
 /**
  * Parses a row in a file without a header: `ada 10.0.0.7:5000`, `ada: 10.0.0.7:5000`,
  * `ada;10.0.0.7;5000` or `name=ada port=5000 host=10.0.0.7`.
  */
-export function fieldsOf<Field extends string>(
+export function parseHeaderlessRow<Field extends string>(
   { line, text }: Pick<Row, "line" | "text">,
-  schema: FileKind<Field>,
-): readonly FoundField[] {
+  schema: FileSchema<Field>,
+): readonly RawField[] {
   const { columns } = schema;
   const separator = detectSeparator(text, columns.length);
   if (schema.isRestVerbatim) {
     // If all cells are quoted, a spreadsheet added the last cell's quotes too.
     const between = /^"[^\t]*"(?:\t"[^\t]*")+$/.test(text) ? "\t" : separator;
-    return verbatimFields(columns, cellsUpTo(text, between, columns.length), line);
+    return verbatimFields(columns, splitFirstCells(text, between, columns.length), line);
   }
-  const cells = valuesOf(text, separator);
-  const isNamed = (cell: string) => fieldIn(cell, line, schema, NAMED_CELL) !== null;
+  const cells = nonEmptyCells(text, separator);
+  const isNamed = (cell: string) => parseNamedField(cell, line, schema, NAMED_CELL) !== null;
   const named = cells.filter(isNamed);
   const plain = cells.filter((cell) => !isNamed(cell));
-  const pair = columns.length === 2 && named.length < 2 ? pairOf(text) : null;
+  const pair = columns.length === 2 && named.length < 2 ? splitPair(text) : null;
   if (pair !== null) return columns.map((name, i) => ({ name, value: pair[i]!, line }));
   const fields = columns.map((name, i) => ({ name, value: plain[i] ?? "", line }));
   return withRest(fields, [...plain.slice(columns.length), ...named], schema);
@@ -309,21 +311,21 @@ function verbatimFields(
   names: readonly string[],
   cells: readonly string[],
   line: number,
-): readonly FoundField[] {
+): readonly RawField[] {
   return names.map((name, i) => ({ name, value: cells[i] ?? "", line }));
 }
 
 /** Appends extra cells to the last field, except that `name=value` cells become separate fields. */
 function withRest<Field extends string>(
-  fields: readonly FoundField[],
+  fields: readonly RawField[],
   cells: readonly string[],
-  schema: FileKind<Field>,
-): readonly FoundField[] {
+  schema: FileSchema<Field>,
+): readonly RawField[] {
   const { name, value, line } = fields.at(-1)!;
-  const named: FoundField[] = [];
+  const named: RawField[] = [];
   const rest = [value];
-  for (const cell of cells.flatMap((each) => valuesOf(each, " "))) {
-    const field = fieldIn(cell, line, schema, NAMED_CELL);
+  for (const cell of cells.flatMap((each) => nonEmptyCells(each, " "))) {
+    const field = parseNamedField(cell, line, schema, NAMED_CELL);
     if (field !== null) named.push(field);
     else rest.push(cell);
   }
@@ -336,7 +338,7 @@ function withRest<Field extends string>(
  */
 function detectSeparator(text: string, columns: number): Separator {
   const isBetween = (separator: Separator) => {
-    const values = valuesOf(text, separator);
+    const values = nonEmptyCells(text, separator);
     return values.length >= columns &&
       values.slice(0, columns - 1).every((value) => !/\s/.test(value));
   };

@@ -28,9 +28,9 @@
  */
 
 import type { Warn } from "./comments.ts";
-import type { Entry, FileKind, FoundEntry } from "./file_kind.ts";
-import { settingsIn } from "./settings.ts";
-import { tableEntries } from "./table.ts";
+import type { Entry, FileSchema, RawEntry } from "./file_kind.ts";
+import { parseSettings } from "./settings.ts";
+import { parseTable } from "./table.ts";
 
 export type { Warn };
 
@@ -53,10 +53,10 @@ export interface ListOptions<Field extends string> {
 export async function readEntries<Field extends string>(
   text: string,
   fileName: string,
-  schema: FileKind<Field>,
+  schema: FileSchema<Field>,
   { check = () => {}, warn = () => {} }: ListOptions<Field> = {},
 ): Promise<Iterable<Entry<Field>>> {
-  const isValid = (entry: FoundEntry): boolean => {
+  const isValid = (entry: RawEntry): boolean => {
     try {
       check(schema.entry(entry, fileName));
       return true;
@@ -67,8 +67,8 @@ export async function readEntries<Field extends string>(
   };
   const json = detectJson(text);
   const found = json === null
-    ? tableEntries(text, fileName, schema, { isValid, warn })
-    : (await import("./json.ts")).jsonEntries(json, fileName, schema);
+    ? parseTable(text, fileName, schema, { isValid, warn })
+    : (await import("./json.ts")).parseJsonEntries(json, fileName, schema);
   return found.map((entry) => schema.entry(entry, fileName));
 }
 
@@ -82,17 +82,17 @@ export async function readEntries<Field extends string>(
 export async function readSettings<Field extends string>(
   text: string,
   fileName: string,
-  schema: FileKind<Field>,
+  schema: FileSchema<Field>,
   warn: Warn = () => {},
 ): Promise<Entry<Field>> {
   const json = detectJson(text);
   const found = json === null
-    ? settingsIn(text, fileName, schema, warn)
-    : (await import("./json.ts")).jsonEntry(json, fileName);
+    ? parseSettings(text, fileName, schema, warn)
+    : (await import("./json.ts")).parseJsonEntry(json, fileName);
   const names = new Map<Field | undefined, string>();
   for (const { name, value, line } of found.fields) {
     if (value === "") throw new SyntaxError(`${fileName}:${line}: ${name} has no value`);
-    const field = schema.fieldCalled(name);
+    const field = schema.findField(name);
     const other = names.get(field);
     if (field !== undefined && other !== undefined && other !== name) {
       throw new SyntaxError(

@@ -53,7 +53,7 @@ export function parseAddress(text: string, portMin = 0): Address {
  *
  * @throws {SyntaxError} like {@linkcode parseAddress}.
  */
-export function parseTypedAddress(text: string, portMin = 1): Address {
+export function parseLenientAddress(text: string, portMin = 1): Address {
   const tokens = text.split(/[\s,;]+/).filter((token) => token !== "" && token !== ":");
   const port = tokens.at(-1)?.replace(/^:/, "") ?? "";
   if (tokens.length < 2) return parseAddress(tokens[0] ?? "", portMin);
@@ -71,15 +71,15 @@ export function parseTypedAddress(text: string, portMin = 1): Address {
  *
  * @throws {SyntaxError} like {@linkcode parseAddress}.
  */
-export function parseTypedAddresses(text: string): Address[] {
+export function parseLenientAddresses(text: string): Address[] {
   const groups: string[][] = [[]];
   for (const token of text.split(/[\s,;]+/).filter((token) => token !== "")) {
     const hasPort = /(?:^|:)\d+\/?$/.test(groups.at(-1)!.at(-1) ?? "");
     if (hasPort && !/^:?\d*$/.test(token)) groups.push([]);
     groups.at(-1)!.push(token);
   }
-  if (groups.length === 1) return [parseTypedAddress(text)];
-  return distinct(groups.map((tokens) => parseTypedAddress(tokens.join(" "))));
+  if (groups.length === 1) return [parseLenientAddress(text)];
+  return distinct(groups.map((tokens) => parseLenientAddress(tokens.join(" "))));
 }
 
 /** A value parser for comma-separated addresses to connect to. */

@@ -8,8 +8,8 @@ import { formatDuration, parseDuration, parseDurationRange } from "../../host/pa
 import type {
   FaultPlan,
   PlannedCut,
+  PlannedInterval,
   PlannedMoment,
-  PlannedSpell,
 } from "../../protocol/fault_plan.ts";
 import type { ProcessId } from "../../protocol/process.ts";
 import { quote } from "../quote.ts";
@@ -42,11 +42,11 @@ export function plannedMoments(): ValueParser<"sync", readonly PlannedMoment[]> 
 }
 
 /** A value parser for faults that last for an interval: `2@3s-5s`. */
-export function plannedSpells(): ValueParser<"sync", readonly PlannedSpell[]> {
+export function plannedIntervals(): ValueParser<"sync", readonly PlannedInterval[]> {
   return valueParser({
     metavar: "PROCESS@FROM-UNTIL,...",
     example: "2@3s-5s",
-    parse: parseSpells,
+    parse: parseIntervals,
     format: (intervals) =>
       intervals.map((interval) => `${interval.process}@${formatInterval(interval)}`).join(","),
   });
@@ -73,7 +73,7 @@ export function parseMoments(text: string): readonly PlannedMoment[] {
 }
 
 /** @throws {SyntaxError} quoting the text, if it is malformed. */
-export function parseSpells(text: string): readonly PlannedSpell[] {
+export function parseIntervals(text: string): readonly PlannedInterval[] {
   const intervals = splitFaults(text, "2@3s-5s").flatMap(([who, when]) => {
     const interval = parseInterval(when);
     return parsePart(who).map((process) => ({ process, ...interval }));
@@ -164,12 +164,12 @@ function parsePart(text: string): readonly ProcessId[] {
   });
 }
 
-function parseInterval(text: string): Omit<PlannedSpell, "process"> {
+function parseInterval(text: string): Omit<PlannedInterval, "process"> {
   const { minMs: fromMs, maxMs: untilMs } = parseDurationRange(text);
   if (fromMs < untilMs) return { fromMs, untilMs };
   throw new SyntaxError(`${quote(text)} is a single point in time: write a range such as 3s-5s`);
 }
 
-function formatInterval({ fromMs, untilMs }: Omit<PlannedSpell, "process">): string {
+function formatInterval({ fromMs, untilMs }: Omit<PlannedInterval, "process">): string {
   return `${formatDuration(fromMs)}-${formatDuration(untilMs)}`;
 }

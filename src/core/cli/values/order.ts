@@ -4,11 +4,11 @@ import type { ValueParser } from "@optique/core/valueparser";
 import { type Order, ORDERS } from "../../protocol/process.ts";
 import { quote } from "../quote.ts";
 import { valueParser } from "./value_parser.ts";
-import { completeList, parseDistinct, parseWord } from "./words.ts";
+import { completeList, parseDistinct, parseKeyword } from "./words.ts";
 
 function parseOrderName(text: string): Order {
   if (text === "") throw new SyntaxError(`An order is empty: use ${ORDERS.join(", ")}`);
-  return parseWord(text, { noun: "order", known: ORDERS }, 2);
+  return parseKeyword(text, { noun: "order", known: ORDERS }, 2);
 }
 
 /**

@@ -2,7 +2,7 @@
 
 import type { Suggestion } from "@optique/core/parser";
 import type { ValueParser } from "@optique/core/valueparser";
-import { quote, refuseDamaged } from "../quote.ts";
+import { checkValidUtf8, quote } from "../quote.ts";
 import { valueParser } from "./value_parser.ts";
 
 /**
@@ -18,7 +18,7 @@ export function parsePath(text: string): string {
     throw new SyntaxError(`${quote(text)} looks like an option: write ./${text} for a file`);
   }
   if (text.includes("\0")) throw new SyntaxError(`${quote(text)} can't be the name of a file`);
-  refuseDamaged(text);
+  checkValidUtf8(text);
   return text;
 }
 

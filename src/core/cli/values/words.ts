@@ -10,7 +10,7 @@ const NAME_LENGTH_MAX = 64;
 const NAME = /^[\p{L}\p{N}][\p{L}\p{N}._:-]*$/u;
 
 /** A set of accepted keywords. */
-export interface WordKind<Word extends string> {
+export interface KeywordSet<Word extends string> {
   /** The placeholder in the help, such as `MODE`. */
   readonly metavar: NonEmptyString;
   /** What error messages call a keyword, such as `partition mode`. */
@@ -23,9 +23,9 @@ export interface WordKind<Word extends string> {
  *
  * @throws {SyntaxError} if it is unknown. The message quotes it and suggests a similar one.
  */
-export function parseWord<Word extends string>(
+export function parseKeyword<Word extends string>(
   text: string,
-  { noun, known }: Omit<WordKind<Word>, "metavar">,
+  { noun, known }: Omit<KeywordSet<Word>, "metavar">,
   maxDistance = 3,
 ): Word {
   const word = known.find((each) => each === text);
@@ -35,24 +35,24 @@ export function parseWord<Word extends string>(
   throw new SyntaxError(`There is no ${noun} ${quote(text)}: ${hint}`);
 }
 
-export function word<Word extends string>(kind: WordKind<Word>): ValueParser<"sync", Word> {
+export function word<Word extends string>(kind: KeywordSet<Word>): ValueParser<"sync", Word> {
   return valueParser({
     metavar: kind.metavar,
     example: kind.known[0]!,
-    parse: (text) => parseWord(text, kind),
+    parse: (text) => parseKeyword(text, kind),
     format: String,
     complete: () => kind.known,
   });
 }
 
 /** A value parser for comma-separated keywords. Duplicates are dropped. */
-export function wordList<Word extends string>(
-  kind: WordKind<Word>,
+export function keywordList<Word extends string>(
+  kind: KeywordSet<Word>,
 ): ValueParser<"sync", readonly Word[]> {
   return valueParser({
     metavar: `${kind.metavar},...`,
     example: kind.known[0]!,
-    parse: (text) => [...new Set(text.split(",").map((item) => parseWord(item, kind)))],
+    parse: (text) => [...new Set(text.split(",").map((item) => parseKeyword(item, kind)))],
     format: (words) => words.join(","),
     complete: (prefix) => completeList(prefix, kind.known),
   });

@@ -34,7 +34,7 @@ import type { Millis, ProcessId } from "../../protocol/process.ts";
 import { Random } from "../../protocol/random.ts";
 import { DueQueue } from "../../protocol/due_queue.ts";
 import { type LinkClock, type LinkTimer, SYSTEM_CLOCK } from "./link_clock.ts";
-import { LinkFate } from "./link_fate.ts";
+import { LinkModel } from "./link_fate.ts";
 import { isPerfect, type LinkSpec } from "./link_spec.ts";
 
 /**
@@ -57,7 +57,7 @@ export const EARLY_MS: Millis = 0.5;
  * The most bytes in flight from one process, including {@linkcode OVERHEAD_BYTES} per datagram.
  * Anything beyond is dropped, as by a router's queue.
  */
-export const UNDER_WAY_LIMIT_BYTES: number = 64 * 2 ** 20;
+export const MAX_IN_FLIGHT_BYTES: number = 64 * 2 ** 20;
 
 /** A fixed cost per datagram, so that the limit also bounds the memory for small ones. */
 export const OVERHEAD_BYTES = 256;
@@ -117,7 +117,7 @@ export class LinkEmulator {
   readonly #options: LinkEmulatorOptions;
   readonly #clock: LinkClock;
   /** Null if the link is perfect. */
-  readonly #models = new Map<ProcessId, LinkFate | null>();
+  readonly #models = new Map<ProcessId, LinkModel | null>();
   readonly #queue = new DueQueue<InFlight>();
   #inFlightBytes = 0; // Invariant: the total cost of #queue, at most the limit.
   #polled = 0; // Invariant: the number of polled entries in #queue.
@@ -136,7 +136,7 @@ export class LinkEmulator {
   }
 
   /** The number of copies in flight. */
-  get underWay(): number {
+  get inFlight(): number {
     return this.#queue.size;
   }
 
@@ -158,7 +158,7 @@ export class LinkEmulator {
       this.#counts.lost++;
       return;
     }
-    if (this.#inFlightBytes + delays.length * queuedCost(datagram) > UNDER_WAY_LIMIT_BYTES) {
+    if (this.#inFlightBytes + delays.length * queuedCost(datagram) > MAX_IN_FLIGHT_BYTES) {
       this.#counts.lost++;
       this.#counts.overflowed++;
       return;
@@ -186,12 +186,12 @@ export class LinkEmulator {
     this.#drained.resolve();
   }
 
-  readonly #createModel = (to: ProcessId): LinkFate | null => {
+  readonly #createModel = (to: ProcessId): LinkModel | null => {
     const { seed, process, links } = this.#options;
     const spec = links(to);
     return isPerfect(spec)
       ? null
-      : new LinkFate(spec, new Random([seed, RANDOM_STREAM, process, to]));
+      : new LinkModel(spec, new Random([seed, RANDOM_STREAM, process, to]));
   };
 
   #dispatch(to: ProcessId, datagram: Uint8Array, delays: readonly Millis[]): void {

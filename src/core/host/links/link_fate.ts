@@ -15,11 +15,11 @@
  *
  * ```ts
  * import { Random } from "../../protocol/random.ts";
- * import { LinkFate } from "./link_fate.ts";
+ * import { LinkModel } from "./link_fate.ts";
  * import { combineLinks, PERFECT_LINK } from "./link_spec.ts";
  *
  * const spec = combineLinks(PERFECT_LINK, { delayMs: 40, lossRate: 0.5 });
- * const fate = new LinkFate(spec, new Random([42, 0, 1]));
+ * const fate = new LinkModel(spec, new Random([42, 0, 1]));
  * const delays = fate.next();
  * console.assert(delays.length === 0 || delays[0] === 40);
  * ```
@@ -34,7 +34,7 @@ import { checkLinkSpec, holdBackMs, type LinkSpec } from "./link_spec.ts";
 const LOST: readonly Millis[] = Object.freeze([]);
 
 /** Decides the loss, duplication and delay of successive datagrams from one process to another. */
-export class LinkFate {
+export class LinkModel {
   readonly #spec: LinkSpec;
   readonly #random: Random;
   readonly #holdBackMs: Millis;

@@ -23,7 +23,7 @@ import { hkdfSync } from "node:crypto";
 import type { Millis } from "../../protocol/process.ts";
 import { ByteBlocks } from "../byte_blocks.ts";
 import type { Refusal } from "../refusals.ts";
-import { SEALED_BEGINS } from "./envelope.ts";
+import { SEALED_MARKER } from "./envelope.ts";
 import { KEY_BYTES, open, sealInto, TAG_BYTES } from "./aead.ts";
 import { ReplayWindow } from "./replay_window.ts";
 
@@ -101,13 +101,13 @@ export interface DatagramSealOptions<Address> {
  */
 export interface SealRules {
   /** Accept datagrams only from senders that have proved their freshness. */
-  readonly meetsSenders: boolean;
+  readonly verifiesFreshness: boolean;
   /** Reject this socket's own datagrams. */
-  readonly knowsItself: boolean;
+  readonly rejectsReflections: boolean;
 }
 
 /** The production rules. */
-export const SEAL_RULES: SealRules = { meetsSenders: true, knowsItself: true };
+export const SEAL_RULES: SealRules = { verifiesFreshness: true, rejectsReflections: true };
 
 /** Another socket's session. */
 interface Sender {
@@ -134,7 +134,7 @@ interface Neighbour<Address> {
   /** The session at that address; null until the handshake completes. */
   session: Uint8Array | null;
   askAt: Millis;
-  waiting: { readonly datagram: Uint8Array; readonly isForAll: boolean; readonly at: Millis }[];
+  waiting: { readonly datagram: Uint8Array; readonly isBroadcast: boolean; readonly at: Millis }[];
 }
 
 /** The encryption state of one socket. */
@@ -185,7 +185,7 @@ export class DatagramSeal<Address> {
       if (isBroadcast) return this.#sealBroadcast(datagram);
       return this.#seal(Kind.text, neighbour.session, datagram);
     }
-    neighbour.waiting.push({ datagram, isForAll: isBroadcast, at: now });
+    neighbour.waiting.push({ datagram, isBroadcast, at: now });
     if (neighbour.waiting.length > MAX_WAITING) neighbour.waiting.shift();
     this.#ask(neighbour, now);
     return null;
@@ -196,11 +196,11 @@ export class DatagramSeal<Address> {
    * for rejecting it.
    */
   receive(datagram: Uint8Array, from: Address, now: Millis): Uint8Array | null | Refusal {
-    if (datagram[0] !== SEALED_BEGINS) return "open";
+    if (datagram[0] !== SEALED_MARKER) return "open";
     const kind = datagram[1] as Kind;
     if (datagram.length < HEADER_BYTES + TAG_BYTES || kind > Kind.confirm) return "changed";
     const id = datagram.subarray(2, NUMBER_AT).toHex();
-    if (id === this.#own && this.#rules.knowsItself) return "returned";
+    if (id === this.#own && this.#rules.rejectsReflections) return "returned";
     const known = this.#verified.get(id) ?? this.#unverified.get(id);
     if (known === undefined && !this.#takeToken(now)) return "flood";
     const sender = known ?? newSender(this.#options.secret, datagram.slice(2, NUMBER_AT));
@@ -209,7 +209,7 @@ export class DatagramSeal<Address> {
     const text = open(sender.key, number, header, datagram.subarray(HEADER_BYTES));
     if (text === null) return known === undefined ? "foreign" : "changed";
     if (known === undefined) putBounded(this.#unverified, id, sender, MAX_UNVERIFIED);
-    if (!this.#rules.meetsSenders) sender.window ??= new ReplayWindow(0);
+    if (!this.#rules.verifiesFreshness) sender.window ??= new ReplayWindow(0);
 
     const isForMe = isAt(header, RECEIVER_AT, this.#options.session) ||
       kind <= Kind.ask && isAt(header, RECEIVER_AT, ANY_SESSION);
@@ -222,7 +222,7 @@ export class DatagramSeal<Address> {
       if (this.#takeToken(now)) this.#ask(this.#getSource(from), now);
       return "unmet";
     }
-    return sender.window.take(number) ? text : "repeated";
+    return sender.window.accept(number) ? text : "repeated";
   }
 
   /** Starts a handshake with an address, unless one was started recently. */
@@ -240,7 +240,7 @@ export class DatagramSeal<Address> {
     { kind, sender, number, text, from }: HandshakeMessage<Address>,
     now: Millis,
   ): boolean {
-    const isNew = sender.window?.take(number) ?? number > sender.askedWith;
+    const isNew = sender.window?.accept(number) ?? number > sender.askedWith;
     if (!isNew) return false;
     const echo = new Uint8Array(NUMBER_BYTES);
     writeNumber(echo, 0, number);
@@ -265,7 +265,7 @@ export class DatagramSeal<Address> {
     const neighbour = this.#getNeighbour(address);
     neighbour.session = sender.session;
     this.#sealed = new WeakMap();
-    for (const { datagram, isForAll: isBroadcast, at } of neighbour.waiting.splice(0)) {
+    for (const { datagram, isBroadcast, at } of neighbour.waiting.splice(0)) {
       if (now < at + WAIT_MS) send(this.seal(datagram, address, now, isBroadcast)!, address);
     }
     return true;
@@ -279,7 +279,7 @@ export class DatagramSeal<Address> {
 
   #seal(kind: Kind, receiver: Uint8Array, text: Uint8Array): Uint8Array {
     const sealed = this.#blocks.take(HEADER_BYTES + text.length + TAG_BYTES);
-    sealed[0] = SEALED_BEGINS;
+    sealed[0] = SEALED_MARKER;
     sealed[1] = kind;
     sealed.set(this.#options.session, 2);
     writeNumber(sealed, NUMBER_AT, ++this.#sent);

@@ -13,7 +13,7 @@ export const SEALED_PROLOGUE = "mpcomm 1";
  * The first byte of an encrypted datagram. No other datagram starts with it, because msgpack never
  * uses it.
  */
-export const SEALED_BEGINS = 0xc1;
+export const SEALED_MARKER = 0xc1;
 
 /** The maximum overhead of an encrypted datagram. */
-export const SEALED_EXTRA_BYTES = 48;
+export const SEALED_OVERHEAD_BYTES = 48;

@@ -53,14 +53,14 @@ export class Initiator {
   readonly #state: HandshakeState;
   readonly #own: KeyPair;
   /** The first handshake message. */
-  readonly question: Uint8Array;
+  readonly message: Uint8Array;
 
   /** @param secret 32 bytes. */
   constructor(secret: Uint8Array, { prologue, ephemeral, payload }: HandshakeOptions = {}) {
     this.#state = new HandshakeState(secret, prologue);
     this.#own = keyPair(ephemeral);
-    this.#state.mixPublic(this.#own.shown);
-    this.question = concat(this.#own.shown, this.#state.seal(payload));
+    this.#state.mixPublic(this.#own.publicBytes);
+    this.message = concat(this.#own.publicBytes, this.#state.seal(payload));
   }
 
   /** Processes the responder's message. Returns null if the responder doesn't have the secret. */
@@ -68,7 +68,7 @@ export class Initiator {
     const theirs = answer.subarray(0, KEY_BYTES);
     this.#state.mixPublic(theirs);
     if (!this.#state.agree(this.#own, theirs)) return null;
-    if (!this.#state.opens(answer.subarray(KEY_BYTES))) return null;
+    if (!this.#state.verify(answer.subarray(KEY_BYTES))) return null;
     const [sending, receiving] = this.#state.split();
     return { sending, receiving };
   }
@@ -83,11 +83,11 @@ export function respond(
   const state = new HandshakeState(secret, prologue);
   const theirs = firstMessage.subarray(0, KEY_BYTES);
   state.mixPublic(theirs);
-  if (!state.opens(firstMessage.subarray(KEY_BYTES))) return null;
+  if (!state.verify(firstMessage.subarray(KEY_BYTES))) return null;
   const own = keyPair(ephemeral);
-  state.mixPublic(own.shown);
+  state.mixPublic(own.publicBytes);
   if (!state.agree(own, theirs)) return null;
-  const message = concat(own.shown, state.seal(payload));
+  const message = concat(own.publicBytes, state.seal(payload));
   const [receiving, sending] = state.split();
   return { message, keys: { sending, receiving } };
 }
@@ -137,7 +137,7 @@ class HandshakeState {
     return sealed;
   }
 
-  opens(sealed: Uint8Array): boolean {
+  verify(sealed: Uint8Array): boolean {
     const isOpen = open(this.#key, 0, this.#hash, sealed) !== null;
     this.#mixHash(sealed);
     return isOpen;
@@ -170,7 +170,7 @@ function derive(chain: Uint8Array, input: Uint8Array): [Uint8Array, Uint8Array, 
 
 interface KeyPair {
   readonly privateKey: KeyObject;
-  readonly shown: Uint8Array;
+  readonly publicBytes: Uint8Array;
 }
 
 /** The PKCS #8 prefix of an X25519 private key (RFC 8410). */
@@ -185,7 +185,7 @@ function keyPair(secret?: Uint8Array): KeyPair {
       type: "pkcs8",
     });
   const { x } = createPublicKey(privateKey).export({ format: "jwk" });
-  return { privateKey, shown: Uint8Array.fromBase64(x!, { alphabet: "base64url" }) };
+  return { privateKey, publicBytes: Uint8Array.fromBase64(x!, { alphabet: "base64url" }) };
 }
 
 function toJwk(publicBytes: Uint8Array): Record<string, string> {

@@ -6,9 +6,9 @@
  * import { ReplayWindow } from "./replay_window.ts";
  *
  * const window = new ReplayWindow(10);
- * console.assert(!window.take(10)); // not above the floor
- * console.assert(window.take(12) && window.take(11));
- * console.assert(!window.take(12)); // a replay
+ * console.assert(!window.accept(10)); // not above the floor
+ * console.assert(window.accept(12) && window.accept(11));
+ * console.assert(!window.accept(12)); // a replay
  * ```
  *
  * @module
@@ -37,7 +37,7 @@ export class ReplayWindow {
   }
 
   /** Returns whether the number is new, and marks it as seen. */
-  take(number: number): boolean {
+  accept(number: number): boolean {
     if (number <= this.#floor || number <= this.#highest - USABLE_BITS) return false;
     if (number > this.#highest) this.#moveTo(number);
     const word = Math.floor(number / 32) % this.#bits.length;

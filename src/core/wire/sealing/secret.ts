@@ -2,10 +2,10 @@
  * The secret of a closed group and its file format: one line, the same for all members.
  *
  * ```ts
- * import { readSecret, writeSecret } from "./secret.ts";
+ * import { parseSecret, formatSecret } from "./secret.ts";
  *
  * const secret = new Uint8Array(32).fill(7);
- * console.assert(String(readSecret(`# group 3\n${writeSecret(secret)}\n`)) === String(secret));
+ * console.assert(String(parseSecret(`# group 3\n${formatSecret(secret)}\n`)) === String(secret));
  * ```
  *
  * @module
@@ -17,7 +17,7 @@ import { KEY_BYTES } from "./aead.ts";
 const PREFIX = "mpcomm-secret-1-";
 
 /** Formats a secret as one line. */
-export function writeSecret(secret: Uint8Array): string {
+export function formatSecret(secret: Uint8Array): string {
   return PREFIX + secret.toBase64({ alphabet: "base64url", omitPadding: true });
 }
 
@@ -25,7 +25,7 @@ export function writeSecret(secret: Uint8Array): string {
  * Parses a secret file, which may also have blank lines and `#` comments. Returns the secret, or an
  * error message.
  */
-export function readSecret(text: string): Uint8Array | string {
+export function parseSecret(text: string): Uint8Array | string {
   const lines = text.split(/\r\n|\n|\r/).map((line) => line.replace(/#.*/, "").trim());
   const [line, ...more] = lines.filter((line) => line !== "");
   if (line === undefined) return "this file is empty: create a secret with mpcomm secret > FILE";

@@ -7,16 +7,11 @@ import { formatCount } from "../../../report/model/formats.ts";
 import { type Child, h, sectionElement } from "../../../report/page/elements.ts";
 import { dataTable } from "../../../report/page/figure.ts";
 import type { Section } from "../../../report/page/section.ts";
-import type {
-  EpidemicReport,
-  EpidemicTable,
-  GossipReport,
-  MeasuredFigure,
-} from "../gossip_report.ts";
-import { courseFigures } from "./simulated/course_figures.ts";
-import { swarmParts } from "./simulated/swarm_parts.ts";
+import type { EpidemicReport, EpidemicTable, GossipReport, Measurement } from "../gossip_report.ts";
+import { epidemicCharts } from "./simulated/course_figures.ts";
+import { swarmElements } from "./simulated/swarm_parts.ts";
 
-export function epidemicParts({ nodes, tables, summary }: EpidemicReport): Child[] {
+export function epidemicElements({ nodes, tables, summary }: EpidemicReport): Child[] {
   return [
     h(
       "p",
@@ -30,7 +25,7 @@ export function epidemicParts({ nodes, tables, summary }: EpidemicReport): Child
     ...tables.flatMap((table) => [
       h("h3", {}, tables.length > 1 ? table.title : `Results: ${table.title}`),
       h("div", { class: "scroll table-box" }, resultsTable(table)),
-      h("div", { class: "side-by-side" }, ...courseFigures(table)),
+      h("div", { class: "side-by-side" }, ...epidemicCharts(table)),
     ]),
   ];
 }
@@ -63,7 +58,7 @@ function resultsTable({ title, rows }: EpidemicTable): HTMLElement {
 }
 
 function measurementCells(
-  { mean, standardError, paper }: MeasuredFigure,
+  { mean, standardError, paper }: Measurement,
   measure: "residue" | "traffic" | "tLast",
   unit: number,
 ): string[] {
@@ -104,14 +99,14 @@ function formatSignificant(value: number, extraDigits: number): string {
 }
 
 export const gossipSection: Section = ({ report }) => {
-  const { story: summary } = report;
+  const { summary } = report;
   const gossip = report.gossip as GossipReport | null;
   if (gossip === null) return null;
   const { epidemic, swarm } = gossip;
   return sectionElement(
     "gossip",
     "Gossip",
-    ...(epidemic === null ? [] : epidemicParts(epidemic)),
-    ...(swarm === null ? [] : swarmParts(swarm, summary)),
+    ...(epidemic === null ? [] : epidemicElements(epidemic)),
+    ...(swarm === null ? [] : swarmElements(swarm, summary)),
   );
 };

@@ -5,28 +5,28 @@
 
 import { EXIT_FAILURE, EXIT_SUCCESS } from "../../../core/cli/exit_codes.ts";
 import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
-import { type Probed, probeNetwork } from "../../host/check/network_probes.ts";
-import type { Deployed } from "../../host/deploy/deployed_state.ts";
-import { remotePath, tryThere } from "../../host/remote_executable.ts";
-import { type RemoteFile, sshPlace } from "../../host/remote_place.ts";
+import { type NetworkProbeResult, probeNetwork } from "../../host/check/network_probes.ts";
+import type { DeploymentState } from "../../host/deploy/deployed_state.ts";
+import { remotePath, verifyExecutable } from "../../host/remote_executable.ts";
+import { type RemoteExecutable, sshLauncher } from "../../host/remote_place.ts";
 import type { SshHost } from "../../host/ssh/ssh_host.ts";
 import type { Executables } from "../hosts/executables.ts";
 import { HostFailures } from "../hosts/host_failures.ts";
 import type { Inventory, InventoryHost } from "../hosts/inventory_file.ts";
 import type { LabHosts } from "../hosts/lab_hosts.ts";
-import { inTheWay, notesOn, survey } from "./host_findings.ts";
-import { faultsOf, pathsOf, portsOf } from "./network_faults.ts";
+import { checkResources, findPortConflicts, hostNotes } from "./host_findings.ts";
+import { findFaults, listenPorts, requiredPaths } from "./network_faults.ts";
 
 /** The deployment on each host; null if the host has none. */
-export type Found = ReadonlyMap<InventoryHost, Deployed | null>;
+export type Deployments = ReadonlyMap<InventoryHost, DeploymentState | null>;
 
 /** A host with mpcomm installed, and the location of the executable. */
-export interface EquippedHost {
+export interface InstalledHost {
   readonly ssh: SshHost;
-  readonly place: RemoteFile;
+  readonly launcher: RemoteExecutable;
 }
 
-type InstalledHosts = ReadonlyMap<InventoryHost, EquippedHost>;
+type InstalledHosts = ReadonlyMap<InventoryHost, InstalledHost>;
 
 /**
  * Checks that the hosts can reach each other. Takes about as long as starting a process.
@@ -34,25 +34,25 @@ type InstalledHosts = ReadonlyMap<InventoryHost, EquippedHost>;
  * @param running The deployments whose processes keep running.
  * @throws {HostFailures} listing each fault.
  */
-export async function lookAtNetwork(
+export async function checkNetwork(
   inventory: Inventory,
   installed: InstalledHosts,
   stop: AbortSignal,
   terminal: Terminal,
-  running: Found = new Map(),
+  running: Deployments = new Map(),
 ): Promise<void> {
   const hosts = [...installed.keys()];
   const { hosts: found, paths } = await probe(inventory, installed, stop, terminal, running);
   const lines = await Promise.all(hosts.map(async (host, i) => {
-    const { ssh, place } = installed.get(host)!;
-    const why = await inTheWay(hosts, i, found[i]!, ssh, running.get(host));
+    const { ssh, launcher } = installed.get(host)!;
+    const why = await findPortConflicts(hosts, i, found[i]!, ssh, running.get(host));
     // An older mpcomm can't probe the network, but may still be able to run the experiment.
-    if (found[i]!.trouble !== null) {
-      await tryThere(ssh, place).catch((error) => why.push(error.message));
+    if (found[i]!.error !== null) {
+      await verifyExecutable(ssh, launcher).catch((error) => why.push(error.message));
     }
     return why.map((each) => `${host.host}: ${each}`);
   }));
-  const all = [...lines.flat(), ...faultsOf(hosts, paths).map(({ text }) => text)];
+  const all = [...lines.flat(), ...findFaults(hosts, paths).map(({ text }) => text)];
   if (all.length > 0 && !stop.aborted) throw new HostFailures(all);
 }
 
@@ -68,7 +68,7 @@ export async function checkHosts(
   labHosts: LabHosts,
   executables: Executables,
   terminal: Terminal,
-  inspect: (host: InventoryHost, ssh: SshHost) => Promise<Deployed | null> = () =>
+  inspect: (host: InventoryHost, ssh: SshHost) => Promise<DeploymentState | null> = () =>
     Promise.resolve(null),
 ): Promise<number> {
   const prepareErrors = new Map<InventoryHost, string>();
@@ -76,12 +76,12 @@ export async function checkHosts(
     inventory.hosts,
     executables,
     ({ peer }, ssh, executable) =>
-      sshPlace(ssh, { file: remotePath(ssh, executable), environment: {} }, peer.host),
+      sshLauncher(ssh, { file: remotePath(ssh, executable), environment: {} }, peer.host),
     prepareErrors,
   );
   const hosts = inventory.hosts.filter((host) => !prepareErrors.has(host));
   const installed = new Map(hosts.map((host) => [host, labHosts.at(host)]));
-  const deployed = new Map<InventoryHost, Deployed | null>();
+  const deployed = new Map<InventoryHost, DeploymentState | null>();
   const refused = new Map<InventoryHost, string>();
   /** The problems that are local to each host. */
   const problems = new Map(Array.from(prepareErrors, ([host, why]) => [host, [why]]));
@@ -91,7 +91,7 @@ export async function checkHosts(
       { message },
     ) => (refused.set(host, message), null));
     deployed.set(host, found);
-    problems.set(host, await survey(host, ssh, found !== null));
+    problems.set(host, await checkResources(host, ssh, found !== null));
   }));
   const { hosts: found, paths } = await probe(
     inventory,
@@ -103,16 +103,16 @@ export async function checkHosts(
   if (labHosts.stop.aborted) return EXIT_FAILURE;
   await Promise.all(hosts.map(async (host, i) => {
     const probed = found[i]!;
-    const { ssh, place } = installed.get(host)!;
+    const { ssh, launcher } = installed.get(host)!;
     const all = problems.get(host)!;
     // The refusal already explains why the ports are in use.
     if (refused.has(host)) all.push(refused.get(host)!);
-    else all.push(...await inTheWay(hosts, i, probed, ssh, deployed.get(host)));
-    if (probed.trouble === null) return;
-    const why = await tryThere(ssh, place).then(() => null, ({ message }) => message);
-    all.push(why ?? `its mpcomm can't probe the network: ${probed.trouble}`);
+    else all.push(...await findPortConflicts(hosts, i, probed, ssh, deployed.get(host)));
+    if (probed.error === null) return;
+    const why = await verifyExecutable(ssh, launcher).then(() => null, ({ message }) => message);
+    all.push(why ?? `its mpcomm can't probe the network: ${probed.error}`);
   }));
-  const faults = faultsOf(hosts, paths);
+  const faults = findFaults(hosts, paths);
   const faultyHosts = new Set(
     faults.flatMap(({ fault, from, to }) => fault === "unsent" ? from : to),
   );
@@ -123,7 +123,7 @@ export async function checkHosts(
     }
     if (problems.get(host)!.length > 0 || faultyHosts.has(host)) continue;
     const probed = found[hosts.indexOf(host)]!;
-    const notes = notesOn(host, probed, deployed.get(host));
+    const notes = hostNotes(host, probed, deployed.get(host));
     const clockMs = Math.round(probed.clockMs);
     terminal.event({ event: "ready", host: host.host, clockMs, notes });
     terminal.result([`${host.host}: ready`, ...notes].join("; "));
@@ -143,15 +143,19 @@ async function probe(
   installed: InstalledHosts,
   stop: AbortSignal,
   terminal: Terminal,
-  deployed: Found,
-): Promise<Probed> {
+  deployed: Deployments,
+): Promise<NetworkProbeResult> {
   const isBusy = deployed.values().some((each) => each?.running.has("compare"));
   const secret = deployed.values().map((each) => each?.secrets.get("peer") ?? null)
     .find((each) => each !== null) ?? null;
-  const probed = Array.from(installed, ([host, { ssh, place }]) => {
-    return { place: sshPlace(ssh, place, host.peer.host), listen: portsOf(host), secret };
+  const probed = Array.from(installed, ([host, { ssh, launcher }]) => {
+    return {
+      launcher: sshLauncher(ssh, launcher, host.peer.host),
+      listen: listenPorts(host),
+      secret,
+    };
   });
-  const paths = pathsOf(inventory, [...installed.keys()])
+  const paths = requiredPaths(inventory, [...installed.keys()])
     .filter(({ transport }) => transport === "tcp" || !isBusy);
   try {
     return await probeNetwork(probed, paths, stop, (done, of) => {

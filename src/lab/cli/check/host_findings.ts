@@ -2,10 +2,10 @@
 
 import { nameList } from "../../../core/cli/quote.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
-import { freeBytes, ownerOf, trySessions } from "../../host/check/host_survey.ts";
-import type { FoundThere } from "../../host/check/network_probes.ts";
+import { findPortOwner, freeBytes, trySessions } from "../../host/check/host_survey.ts";
+import type { HostProbeResult } from "../../host/check/network_probes.ts";
 import type { ProbePort } from "../../host/check/probe_messages.ts";
-import type { Deployed } from "../../host/deploy/deployed_state.ts";
+import type { DeploymentState } from "../../host/deploy/deployed_state.ts";
 import type { SshHost } from "../../host/ssh/ssh_host.ts";
 import type { InventoryHost } from "../hosts/inventory_file.ts";
 
@@ -18,7 +18,7 @@ const CLOCK_TOLERANCE_MS: Millis = 1000;
 const MS_PER_SECOND = 1000;
 
 /** Checks free disk space and ssh sessions, and returns the problems found. */
-export async function survey(
+export async function checkResources(
   { roles }: InventoryHost,
   ssh: SshHost,
   isDeployed: boolean,
@@ -42,12 +42,12 @@ export async function survey(
 }
 
 /** Returns a line for each foreign program that holds one of the host's ports. */
-export async function inTheWay(
+export async function findPortConflicts(
   hosts: readonly InventoryHost[],
   index: number,
-  { taken, sameAs }: FoundThere,
+  { taken, sameAs }: HostProbeResult,
   ssh: SshHost,
-  running: Deployed | null | undefined,
+  running: DeploymentState | null | undefined,
 ): Promise<string[]> {
   const ports = taken.filter((port) => !isDeploymentPort(hosts[index]!, port, running));
   if (ports.length === 0) return [];
@@ -57,7 +57,7 @@ export async function inTheWay(
   }
   const owners = new Map<string, Set<number>>();
   for (const port of ports) {
-    const owner = await ownerOf(ssh, port).catch(() => null);
+    const owner = await findPortOwner(ssh, port).catch(() => null);
     const what = owner === null ? "" : ` by ${owner}`;
     owners.getOrInsertComputed(what, () => new Set()).add(port.port);
   }
@@ -71,17 +71,17 @@ export async function inTheWay(
 function isDeploymentPort(
   { roles, manager }: InventoryHost,
   { port }: ProbePort,
-  running: Deployed | null | undefined,
+  running: DeploymentState | null | undefined,
 ): boolean {
   const role = roles.has("manager") && port === manager.port ? "manager" : "peer";
   return running?.running.has(role) ?? false;
 }
 
 /** Returns informational notes about a host that is ready. */
-export function notesOn(
+export function hostNotes(
   host: InventoryHost,
-  { taken, clockMs, clockErrorMs }: FoundThere,
-  running: Deployed | null | undefined,
+  { taken, clockMs, clockErrorMs }: HostProbeResult,
+  running: DeploymentState | null | undefined,
 ): string[] {
   const notes: string[] = [];
   const roles = [...running?.running.keys() ?? []];

@@ -2,7 +2,7 @@
 
 import { nameList } from "../../../core/cli/quote.ts";
 import { PATH_DATAGRAM_BYTES } from "../../../core/host/datagram_sizes.ts";
-import { type Address, anyHostLike } from "../../../core/protocol/address.ts";
+import { type Address, wildcardHostFor } from "../../../core/protocol/address.ts";
 import type { ProbePort } from "../../host/check/probe_messages.ts";
 import type { Outcome, Path, Transport } from "../../protocol/messages.ts";
 import { type Inventory, type InventoryHost, withoutUser } from "../hosts/inventory_file.ts";
@@ -22,9 +22,9 @@ export interface NetworkFault {
 }
 
 /** Returns the ports that a host's processes listen on. */
-export function portsOf({ roles, peer, manager }: InventoryHost): ProbePort[] {
+export function listenPorts({ roles, peer, manager }: InventoryHost): ProbePort[] {
   const ports = (address: Address, ...transports: readonly Transport[]) =>
-    transports.map((transport) => ({ ...address, transport, host: anyHostLike(address.host) }));
+    transports.map((transport) => ({ ...address, transport, host: wildcardHostFor(address.host) }));
   return [
     ...(roles.has("manager") ? ports(manager, "tcp") : []),
     ...(roles.has("peer") ? ports(peer, "udp", "tcp") : []),
@@ -35,7 +35,7 @@ export function portsOf({ roles, peer, manager }: InventoryHost): ProbePort[] {
  * Returns the paths that an experiment needs between `hosts`, which are identified by index. Paths
  * from a host to itself are omitted.
  */
-export function pathsOf(
+export function requiredPaths(
   { manager, compare, peers }: Inventory,
   hosts: readonly InventoryHost[],
 ): Path[] {
@@ -56,7 +56,7 @@ export function pathsOf(
 }
 
 /** Merges the failed paths into as few faults as possible. */
-export function faultsOf(
+export function findFaults(
   hosts: readonly InventoryHost[],
   paths: readonly (readonly [Path, Outcome])[],
 ): NetworkFault[] {

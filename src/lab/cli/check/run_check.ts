@@ -8,7 +8,7 @@ import { EXIT_FAILURE } from "../../../core/cli/exit_codes.ts";
 import { catchSignals } from "../../../core/cli/signals.ts";
 import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
 import { Executables } from "../hosts/executables.ts";
-import { tellFailures } from "../hosts/host_failures.ts";
+import { printFailures } from "../hosts/host_failures.ts";
 import { resolveAliases } from "../hosts/host_names.ts";
 import { readInventory } from "../hosts/inventory_file.ts";
 import { LabHosts } from "../hosts/lab_hosts.ts";
@@ -32,7 +32,7 @@ export async function runCheck(
     return signals.exitCode(await checkHosts(resolved, labHosts, executables, terminal));
   } catch (error) {
     if (signals.stop.aborted) return signals.exitCode(EXIT_FAILURE);
-    tellFailures(error, terminal);
+    printFailures(error, terminal);
     return EXIT_FAILURE;
   }
 }

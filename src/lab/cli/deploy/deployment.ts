@@ -10,15 +10,15 @@ import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
 import type { DeployedHost } from "../../host/deploy/deployed_host.ts";
 import { LabProcesses } from "../../host/lab_processes.ts";
 import { isThere } from "../../host/remote_executable.ts";
-import { checkHosts, type Found } from "../check/check_hosts.ts";
+import { checkHosts, type Deployments } from "../check/check_hosts.ts";
 import type { DeployOptions } from "../deploy_options.ts";
 import type { Executables } from "../hosts/executables.ts";
 import type { InventoryHost } from "../hosts/inventory_file.ts";
-import { introduce, startManager, startPeers } from "../hosts/inventory_group.ts";
+import { describeExperiment, startManager, startPeers } from "../hosts/inventory_group.ts";
 import type { LabHosts } from "../hosts/lab_hosts.ts";
-import { type DeploymentHosts, missingServer, SERVERS, stateOf } from "./deployment_hosts.ts";
+import { type DeploymentHosts, describeState, missingServer, SERVERS } from "./deployment_hosts.ts";
 import { DeploymentRuns } from "./deployment_runs.ts";
-import { atEach, tellFailures } from "../hosts/host_failures.ts";
+import { forEachHost, printFailures } from "../hosts/host_failures.ts";
 
 /** Processes on the hosts of an inventory that keep running between calls. Each verb is a method that
  * returns the exit code. */
@@ -49,10 +49,10 @@ export class Deployment {
   async all(): Promise<number> {
     await this.#hosts.resolveAliases();
     const { hosts, compare } = this.#hosts.inventory;
-    const found = await this.#hosts.look();
+    const found = await this.#hosts.inspect();
     const run = found.get(compare)?.run;
     let code = run?.code ?? EXIT_FAILURE;
-    if (run?.fate === "leaving" && run.words === this.#runs.words) {
+    if (run?.fetchState === "leaving" && run.commandLine === this.#runs.runCommandLine) {
       this.#hosts.notice(
         compare,
         "the results have already been fetched; only the clean-up is left",
@@ -69,7 +69,7 @@ export class Deployment {
     // The compare host comes last, because it records that the results have been fetched.
     for (const batch of [hosts.filter((host) => host !== compare), [compare]]) {
       await this.down(batch).catch((error) => {
-        tellFailures(error, this.#terminal);
+        printFailures(error, this.#terminal);
         code ||= EXIT_FAILURE;
       });
     }
@@ -85,7 +85,7 @@ export class Deployment {
       this.#executables!,
       this.#terminal,
       async (host, ssh) => {
-        const found = await this.#hosts.on(host, ssh).look();
+        const found = await this.#hosts.on(host, ssh).inspect();
         this.#hosts.refuseOtherGroup(host, found);
         return found;
       },
@@ -95,16 +95,16 @@ export class Deployment {
   async up(): Promise<number> {
     await this.#hosts.resolveAliases();
     const { hosts, compare } = this.#hosts.inventory;
-    const found = await this.#hosts.look();
+    const found = await this.#hosts.inspect();
     const isBusy = found.get(compare)?.running.has("compare") ?? false;
-    await atEach(hosts, (host) => this.#hosts.refuseOtherGroup(host, found.get(host)));
+    await forEachHost(hosts, (host) => this.#hosts.refuseOtherGroup(host, found.get(host)));
     try {
       await this.#prepare(found, isBusy);
     } catch (error) {
       await this.#removeUnused(hosts.filter((host) => found.get(host) === null));
       throw error;
     }
-    await this.#hosts.atEach(hosts, async (deployed, host) => {
+    await this.#hosts.forEachHost(hosts, async (deployed, host) => {
       for (const role of SERVERS) {
         const { running, own } = found.get(host) ?? {};
         if (host.roles.has(role) || !running?.has(role) || !own?.has(role)) continue;
@@ -141,10 +141,10 @@ export class Deployment {
 
   async status(): Promise<number> {
     return await this.#print("status", this.#hosts.inventory.hosts, async (deployed, host) => {
-      const found = await deployed.look();
+      const found = await deployed.inspect();
       if (found === null) throw new Error("nothing is deployed there");
       const missing = missingServer(host, found);
-      const lines = stateOf(host, found);
+      const lines = describeState(host, found);
       if (missing !== undefined) throw new Error([...lines, missing].join("\n"));
       return lines.join("\n");
     });
@@ -163,8 +163,8 @@ export class Deployment {
    * @param isRequested Whether the user ran `down`; otherwise only removals are reported.
    */
   async down(hosts = this.#hosts.inventory.hosts, isRequested = true): Promise<number> {
-    await this.#hosts.atEach(hosts, async (deployed, host) => {
-      const found = await deployed.look();
+    await this.#hosts.forEachHost(hosts, async (deployed, host) => {
+      const found = await deployed.inspect();
       const kept = found === null ? new Map() : await deployed.remove();
       if (found !== null && kept.size === 0) this.#hosts.notice(host, "removed ~/mpcomm-deploy");
       if (!isRequested) return;
@@ -180,18 +180,18 @@ export class Deployment {
   /**
    * Installs mpcomm on the hosts and checks them, without starting or stopping any group process.
    */
-  async #prepare(found: Found, isBusy: boolean): Promise<void> {
+  async #prepare(found: Deployments, isBusy: boolean): Promise<void> {
     const { hosts } = this.#hosts.inventory;
     await this.#hosts.refuseSameMachine();
-    const known = this.#hosts.secretOf(found);
+    const known = this.#hosts.findSecret(found);
     const secret = known === undefined ? await this.#hosts.agreeOnSecret() : known;
     await this.#labHosts.prepare(hosts, this.#executables!, async (host, ssh, executable) => {
-      const place = this.#hosts.on(host, ssh).place(executable.sha256, isBusy, secret);
+      const place = this.#hosts.on(host, ssh).createLauncher(executable.sha256, isBusy, secret);
       if (!isBusy || await isThere(ssh, executable, place)) return place;
       throw new Error("a run is in progress with a different executable, so nothing was changed");
     });
-    this.#terminal.notice(introduce(this.#options, this.#hosts.inventory));
-    await this.#hosts.lookAtNetwork(found);
+    this.#terminal.notice(describeExperiment(this.#options, this.#hosts.inventory));
+    await this.#hosts.checkNetwork(found);
   }
 
   /**
@@ -200,19 +200,19 @@ export class Deployment {
    */
   async #removeUnused(hosts: readonly InventoryHost[]): Promise<void> {
     if (this.#labHosts.stop.aborted) return;
-    await this.#hosts.atEach(hosts, async (deployed) => {
-      if ((await deployed.look())?.running.size === 0) await deployed.remove();
+    await this.#hosts.forEachHost(hosts, async (deployed) => {
+      if ((await deployed.inspect())?.running.size === 0) await deployed.remove();
     }).catch(() => {
       this.#terminal.warn('~/mpcomm-deploy may be left on some hosts ("down" removes it)');
     });
   }
 
   /** After a failure, removes the deployments that this call has created, unless a run may need them. */
-  async #undo(before: Found): Promise<void> {
+  async #undo(before: Deployments): Promise<void> {
     const { hosts, compare } = this.#hosts.inventory;
     if (this.#labHosts.stop.aborted) return;
-    const now = await this.#hosts.look([compare]).catch(() => null);
-    if (now === null || now.get(compare)?.run?.fate === "unfetched") {
+    const now = await this.#hosts.inspect([compare]).catch(() => null);
+    if (now === null || now.get(compare)?.run?.fetchState === "unfetched") {
       const run = `there ${now === null ? "may be" : "is"} a run on ${compare.host}`;
       const hint = '"stop" ends it, "fetch" gets its results, "down" removes everything';
       return this.#terminal.warn(
@@ -223,7 +223,7 @@ export class Deployment {
     if (added.length < hosts.length) {
       this.#terminal.warn('earlier deployments stay ("down" removes them)');
     }
-    await this.down(added, false).catch((error) => tellFailures(error, this.#terminal));
+    await this.down(added, false).catch((error) => printFailures(error, this.#terminal));
   }
 
   /** Prints the hosts' answers in the order of the inventory; returns the exit code. */

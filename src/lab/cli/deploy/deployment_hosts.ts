@@ -5,10 +5,10 @@ import { newSecret } from "../../../core/host/secret_file.ts";
 import { formatAddress } from "../../../core/protocol/address.ts";
 import type { Claim } from "../../host/deploy/claims.ts";
 import { DeployedHost } from "../../host/deploy/deployed_host.ts";
-import type { Deployed } from "../../host/deploy/deployed_state.ts";
+import type { DeploymentState } from "../../host/deploy/deployed_state.ts";
 import type { SshHost } from "../../host/ssh/ssh_host.ts";
-import { type EquippedHost, type Found, lookAtNetwork } from "../check/check_hosts.ts";
-import { atEach, failure } from "../hosts/host_failures.ts";
+import { checkNetwork, type Deployments, type InstalledHost } from "../check/check_hosts.ts";
+import { forEachHost, hostFailure } from "../hosts/host_failures.ts";
 import { resolveAliases } from "../hosts/host_names.ts";
 import type { Inventory, InventoryHost } from "../hosts/inventory_file.ts";
 import type { LabHosts } from "../hosts/lab_hosts.ts";
@@ -61,11 +61,11 @@ export class DeploymentHosts {
    *
    * @throws {HostFailures} listing each host that failed.
    */
-  async atEach(
+  async forEachHost(
     hosts: readonly InventoryHost[],
     work: (deployed: DeployedHost, host: InventoryHost) => Promise<void>,
   ): Promise<void> {
-    await atEach(hosts, async (host) => {
+    await forEachHost(hosts, async (host) => {
       await work(this.on(host, await this.#labHosts.connect(host)), host);
     });
   }
@@ -76,10 +76,10 @@ export class DeploymentHosts {
   }
 
   /** Returns the state of the deployment on each host. */
-  async look(hosts = this.#inventory.hosts): Promise<Found> {
-    const found = new Map<InventoryHost, Deployed | null>();
-    await this.atEach(hosts, async (deployed, host) => {
-      found.set(host, await deployed.look());
+  async inspect(hosts = this.#inventory.hosts): Promise<Deployments> {
+    const found = new Map<InventoryHost, DeploymentState | null>();
+    await this.forEachHost(hosts, async (deployed, host) => {
+      found.set(host, await deployed.inspect());
     });
     return found;
   }
@@ -88,7 +88,7 @@ export class DeploymentHosts {
    * Returns the secret of the group on these hosts, or undefined if no group is running. Warns and
    * returns null if an earlier version started the group without a secret.
    */
-  secretOf(found: Found): string | null | undefined {
+  findSecret(found: Deployments): string | null | undefined {
     const { manager, peers } = this.#inventory;
     const group = formatAddress(manager.manager);
     const known = [
@@ -110,14 +110,14 @@ export class DeploymentHosts {
   /** Returns the secret for a new group. */
   async agreeOnSecret(): Promise<string> {
     let secret = newSecret(null);
-    await this.atEach([this.#inventory.manager], async (deployed) => {
-      secret = await deployed.agreeOn(secret);
+    await this.forEachHost([this.#inventory.manager], async (deployed) => {
+      secret = await deployed.agreeOnSecret(secret);
     });
     return secret;
   }
 
   /** Throws if the host runs a peer of another group, which may be in a run with other hosts. */
-  refuseOtherGroup({ roles }: InventoryHost, found: Deployed | null | undefined): void {
+  refuseOtherGroup({ roles }: InventoryHost, found: DeploymentState | null | undefined): void {
     const manager = formatAddress(this.#inventory.manager.manager);
     const { group = manager, others } = found ?? {};
     if (group === manager || !roles.has("peer") || this.#isForced) return;
@@ -133,7 +133,7 @@ export class DeploymentHosts {
    */
   async refuseSameMachine(): Promise<void> {
     const machines = new Map<string, string>();
-    await this.atEach(this.#inventory.hosts, async (deployed, { host }) => {
+    await this.forEachHost(this.#inventory.hosts, async (deployed, { host }) => {
       const other = machines.getOrInsert(await deployed.makeFolder(), host);
       if (other !== host) {
         throw new Error(`it is the same machine as ${other}, or shares its home folder`);
@@ -142,16 +142,16 @@ export class DeploymentHosts {
   }
 
   /** Checks that the hosts can reach each other, at most once per call and never during a run. */
-  async lookAtNetwork(found: Found): Promise<void> {
+  async checkNetwork(found: Deployments): Promise<void> {
     const isBusy = found.values().some((deployed) => deployed?.running.has("compare"));
     if (this.#hasCheckedNetwork || isBusy) return;
     this.#hasCheckedNetwork = true;
-    const installed = new Map<InventoryHost, EquippedHost>();
-    await atEach(this.#inventory.hosts, async (host) => {
+    const installed = new Map<InventoryHost, InstalledHost>();
+    await forEachHost(this.#inventory.hosts, async (host) => {
       const ssh = await this.#labHosts.connect(host);
-      installed.set(host, { ssh, place: this.on(host, ssh).executable });
+      installed.set(host, { ssh, launcher: this.on(host, ssh).executable });
     });
-    await lookAtNetwork(this.#inventory, installed, this.#labHosts.stop, this.#terminal, found);
+    await checkNetwork(this.#inventory, installed, this.#labHosts.stop, this.#terminal, found);
   }
 
   notice({ host }: InventoryHost, text: string): void {
@@ -160,7 +160,7 @@ export class DeploymentHosts {
 }
 
 /** Describes the processes on a host, and the latest run, for `status`. */
-export function stateOf({ roles }: InventoryHost, found: Deployed): string[] {
+export function describeState({ roles }: InventoryHost, found: DeploymentState): string[] {
   const others = (role: string) => {
     const owner = found.others.get(role);
     return owner === undefined ? "" : `, used by ${owner}`;
@@ -171,10 +171,10 @@ export function stateOf({ roles }: InventoryHost, found: Deployed): string[] {
 }
 
 /** Throws if the run on the compare host belongs to another inventory. */
-export function refuseOthers(compare: InventoryHost, found: Found): void {
+export function refuseForeignRun(compare: InventoryHost, found: Deployments): void {
   const owner = found.get(compare)?.others.get("compare");
   if (owner === undefined) return;
-  throw failure(
+  throw hostFailure(
     compare,
     `its run belongs to ${owner}: "fetch" with that inventory gets the results`,
   );
@@ -185,7 +185,7 @@ export function refuseOthers(compare: InventoryHost, found: Found): void {
  */
 export function missingServer(
   { roles }: InventoryHost,
-  found: Deployed | null,
+  found: DeploymentState | null,
 ): string | undefined {
   const role = SERVERS.find((role) =>
     roles.has(role) && !(found?.running.has(role) && found.own.has(role))
@@ -194,9 +194,9 @@ export function missingServer(
   return `the ${role} ${found?.running.has(role) ? "isn't this inventory's" : "isn't running"}`;
 }
 
-function describeRun({ run, running }: Deployed): string {
+function describeRun({ run, running }: DeploymentState): string {
   if (run === null) return "no run so far";
-  if (running.has("compare")) return `run in progress since ${run.id}: ${run.words}`;
-  const fate = run.fate === "unfetched" ? "results not fetched yet" : "results fetched";
+  if (running.has("compare")) return `run in progress since ${run.id}: ${run.commandLine}`;
+  const fate = run.fetchState === "unfetched" ? "results not fetched yet" : "results fetched";
   return `run of ${run.id} ended with exit code ${run.code}, ${fate}`;
 }

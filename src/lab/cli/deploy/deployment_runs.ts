@@ -5,17 +5,17 @@
  */
 
 import { EXIT_FAILURE } from "../../../core/cli/exit_codes.ts";
-import { HarmlessText } from "../../../core/cli/quote.ts";
+import { TerminalSanitizer } from "../../../core/cli/quote.ts";
 import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
 import { commandLine } from "../../../core/host/shell_quote.ts";
 import { formatAddress } from "../../../core/protocol/address.ts";
-import { experimentWords } from "../../../multicast/cli/experiment_words.ts";
+import { experimentArgs } from "../../../multicast/cli/experiment_words.ts";
 import type { DeployedRun } from "../../host/deploy/deployed_state.ts";
-import type { Found } from "../check/check_hosts.ts";
+import type { Deployments } from "../check/check_hosts.ts";
 import type { DeployOptions } from "../deploy_options.ts";
-import { atEach, failure, tellFailures } from "../hosts/host_failures.ts";
-import { type DeploymentHosts, missingServer, refuseOthers } from "./deployment_hosts.ts";
-import { keepResults, unpack } from "./run_results.ts";
+import { forEachHost, hostFailure, printFailures } from "../hosts/host_failures.ts";
+import { type DeploymentHosts, missingServer, refuseForeignRun } from "./deployment_hosts.ts";
+import { saveResults, unpack } from "./run_results.ts";
 
 /** Manages the runs of a deployment, one at a time. */
 export class DeploymentRuns {
@@ -30,20 +30,23 @@ export class DeploymentRuns {
   }
 
   /** Starts a run, or reattaches to a run with the same options. */
-  async run(fate: DeployedRun["fate"] = "fetched"): Promise<number> {
+  async run(fate: DeployedRun["fetchState"] = "fetched"): Promise<number> {
     await this.#hosts.resolveAliases();
     const { compare } = this.#hosts.inventory;
-    const found = await this.#hosts.look();
+    const found = await this.#hosts.inspect();
     const { run = null, running } = found.get(compare) ?? {};
     const isRunning = running?.has("compare");
-    if (run?.fate === "unfetched") refuseOthers(compare, found);
-    if (run?.fate === "unfetched" && run.words === this.words) {
+    if (run?.fetchState === "unfetched") refuseForeignRun(compare, found);
+    if (run?.fetchState === "unfetched" && run.commandLine === this.runCommandLine) {
       const state = isRunning ? "is in progress: showing its output" : "has ended in the meantime";
       this.#hosts.notice(compare, `the run ${state}`);
     } else if (isRunning) {
-      throw failure(compare, `another run is in progress ("stop" ends it): ${run?.words}`);
+      throw hostFailure(
+        compare,
+        `another run is in progress ("stop" ends it): ${run?.commandLine}`,
+      );
     } else {
-      if (run?.fate === "unfetched") {
+      if (run?.fetchState === "unfetched") {
         this.#hosts.notice(
           compare,
           "fetching the results of the previous run, which has ended in the meantime",
@@ -52,9 +55,9 @@ export class DeploymentRuns {
       }
       await this.#start(found);
     }
-    const texts = { stdout: new HarmlessText(), stderr: new HarmlessText() };
+    const texts = { stdout: new TerminalSanitizer(), stderr: new TerminalSanitizer() };
     let code = EXIT_FAILURE;
-    await this.#hosts.atEach([compare], async (deployed) => {
+    await this.#hosts.forEachHost([compare], async (deployed) => {
       code = await deployed.follow((to, bytes) => this.#terminal.relay(to, texts[to].push(bytes)));
     });
     await this.fetch(fate);
@@ -64,33 +67,33 @@ export class DeploymentRuns {
   /** Stops the current run, and fetches its results so far. */
   async stop(): Promise<number> {
     const { compare } = this.#hosts.inventory;
-    const found = await this.#hosts.look([compare]);
+    const found = await this.#hosts.inspect([compare]);
     const isRunning = found.get(compare)?.running.has("compare");
-    if (isRunning) refuseOthers(compare, found);
+    if (isRunning) refuseForeignRun(compare, found);
     this.#hosts.notice(compare, isRunning ? "stopping the run" : "no run is in progress");
     if (!isRunning) return 0;
-    await this.#hosts.atEach([compare], (deployed) => deployed.stop("compare"));
+    await this.#hosts.forEachHost([compare], (deployed) => deployed.stop("compare"));
     return await this.fetch();
   }
 
   /** Fetches the results of the latest run, and marks them as fetched on the compare host. */
-  async fetch(fate: DeployedRun["fate"] = "fetched"): Promise<number> {
+  async fetch(fate: DeployedRun["fetchState"] = "fetched"): Promise<number> {
     const { file, hosts, compare } = this.#hosts.inventory;
-    const found = await this.#hosts.look([compare]);
+    const found = await this.#hosts.inspect([compare]);
     const { run = null, running } = found.get(compare) ?? {};
-    if (run === null) throw failure(compare, "no run has been started");
-    refuseOthers(compare, found);
-    if (running?.has("compare")) throw failure(compare, "the run is still in progress");
-    await this.#hosts.atEach([compare], async (deployed) => {
-      const folder = await keepResults(this.#options.results, run.id, async (part) => {
+    if (run === null) throw hostFailure(compare, "no run has been started");
+    refuseForeignRun(compare, found);
+    if (running?.has("compare")) throw hostFailure(compare, "the run is still in progress");
+    await this.#hosts.forEachHost([compare], async (deployed) => {
+      const folder = await saveResults(this.#options.results, run.id, async (part) => {
         await unpack(deployed.results(), part);
         await Deno.copyFile(file, `${part}/inventory.txt`);
         await Deno.mkdir(`${part}/hosts`);
         // The log of an unreachable host is skipped, but failing to write a log is an error.
         const logs = new Map<string, string>();
-        await this.#hosts.atEach(hosts, async (deployed, { host }) => {
+        await this.#hosts.forEachHost(hosts, async (deployed, { host }) => {
           logs.set(host, await deployed.logs());
-        }).catch((error) => tellFailures(error, this.#terminal));
+        }).catch((error) => printFailures(error, this.#terminal));
         for (const [host, text] of logs) {
           await Deno.writeTextFile(`${part}/hosts/${host}.log`, text);
         }
@@ -101,23 +104,26 @@ export class DeploymentRuns {
     return 0;
   }
 
-  async #start(found: Found): Promise<void> {
+  async #start(found: Deployments): Promise<void> {
     const { hosts, compare } = this.#hosts.inventory;
-    await atEach(hosts, (host) => {
+    await forEachHost(hosts, (host) => {
       const missing = missingServer(host, found.get(host) ?? null);
       if (missing !== undefined) {
         throw new Error(`can't start a run: ${missing} ("up" starts it)`);
       }
     });
-    await this.#hosts.lookAtNetwork(found);
-    const secret = this.#hosts.secretOf(found) ?? null;
+    await this.#hosts.checkNetwork(found);
+    const secret = this.#hosts.findSecret(found) ?? null;
     const id = new Date().toISOString().replaceAll(":", "-");
-    await this.#hosts.atEach([compare], (deployed) => deployed.begin(id, this.#runArgs(), secret));
-    this.#hosts.notice(compare, `the run has begun: ${this.words}`);
+    await this.#hosts.forEachHost(
+      [compare],
+      (deployed) => deployed.startRun(id, this.#runArgs(), secret),
+    );
+    this.#hosts.notice(compare, `the run has begun: ${this.runCommandLine}`);
   }
 
   /** The comparison server's command line, which the compare host stores to identify the run. */
-  get words(): string {
+  get runCommandLine(): string {
     return commandLine(this.#runArgs());
   }
 
@@ -136,7 +142,7 @@ export class DeploymentRuns {
       "--report",
       "report.html",
       ...(this.#options.log === "none" ? [] : ["--out", "logs"]),
-      ...experimentWords(experiment),
+      ...experimentArgs(experiment),
       ...(this.#options.json ? ["--json"] : []),
     ];
   }

@@ -10,10 +10,10 @@ import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
 import { formatAddress } from "../../../core/protocol/address.ts";
 import { checkSenders } from "../../../multicast/cli/experiment_options.ts";
 import { makeOutputFolder } from "../../../report/cli/write_report.ts";
-import { claimOf } from "../../host/deploy/claims.ts";
+import { createClaim } from "../../host/deploy/claims.ts";
 import type { DeployOptions } from "../deploy_options.ts";
 import { Executables } from "../hosts/executables.ts";
-import { tellFailures } from "../hosts/host_failures.ts";
+import { printFailures } from "../hosts/host_failures.ts";
 import { readInventory } from "../hosts/inventory_file.ts";
 import { LabHosts } from "../hosts/lab_hosts.ts";
 import { Deployment } from "./deployment.ts";
@@ -40,7 +40,7 @@ export async function runDeploy(options: DeployOptions, terminal: Terminal): Pro
   const contents = JSON.stringify(
     hosts.map((host) => ({ ...host, roles: [...host.roles], line: 0 })),
   );
-  const claim = await claimOf(file, contents, formatAddress(manager.manager));
+  const claim = await createClaim(file, contents, formatAddress(manager.manager));
   const on = new DeploymentHosts(inventory, claim, options.force, labHosts, terminal);
   const deployment = new Deployment(options, on, executables, labHosts, terminal);
   try {
@@ -54,7 +54,7 @@ export async function runDeploy(options: DeployOptions, terminal: Terminal): Pro
       );
       return signals.exitCode(EXIT_FAILURE);
     }
-    tellFailures(error, terminal);
+    printFailures(error, terminal);
     return EXIT_FAILURE;
   }
 }

@@ -9,7 +9,7 @@ import { startProgram } from "../../../core/host/subprocess.ts";
  * @param write Writes the files into the given folder.
  * @returns The path of the folder.
  */
-export async function keepResults(
+export async function saveResults(
   parent: string,
   id: string,
   write: (folder: string) => Promise<void>,

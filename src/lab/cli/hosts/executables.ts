@@ -1,7 +1,7 @@
 /** Finds the release executables to install on other machines. */
 
 import { inputError, UsageError } from "../../../core/cli/exit_codes.ts";
-import { rowsOf } from "../../../core/cli/typed_files/rows.ts";
+import { parseRows } from "../../../core/cli/typed_files/rows.ts";
 import { fileReason, readTextFile } from "../../../core/host/files.ts";
 import { type Executable, readExecutable } from "../../host/remote_executable.ts";
 import { ownVariable } from "../../../core/host/environment.ts";
@@ -104,7 +104,7 @@ async function readChecksum(folder: string, name: string): Promise<string | null
  */
 export function parseChecksums(text: string, path: string): ReadonlyMap<string, string> {
   const sums = new Map<string, string>();
-  for (const { text: row, line } of rowsOf(text)) {
+  for (const { text: row, line } of parseRows(text)) {
     const untagged = row.replace(/^SHA256 \((.+)\) = (\w+)$/, "$2 $1"); // The BSD format.
     const [, sum, name] = /^([0-9a-f]{64})\s+\*?(?:\.\/)?(.*[^,;])$/i.exec(untagged) ?? [];
     if (sum === undefined || name === undefined || /[0-9a-f]{64}\s/i.test(name)) {

@@ -14,12 +14,12 @@ export class HostFailures extends Error {
 }
 
 /** Prints the lines of a {@linkcode HostFailures}, and rethrows any other error. */
-export function tellFailures(error: unknown, terminal: Terminal): void {
+export function printFailures(error: unknown, terminal: Terminal): void {
   if (!(error instanceof HostFailures)) throw error;
   for (const line of error.lines) terminal.error(line);
 }
 
-export function failure({ host }: InventoryHost, reason: string): HostFailures {
+export function hostFailure({ host }: InventoryHost, reason: string): HostFailures {
   return new HostFailures([`${host}: ${reason}`]);
 }
 
@@ -28,19 +28,19 @@ export function failure({ host }: InventoryHost, reason: string): HostFailures {
  *
  * @throws {HostFailures} listing each host that failed.
  */
-export async function atEach(
+export async function forEachHost(
   hosts: readonly InventoryHost[],
   work: (host: InventoryHost) => void | Promise<void>,
 ): Promise<void> {
   const lines = Array.from(
-    await failuresOf(hosts, work),
+    await collectFailures(hosts, work),
     ([{ host }, reason]) => `${host}: ${reason}`,
   );
   if (lines.length > 0) throw new HostFailures(lines);
 }
 
 /** Like {@linkcode forEachHost}, but returns the error messages by host instead of throwing. */
-export async function failuresOf(
+export async function collectFailures(
   hosts: readonly InventoryHost[],
   work: (host: InventoryHost) => void | Promise<void>,
 ): Promise<Map<InventoryHost, string>> {

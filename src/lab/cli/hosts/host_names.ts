@@ -5,7 +5,7 @@
 
 import { shellQuote } from "../../../core/host/shell_quote.ts";
 import { isLoopback } from "../../../core/protocol/address.ts";
-import { atEach } from "./host_failures.ts";
+import { forEachHost } from "./host_failures.ts";
 import { type Inventory, type InventoryHost, withoutUser } from "./inventory_file.ts";
 import type { LabHosts } from "./lab_hosts.ts";
 
@@ -24,10 +24,10 @@ for name; do knows "$name" >/dev/null 2>&1 || echo "unknown $name"; done`;
  */
 export async function resolveAliases(inventory: Inventory, hosts: LabHosts): Promise<Inventory> {
   const found = new Map<InventoryHost, string>();
-  await atEach(inventory.hosts, async (host) => {
+  await forEachHost(inventory.hosts, async (host) => {
     const name = withoutUser(host.host);
     if (name !== host.peer.host || /^[\d.]+$|:/.test(name)) return;
-    const hostName = await hosts.hostNameOf(host);
+    const hostName = await hosts.lookUpHostName(host);
     if (hostName !== null && hostName !== name.toLowerCase()) found.set(host, hostName);
   });
   // Loopback and shared names are port forwards on this machine or a gateway; other hosts can't use
@@ -39,7 +39,7 @@ export async function resolveAliases(inventory: Inventory, hosts: LabHosts): Pro
   if (found.size === 0) return inventory;
   const aliases = [...found.keys()].map(({ peer }) => peer.host);
   const unknown = new Set<string>();
-  await atEach(inventory.hosts, async (host) => {
+  await forEachHost(inventory.hosts, async (host) => {
     const others = aliases.filter((alias) => alias !== host.peer.host);
     const ssh = await hosts.connect(host).catch(() => null); // A later step reports the connection error.
     if (ssh === null) return;

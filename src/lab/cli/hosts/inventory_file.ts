@@ -12,8 +12,8 @@
 
 import { inputError } from "../../../core/cli/exit_codes.ts";
 import { quote } from "../../../core/cli/quote.ts";
-import { loadTopology, refuseOneTimeTopology } from "../../../core/cli/topology_file.ts";
-import { type Entry, FileKind } from "../../../core/cli/typed_files/file_kind.ts";
+import { checkTopologyRereadable, loadTopology } from "../../../core/cli/topology_file.ts";
+import { type Entry, FileSchema } from "../../../core/cli/typed_files/file_kind.ts";
 import { readEntries, type Warn } from "../../../core/cli/typed_files/typed_file.ts";
 import { parseAddress } from "../../../core/cli/values/address.ts";
 import { parseName } from "../../../core/cli/values/words.ts";
@@ -65,7 +65,7 @@ const KEYS = ["address", "port", "manager-port", "name"] as const;
 
 type Field = "host" | "region" | "roles" | typeof KEYS[number];
 
-const HOSTS = new FileKind<Field>({
+const HOSTS = new FileSchema<Field>({
   fields: {
     host: ["ssh", "ssh host", "host name", "machine", "server", "vm"],
     region: ["zone", "location", "place"],
@@ -94,7 +94,7 @@ export async function readInventory(
     throw inputError(error, "--inventory");
   });
   if (topology === undefined) return inventory;
-  await refuseOneTimeTopology(topology);
+  await checkTopologyRereadable(topology);
   const known = await loadTopology(topology, warn).catch((error) => {
     throw inputError(error, "--topology");
   });

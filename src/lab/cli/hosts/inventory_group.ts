@@ -4,15 +4,15 @@ import { nameList } from "../../../core/cli/quote.ts";
 import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
 import { BUILT_IN_TOPOLOGIES } from "../../../core/host/links/topologies.ts";
 import { shellQuote } from "../../../core/host/shell_quote.ts";
-import { type Address, anyHostLike, formatAddress } from "../../../core/protocol/address.ts";
+import { type Address, formatAddress, wildcardHostFor } from "../../../core/protocol/address.ts";
 import { plural } from "../../../core/protocol/plural.ts";
 import type { ProcessId } from "../../../core/protocol/process.ts";
 import type { LabProcesses } from "../../host/lab_processes.ts";
-import { type RemotePlace, tooOldFor } from "../../host/remote_place.ts";
+import { explainTooOld, type RemoteLauncher } from "../../host/remote_place.ts";
 import type { SshHost } from "../../host/ssh/ssh_host.ts";
 import type { LabOptions } from "../lab_options.ts";
-import { linkOf } from "../lab_experiment.ts";
-import { atEach } from "./host_failures.ts";
+import { linkOverride } from "../lab_experiment.ts";
+import { forEachHost } from "./host_failures.ts";
 import type { Inventory } from "./inventory_file.ts";
 import type { LabHosts } from "./lab_hosts.ts";
 
@@ -25,15 +25,15 @@ export async function startManager(
   processes: LabProcesses,
 ): Promise<void> {
   const args = ["manager", "--listen", wildcardAddress(manager.manager)];
-  await atEach([manager], async () => {
-    await processes.startServer(args, labHosts.at(manager).place).catch(rethrowWithHint);
+  await forEachHost([manager], async () => {
+    await processes.startServer(args, labHosts.at(manager).launcher).catch(rethrowWithHint);
   });
 }
 
 export interface StartOptions extends NetworkOptions {
   readonly live?: boolean;
   /** Returns the number of planned crashes of a process; it is restarted after each. */
-  readonly crashesOf?: (process: ProcessId) => number;
+  readonly countCrashes?: (process: ProcessId) => number;
 }
 
 /** @throws {HostFailures} listing each host on which the peer can't be started. */
@@ -44,12 +44,12 @@ export async function startPeers(
   processes: LabProcesses,
   terminal: Terminal,
 ): Promise<void> {
-  const link = linkOf(options);
-  const { crashesOf = () => 0 } = options;
+  const link = linkOverride(options);
+  const { countCrashes = () => 0 } = options;
   let started = 0;
-  await atEach(peers, async (host) => {
-    const { ssh, place } = labHosts.at(host);
-    const topology = await topologyArgs(options, ssh, place);
+  await forEachHost(peers, async (host) => {
+    const { ssh, launcher } = labHosts.at(host);
+    const topology = await topologyArgs(options, ssh, launcher);
     const args = [
       "peer",
       "--manager",
@@ -65,9 +65,9 @@ export async function startPeers(
       ...topology,
       ...(link === null ? [] : ["--link", link]),
     ];
-    await processes.keepServer(args, crashesOf(peers.indexOf(host)), (reason) => {
+    await processes.superviseServer(args, countCrashes(peers.indexOf(host)), (reason) => {
       terminal.error(`${host.name} can't be restarted: ${reason}`);
-    }, place).catch(rethrowWithHint);
+    }, launcher).catch(rethrowWithHint);
     // With --live, the comparison server shows how many have registered.
     if (!options.live) terminal.progress(`Starting processes: ${++started} of ${peers.length}`);
   }).finally(() => terminal.progress(""));
@@ -76,14 +76,14 @@ export async function startPeers(
 /** Rethrows a process's error with a hint for fixing it. */
 function rethrowWithHint({ message }: Error): never {
   const hint = /^Unknown host /.test(message) ? ": write address=ADDR in the inventory" : "";
-  throw new Error(tooOldFor(message) ?? message + hint);
+  throw new Error(explainTooOld(message) ?? message + hint);
 }
 
 /** Returns a peer's topology arguments, copying a topology file to its host if necessary. */
 async function topologyArgs(
   { topology }: NetworkOptions,
   ssh: SshHost,
-  { environment }: RemotePlace,
+  { environment }: RemoteLauncher,
 ): Promise<string[]> {
   if (topology === undefined) return [];
   if (BUILT_IN_TOPOLOGIES.has(topology)) return ["--topology", topology];
@@ -93,9 +93,9 @@ async function topologyArgs(
 }
 
 /** Returns the sentence that announces the experiment. */
-export function introduce(options: NetworkOptions, { hosts, peers }: Inventory): string {
+export function describeExperiment(options: NetworkOptions, { hosts, peers }: Inventory): string {
   const { topology } = options;
-  const link = linkOf(options);
+  const link = linkOverride(options);
   const regions = nameList([...new Set(peers.map(({ region }) => region))]);
   return `Starting ${plural(peers.length, "process", "processes")} on ${
     plural(hosts.length, "host")
@@ -106,5 +106,5 @@ export function introduce(options: NetworkOptions, { hosts, peers }: Inventory):
 
 /** Returns the wildcard listen address for an advertised address. */
 function wildcardAddress({ host, port }: Address): string {
-  return formatAddress({ host: anyHostLike(host), port });
+  return formatAddress({ host: wildcardHostFor(host), port });
 }

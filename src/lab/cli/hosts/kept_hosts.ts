@@ -4,8 +4,8 @@
 
 import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
-import { KeptHost } from "../../host/keeper/kept_host.ts";
-import type { RemotePlace } from "../../host/remote_place.ts";
+import { SupervisedHost } from "../../host/keeper/kept_host.ts";
+import type { RemoteLauncher } from "../../host/remote_place.ts";
 import type { SshHost } from "../../host/ssh/ssh_host.ts";
 import type { InventoryHost } from "./inventory_file.ts";
 import type { LabHosts } from "./lab_hosts.ts";
@@ -24,13 +24,13 @@ const ORPHAN_TIMEOUT_VARIABLE = "MPCOMM_LAB_SILENCE";
 const MAX_RECONNECT_ATTEMPTS = 30;
 
 /** The hosts on which a lab runs supervised processes. */
-export class KeptHosts {
+export class SupervisedHosts {
   readonly #labHosts: Pick<LabHosts, "connect">;
   readonly #secret: string;
   readonly #terminal: Terminal;
   readonly #stop: AbortSignal;
   readonly #maxAttempts: number;
-  readonly #hosts = new Map<InventoryHost, KeptHost>();
+  readonly #hosts = new Map<InventoryHost, SupervisedHost>();
   readonly #ports = new Map<InventoryHost, number>();
 
   /**
@@ -52,12 +52,12 @@ export class KeptHosts {
   }
 
   /** Returns a launcher for the executable `file` on a host. */
-  place(host: InventoryHost, ssh: SshHost, file: string): RemotePlace {
+  createLauncher(host: InventoryHost, ssh: SshHost, file: string): RemoteLauncher {
     const abandoned = new AbortController();
     let attempts = 0;
-    const supervised = new KeptHost(ssh, {
+    const supervised = new SupervisedHost(ssh, {
       secret: this.#secret,
-      silenceMs: Number(Deno.env.get(ORPHAN_TIMEOUT_VARIABLE)) || ORPHAN_TIMEOUT_MS,
+      orphanTimeoutMs: Number(Deno.env.get(ORPHAN_TIMEOUT_VARIABLE)) || ORPHAN_TIMEOUT_MS,
       connect: async () => {
         try {
           return await this.#labHosts.connect(host);
@@ -76,7 +76,7 @@ export class KeptHosts {
             formatTime(until),
         );
       },
-      onBack: async (reconnected) => {
+      onReconnected: async (reconnected) => {
         attempts = 0;
         this.#terminal.notice(`${host.host}: connected again`);
         const port = this.#ports.get(host);
@@ -87,7 +87,7 @@ export class KeptHosts {
       },
     });
     this.#hosts.set(host, supervised);
-    return supervised.place(file, host.peer.host);
+    return supervised.createLauncher(file, host.peer.host);
   }
 
   /** Returns whether another host is connected, which rules out a local network failure. */
@@ -96,7 +96,7 @@ export class KeptHosts {
   }
 
   /** Records a forwarded port, so that it is forwarded again after a reconnect. */
-  forwards(host: InventoryHost, port: number): void {
+  rememberForward(host: InventoryHost, port: number): void {
     this.#ports.set(host, port);
   }
 

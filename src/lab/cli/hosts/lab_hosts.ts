@@ -3,18 +3,18 @@
 import { pause } from "../../../core/host/pause.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import {
-  copyThere,
   type Executable,
+  installFromCache,
   isThere,
-  reuseThere,
-  tryThere,
+  uploadExecutable,
+  verifyExecutable,
 } from "../../host/remote_executable.ts";
-import type { RemotePlace } from "../../host/remote_place.ts";
-import { isStarting } from "../../host/ssh/ssh_reasons.ts";
-import { lookForSsh, lookUpAlias } from "../../host/ssh/ssh_words.ts";
+import type { RemoteLauncher } from "../../host/remote_place.ts";
+import { mayBeBooting } from "../../host/ssh/ssh_reasons.ts";
+import { detectSsh, lookUpAlias } from "../../host/ssh/ssh_words.ts";
 import { SshHost, type SshOptions } from "../../host/ssh/ssh_host.ts";
 import type { Executables } from "./executables.ts";
-import { atEach, failuresOf, HostFailures } from "./host_failures.ts";
+import { collectFailures, forEachHost, HostFailures } from "./host_failures.ts";
 import type { LabOptions } from "../lab_options.ts";
 import type { InventoryHost } from "./inventory_file.ts";
 import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
@@ -32,15 +32,15 @@ const RETRY_MS: Millis = 2000;
 /** A host on which mpcomm can be started. */
 export interface ReadyHost {
   readonly ssh: SshHost;
-  readonly place: RemotePlace;
+  readonly launcher: RemoteLauncher;
 }
 
 /** Creates the launcher for an executable on a host. */
-export type PlaceOf = (
+export type LauncherFactory = (
   host: InventoryHost,
   ssh: SshHost,
   executable: Executable,
-) => RemotePlace | Promise<RemotePlace>;
+) => RemoteLauncher | Promise<RemoteLauncher>;
 
 type ConnectOptions = Pick<LabOptions, "sshConfig" | "acceptNewHostKeys" | "waitMs">;
 
@@ -53,7 +53,7 @@ export class LabHosts implements AsyncDisposable {
   readonly #terminal: Terminal;
   readonly #stop: AbortSignal;
   /** Keyed by the host's name in the inventory, like the connections. */
-  readonly #launchers = new Map<string, RemotePlace>();
+  readonly #launchers = new Map<string, RemoteLauncher>();
   readonly #connected = new Map<string, SshHost>();
   readonly #startedAt = performance.now();
   #sshArgs: readonly string[] = [];
@@ -77,14 +77,14 @@ export class LabHosts implements AsyncDisposable {
    * @throws {HostFailures} if ssh isn't installed.
    */
   async open(): Promise<void> {
-    this.#sshArgs = await lookForSsh().catch(({ message }) => {
+    this.#sshArgs = await detectSsh().catch(({ message }) => {
       throw new HostFailures([message]);
     });
     this.#folder = makeSocketFolder(SOCKET_NAME_BYTES, PLAIN_PATH);
   }
 
   /** Returns the `HostName` that ssh uses for a host, or null if ssh doesn't report one. */
-  async hostNameOf({ host }: InventoryHost): Promise<string | null> {
+  async lookUpHostName({ host }: InventoryHost): Promise<string | null> {
     const { sshConfig } = this.#options;
     return await lookUpAlias(host, sshConfig === undefined ? [] : ["-F", sshConfig]);
   }
@@ -96,13 +96,13 @@ export class LabHosts implements AsyncDisposable {
    */
   async connect(host: InventoryHost): Promise<SshHost> {
     const known = this.#connected.get(host.host);
-    if (known?.trouble === null) return known;
+    if (known?.closeReason === null) return known;
     const { waitMs = 0, sshConfig: config = null, acceptNewHostKeys } = this.#options;
     const options: SshOptions = {
       config,
       acceptNewHostKeys,
       folder: this.#folder!,
-      words: this.#sshArgs,
+      extraArgs: this.#sshArgs,
     };
     for (let isFirst = true;; isFirst = false) {
       try {
@@ -112,7 +112,7 @@ export class LabHosts implements AsyncDisposable {
       } catch (error) {
         const { message } = error as Error;
         const isLate = performance.now() - this.#startedAt > waitMs || this.#stop.aborted;
-        if (isLate || !isStarting(message)) throw error;
+        if (isLate || !mayBeBooting(message)) throw error;
         if (isFirst) {
           this.#terminal.notice(`${host.host}: waiting until it can be reached: ${message}`);
         }
@@ -131,13 +131,13 @@ export class LabHosts implements AsyncDisposable {
   async prepare(
     hosts: readonly InventoryHost[],
     executables: Executables,
-    createLauncher: PlaceOf,
+    createLauncher: LauncherFactory,
     failures?: Map<InventoryHost, string>,
   ): Promise<void> {
     const onAllHosts = async (work: (host: InventoryHost) => Promise<void>) => {
-      if (failures === undefined) return await atEach(hosts, work);
+      if (failures === undefined) return await forEachHost(hosts, work);
       const remaining = hosts.filter((host) => !failures.has(host));
-      for (const [host, why] of await failuresOf(remaining, work)) failures.set(host, why);
+      for (const [host, why] of await collectFailures(remaining, work)) failures.set(host, why);
     };
     const progress = hostProgress(hosts.length, this.#terminal);
     progress({});
@@ -160,12 +160,12 @@ export class LabHosts implements AsyncDisposable {
       this.#terminal.progress("");
     }
     if (this.#stop.aborted) return;
-    await onAllHosts(async (host) => await this.#launchers.get(host.host)!.begin?.());
+    await onAllHosts(async (host) => await this.#launchers.get(host.host)!.prepare?.());
   }
 
   /** Returns a host that {@linkcode prepare} has set up. */
   at(host: InventoryHost): ReadyHost {
-    return { ssh: this.#connected.get(host.host)!, place: this.#launchers.get(host.host)! };
+    return { ssh: this.#connected.get(host.host)!, launcher: this.#launchers.get(host.host)! };
   }
 
   /** Kills all connections immediately. */
@@ -190,16 +190,16 @@ export class LabHosts implements AsyncDisposable {
 async function install(
   ssh: SshHost,
   executable: Executable,
-  launcher: RemotePlace,
+  launcher: RemoteLauncher,
   progress: ReturnType<typeof hostProgress>,
 ): Promise<void> {
   const isInstalled = await isThere(ssh, executable, launcher);
-  if (!isInstalled && !await reuseThere(ssh, executable, launcher)) {
+  if (!isInstalled && !await installFromCache(ssh, executable, launcher)) {
     progress({ allBytes: executable.bytes.length });
-    await copyThere(ssh, executable, launcher, (sentBytes) => progress({ sentBytes }));
+    await uploadExecutable(ssh, executable, launcher, (sentBytes) => progress({ sentBytes }));
   }
   progress({ ready: 1 });
-  if (!isInstalled) await tryThere(ssh, launcher);
+  if (!isInstalled) await verifyExecutable(ssh, launcher);
 }
 
 /** Shows the progress of all hosts on one line. Each call adds to the totals. */

@@ -10,7 +10,7 @@ const ATTEMPTS = 10;
 const CHECK_TIMEOUT_MS = 10_000;
 
 /** Throws if the page can't be served at the `--live-listen` address. */
-export function checkLivePlace(listen: Address | undefined): void {
+export function checkLiveAddress(listen: Address | undefined): void {
   if (listen === undefined) return;
   if (listen.host !== HOST) {
     throw new UsageError(`--live-listen: with --inventory, the page can only be served on ${HOST}`);

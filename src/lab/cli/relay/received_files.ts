@@ -9,10 +9,10 @@ import { quote } from "../../../core/cli/quote.ts";
 import { writeFully } from "../../../core/cli/terminal/write_fully.ts";
 import { fileReason, overwrite, writeChunks } from "../../../core/host/files.ts";
 import { FACTS_FILE } from "../../../multicast/host/log_directory.ts";
-import { beginRun, finishRun, isOfRun } from "../../../multicast/host/run_folder.ts";
+import { beginRun, finishRun, isWrittenFile } from "../../../multicast/host/run_folder.ts";
 
 /** The files that the user requested. */
-export interface WantedFiles {
+export interface RequestedFiles {
   /** The folder for logs, if any. */
   readonly out: string | undefined;
   /** The path of the report, if any. */
@@ -27,7 +27,7 @@ export interface WantedFiles {
  * recorded.
  */
 export class ReceivedFiles implements Disposable {
-  readonly #requested: WantedFiles;
+  readonly #requested: RequestedFiles;
   /** The draft folders of incomplete runs, by order. */
   readonly #drafts = new Map<string, string>();
   /** The orders whose runs failed to be written. */
@@ -41,7 +41,7 @@ export class ReceivedFiles implements Disposable {
   #failure: string | null = null;
 
   /** `onReport` is called when the report has been written. */
-  constructor(requested: WantedFiles, onReport: (path: string) => void = () => {}) {
+  constructor(requested: RequestedFiles, onReport: (path: string) => void = () => {}) {
     this.#requested = requested;
     this.#onReport = onReport;
   }
@@ -60,7 +60,7 @@ export class ReceivedFiles implements Disposable {
     }
     const { out, order: orders } = this.#requested;
     const [order = "", file = "", ...more] = name.split("/");
-    if (out === undefined || !orders.includes(order) || !isOfRun(file) || more.length > 0) {
+    if (out === undefined || !orders.includes(order) || !isWrittenFile(file) || more.length > 0) {
       this.#failure ??= `the comparison server sent ${quote(name)}, which wasn't requested`;
       return;
     }

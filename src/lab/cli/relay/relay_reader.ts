@@ -3,7 +3,7 @@
  * sends.
  */
 
-import { HarmlessText } from "../../../core/cli/quote.ts";
+import { TerminalSanitizer } from "../../../core/cli/quote.ts";
 import type { Terminal } from "../../../core/cli/terminal/terminal.ts";
 import { type Frame, FrameDecoder } from "../../../core/host/relay_frames.ts";
 import type { Received } from "../../host/lab_processes.ts";
@@ -14,7 +14,7 @@ export interface RelayTargets {
   readonly terminal: Terminal;
   readonly files: ReceivedFiles;
   /** Called when the peers may be started. */
-  readonly onRing: () => void;
+  readonly onStartSignal: () => void;
   /** Called when the live page is being served. */
   readonly onLive: () => Promise<void>;
 }
@@ -37,21 +37,21 @@ export async function readRelay(
     onActivity();
     for (const frame of decoder.push(bytes)) {
       received = "all";
-      await reader.take(frame);
+      await reader.handleFrame(frame);
     }
   }
-  return decoder.isWhole ? received : "a part";
+  return decoder.isAtBoundary ? received : "a part";
 }
 
 class RelayReader {
   readonly #targets: RelayTargets;
-  readonly #texts = { stdout: new HarmlessText(), stderr: new HarmlessText() };
+  readonly #texts = { stdout: new TerminalSanitizer(), stderr: new TerminalSanitizer() };
 
   constructor(targets: RelayTargets) {
     this.#targets = targets;
   }
 
-  async take({ kind, bytes }: Frame): Promise<void> {
+  async handleFrame({ kind, bytes }: Frame): Promise<void> {
     switch (kind) {
       case "stdout":
       case "stderr":
@@ -64,8 +64,8 @@ class RelayReader {
   }
 
   async #handleMessage({ type, name }: Readonly<Record<string, unknown>>): Promise<void> {
-    const { files, onRing, onLive } = this.#targets;
-    if (type === "ring") onRing();
+    const { files, onStartSignal, onLive } = this.#targets;
+    if (type === "ring") onStartSignal();
     else if (type === "live") await onLive();
     else if (type === "file") await files.begin(String(name));
     else if (type === "end") await files.end();

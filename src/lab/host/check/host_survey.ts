@@ -4,7 +4,7 @@ import { shellQuote } from "../../../core/host/shell_quote.ts";
 import { closeInput } from "../lab_place.ts";
 import { collect, findLine } from "../child_output.ts";
 import { FOLDER } from "../deploy/deployed_scripts.ts";
-import { KEEPER_FOLDER } from "../keeper/keeper.ts";
+import { SUPERVISOR_FOLDER } from "../keeper/keeper.ts";
 import type { ProbePort } from "./probe_messages.ts";
 import type { SshHost } from "../ssh/ssh_host.ts";
 
@@ -50,7 +50,7 @@ const MAX_COMMAND_LENGTH = 60;
  * Describes the remote process that holds a port by PID and command, or returns null if it is
  * unknown.
  */
-export async function ownerOf(
+export async function findPortOwner(
   ssh: SshHost,
   { transport, port }: Pick<ProbePort, "transport" | "port">,
 ): Promise<string | null> {
@@ -61,7 +61,7 @@ pid=$({ ss -Hlnp --${transport} "sport = :${port}" | sed -n 's/.*pid=\\([0-9]*\\
 [ -z "$pid" ] || echo "owner $pid $(ps -ww -o args= -p "$pid")"
 [ -z "$pid" ] || echo "folder $(readlink "/proc/$pid/cwd")"`);
   const [, folder = ""] = /^folder (\S+)$/m.exec(printed) ?? [];
-  if (KEEPER_FOLDER.test(folder)) {
+  if (SUPERVISOR_FOLDER.test(folder)) {
     return "another lab: wait for it, or if nobody needs it any more, end it with " +
       `'rm -r ${folder}' on that host`;
   }

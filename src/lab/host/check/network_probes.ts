@@ -3,16 +3,16 @@
  * regardless of the number of paths.
  */
 
-import { behindMark } from "../../../core/host/relay_frames.ts";
+import { skipPreamble } from "../../../core/host/relay_frames.ts";
 import { pause } from "../../../core/host/pause.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
-import type { Path, PathNews } from "../../protocol/messages.ts";
+import type { Path, PathUpdate } from "../../protocol/messages.ts";
 import { PathResults } from "../../protocol/path_results.ts";
 import { collect, lastLine, readLines } from "../child_output.ts";
-import { endsWithin, type LabChild, type LabPlace, signalChild, typeInto } from "../lab_place.ts";
-import { PROBE_WORDS } from "./probe_channel.ts";
+import { type LabChild, type Launcher, signalChild, waitOrKill, writeText } from "../lab_place.ts";
+import { PROBE_ARGS } from "./probe_channel.ts";
 import {
-  type ProbeOrder,
+  type ProbeCommand,
   type ProbePlan,
   type ProbePort,
   type ProbeReady,
@@ -32,7 +32,7 @@ const EXIT_TIMEOUT_MS: Millis = 3000;
 
 /** A host with mpcomm installed. */
 export interface ProbedHost {
-  readonly place: LabPlace;
+  readonly launcher: Launcher;
   /** The ports of the host's processes. */
   readonly listen: readonly ProbePort[];
   /** The secret of deployed processes that may already hold these ports, if any. */
@@ -40,9 +40,9 @@ export interface ProbedHost {
 }
 
 /** The result of probing one host. */
-export interface FoundThere {
+export interface HostProbeResult {
   /** Why the probe failed; null if it ran. */
-  readonly trouble: string | null;
+  readonly error: string | null;
   readonly taken: ProbeReady["taken"];
   /** The index of another host that is the same machine, if any. */
   readonly sameAs: number | undefined;
@@ -51,9 +51,9 @@ export interface FoundThere {
   readonly clockErrorMs: Millis;
 }
 
-export interface Probed {
+export interface NetworkProbeResult {
   /** In the same order as the probed hosts. */
-  readonly hosts: readonly FoundThere[];
+  readonly hosts: readonly HostProbeResult[];
   /** The outcome of each path. */
   readonly paths: PathResults["all"];
 }
@@ -68,10 +68,10 @@ export async function probeNetwork(
   paths: readonly Path[],
   signal: AbortSignal,
   onProgress: (done: number, all: number) => void = () => {},
-): Promise<Probed> {
+): Promise<NetworkProbeResult> {
   const check = crypto.randomUUID().replaceAll("-", "");
   const sends = paths.some(({ transport }) => transport === "udp");
-  const probes = hosts.map(({ place: launcher, listen, secret }, self) =>
+  const probes = hosts.map(({ launcher, listen, secret }, self) =>
     new HostProbe(launcher, { check, self, listen, secret, sends })
   );
   const stop = () => probes.forEach((probe) => probe.kill());
@@ -79,15 +79,15 @@ export async function probeNetwork(
   try {
     await Promise.all(probes.map((probe) => probe.ready));
     const tried = paths.filter(({ from, to, transport, address }) =>
-      probes[from]!.isThere && probes[to]!.mayHave(transport, address.port)
+      probes[from]!.isRunning && probes[to]!.canAnswer(transport, address.port)
     );
     const results = new PathResults(tried);
     const targets = targetsByHost(tried, probes);
     let updated = Promise.withResolvers<boolean>();
     for (const [self, probe] of probes.entries()) {
-      if (!probe.isThere) continue;
+      if (!probe.isRunning) continue;
       probe.start({ targets: targets.get(self) ?? [] }, (update) => {
-        if (results.take(self, update)) probes.forEach((each) => each.quietRounds = 0);
+        if (results.apply(self, update)) probes.forEach((each) => each.quietRounds = 0);
         updated.resolve(true);
       });
     }
@@ -102,9 +102,9 @@ export async function probeNetwork(
     }
     await Promise.all(probes.map((probe) => probe.end()));
     const known = results.all.filter(([{ from, to }]) =>
-      probes[from]!.isThere && probes[to]!.isThere
+      probes[from]!.isRunning && probes[to]!.isRunning
     );
-    return { hosts: probes.map(({ found }) => found), paths: known };
+    return { hosts: probes.map(({ result }) => result), paths: known };
   } finally {
     signal.removeEventListener("abort", stop);
   }
@@ -117,7 +117,7 @@ function targetsByHost(
 ): ReadonlyMap<number, readonly ProbeTarget[]> {
   const targets = new Map<number, ProbeTarget[]>();
   for (const [path, { from, to, transport, address }] of paths.entries()) {
-    const isServed = probes[to]!.hasTaken(transport, address.port);
+    const isServed = probes[to]!.isPortTaken(transport, address.port);
     const all = targets.getOrInsertComputed(from, () => []);
     all.push({ path, transport, ...address, to, isServed });
   }
@@ -127,13 +127,13 @@ function targetsByHost(
 /** A handle to the probe process on a host. */
 class HostProbe {
   readonly #child: LabChild;
-  readonly #launcher: LabPlace;
+  readonly #launcher: Launcher;
   #ready: ProbeReady = { taken: [] };
   #error: string | null = null;
   #startedAt = 0;
   #clockMs: Millis = 0;
   #clockErrorMs: Millis = Infinity;
-  #onUpdate: (update: PathNews) => void = () => {};
+  #onUpdate: (update: PathUpdate) => void = () => {};
   #rounds = 0;
   #isEnding = false;
   /** The number of rounds that the probe has sent since the last new result. */
@@ -141,22 +141,22 @@ class HostProbe {
   /** Resolves when the probe is listening or has failed. */
   readonly ready: Promise<void>;
 
-  constructor(launcher: LabPlace, plan: ProbePlan) {
+  constructor(launcher: Launcher, plan: ProbePlan) {
     this.#launcher = launcher;
-    this.#child = launcher.spawn(PROBE_WORDS, {}, "piped");
+    this.#child = launcher.spawn(PROBE_ARGS, {}, "piped");
     this.ready = this.#open(plan);
   }
 
-  get isThere(): boolean {
+  get isRunning(): boolean {
     return this.#error === null;
   }
 
-  get found(): FoundThere {
+  get result(): HostProbeResult {
     const { taken, sameAs } = this.#ready;
     return {
       taken,
       sameAs,
-      trouble: this.#error,
+      error: this.#error,
       clockMs: this.#clockMs,
       clockErrorMs: this.#clockErrorMs,
     };
@@ -164,23 +164,23 @@ class HostProbe {
 
   /** Whether no more results are expected from the probe. */
   get isQuiet(): boolean {
-    return !this.isThere || this.quietRounds >= QUIET_ROUNDS;
+    return !this.isRunning || this.quietRounds >= QUIET_ROUNDS;
   }
 
   /** Returns whether another program holds the port. */
-  hasTaken(transport: string, port: number): boolean {
+  isPortTaken(transport: string, port: number): boolean {
     return this.#ready.taken.some((each) => each.transport === transport && each.port === port);
   }
 
   /** Returns whether anything on the host would answer a probe at this port. */
-  mayHave(transport: string, port: number): boolean {
-    if (!this.isThere) return false;
+  canAnswer(transport: string, port: number): boolean {
+    if (!this.isRunning) return false;
     return !this.#ready.taken.some((each) =>
       each.transport === transport && each.port === port && transport === "udp" && !each.answers
     );
   }
 
-  start(command: ProbeOrder, onUpdate: (update: PathNews) => void): void {
+  start(command: ProbeCommand, onUpdate: (update: PathUpdate) => void): void {
     this.#onUpdate = onUpdate;
     this.#startedAt = Date.now();
     void this.#send(command);
@@ -189,8 +189,8 @@ class HostProbe {
   /** Stops the probe, and resolves when it has released its ports. */
   async end(): Promise<void> {
     this.#isEnding = true;
-    this.#launcher.askToEnd(this.#child);
-    await endsWithin(this.#child, EXIT_TIMEOUT_MS);
+    this.#launcher.terminate(this.#child);
+    await waitOrKill(this.#child, EXIT_TIMEOUT_MS);
   }
 
   kill(): void {
@@ -200,7 +200,7 @@ class HostProbe {
   async #open(plan: ProbePlan): Promise<void> {
     const ready = Promise.withResolvers<boolean>();
     const stderr = collect(this.#child.stderr);
-    void readLines(ReadableStream.from(behindMark(this.#child.stdout)), (line) => {
+    void readLines(ReadableStream.from(skipPreamble(this.#child.stdout)), (line) => {
       const message = JSON.parse(line);
       if ("taken" in message) {
         this.#ready = message as ProbeReady;
@@ -232,7 +232,7 @@ class HostProbe {
     this.#error = await this.#launcher.failure(code, output) ?? reason ?? end;
   }
 
-  #handleUpdate(update: PathNews): void {
+  #handleUpdate(update: PathUpdate): void {
     const { rounds = 0 } = update;
     this.quietRounds += rounds - this.#rounds;
     this.#rounds = rounds;
@@ -245,7 +245,7 @@ class HostProbe {
     this.#clockMs = clock - (now + this.#startedAt) / 2;
   }
 
-  async #send(message: ProbePlan | ProbeOrder): Promise<void> {
-    await typeInto(this.#child, `${JSON.stringify(message)}\n`);
+  async #send(message: ProbePlan | ProbeCommand): Promise<void> {
+    await writeText(this.#child, `${JSON.stringify(message)}\n`);
   }
 }

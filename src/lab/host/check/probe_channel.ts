@@ -7,7 +7,7 @@
 /** An internal option that isn't shown in the help. Older versions reject it. */
 const PROBE_OPTION = "--probe";
 
-export const PROBE_WORDS: readonly string[] = [PROBE_OPTION];
+export const PROBE_ARGS: readonly string[] = [PROBE_OPTION];
 
 /** Returns whether the arguments ask mpcomm to run as a probe. */
 export function isProbe(args: readonly string[]): boolean {
@@ -15,7 +15,7 @@ export function isProbe(args: readonly string[]): boolean {
 }
 
 /** Runs a probe, then exits the process. */
-export async function probeToExit(): Promise<never> {
+export async function runProbeAndExit(): Promise<never> {
   const { runProbe } = await import("./probe_process.ts");
   await runProbe(Deno.stdin.readable, (line) => {
     Deno.stdout.writeSync(new TextEncoder().encode(`${line}\n`));

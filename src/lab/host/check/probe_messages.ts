@@ -5,7 +5,7 @@
  */
 
 import type { Address } from "../../../core/protocol/address.ts";
-import type { PathNews, Transport } from "../../protocol/messages.ts";
+import type { PathUpdate, Transport } from "../../protocol/messages.ts";
 
 export interface ProbePort extends Address {
   readonly transport: Transport;
@@ -34,7 +34,7 @@ export interface ProbeTarget extends ProbePort {
 }
 
 /** The second message to a probe: the targets to test until its input ends. */
-export interface ProbeOrder {
+export interface ProbeCommand {
   readonly targets: readonly ProbeTarget[];
 }
 
@@ -56,4 +56,4 @@ export interface ProbeStarted {
 }
 
 /** All further messages from a probe. */
-export type ProbeNews = PathNews;
+export type ProbeUpdate = PathUpdate;

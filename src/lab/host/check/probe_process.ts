@@ -7,19 +7,19 @@ import { PATH_DATAGRAM_BYTES } from "../../../core/host/datagram_sizes.ts";
 import { pause } from "../../../core/host/pause.ts";
 import { isIPv6, resolveHost } from "../../../core/host/resolve.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
-import { SEALED_BEGINS, SEALED_EXTRA_BYTES } from "../../../core/wire/sealing/envelope.ts";
+import { SEALED_MARKER, SEALED_OVERHEAD_BYTES } from "../../../core/wire/sealing/envelope.ts";
 import type { DatagramSeal } from "../../../core/wire/sealing/datagram_seal.ts";
 import { decodeProbe, encodeProbe } from "../../../multicast/wire/probe_datagram.ts";
 import type { Outcome } from "../../protocol/messages.ts";
 import { readLines } from "../child_output.ts";
 import type {
-  ProbeNews,
-  ProbeOrder,
+  ProbeCommand,
   ProbePlan,
   ProbePort,
   ProbeReady,
   ProbeStarted,
   ProbeTarget,
+  ProbeUpdate,
 } from "./probe_messages.ts";
 
 /** The interval for resending datagrams, since some may be lost. */
@@ -112,7 +112,7 @@ class ProbeProcess {
   }
 
   /** Starts testing all targets. */
-  start({ targets }: ProbeOrder): void {
+  start({ targets }: ProbeCommand): void {
     this.#print(JSON.stringify({ clock: Date.now() } satisfies ProbeStarted));
     const { self } = this.#plan;
     // Each host starts with a different target, to spread the load.
@@ -141,8 +141,8 @@ class ProbeProcess {
   async #openSeal(): Promise<void> {
     const { secret } = this.#plan;
     if (secret === null) return;
-    const { sealOf } = await import("../../../core/host/secret_file.ts");
-    this.#seal = sealOf(secret).datagrams((datagram, to) => {
+    const { sealFromLine } = await import("../../../core/host/secret_file.ts");
+    this.#seal = sealFromLine(secret).datagrams((datagram, to) => {
       this.#socket.send(datagram, to).catch((error) => {
         const path = this.#served.get(addressKey(to));
         if (path !== undefined) this.#recordOutcome(path, classifyError(error));
@@ -154,7 +154,7 @@ class ProbeProcess {
   async #sendToProcess(path: number, bytes: number, to: Deno.NetAddr): Promise<void> {
     const { check } = this.#plan;
     const datagram = this.#seal === null ? encodeProbe(check, path, bytes) : this.#seal.seal(
-      encodeProbe(check, path, bytes - SEALED_EXTRA_BYTES),
+      encodeProbe(check, path, bytes - SEALED_OVERHEAD_BYTES),
       to,
       performance.now(),
     );
@@ -259,7 +259,7 @@ class ProbeProcess {
         continue; // The socket is closed, or one of our earlier datagrams was refused.
       }
       const [datagram, from] = received;
-      const bytes = datagram[0] === SEALED_BEGINS
+      const bytes = datagram[0] === SEALED_MARKER
         ? this.#seal?.receive(datagram, from as Deno.NetAddr, performance.now())
         : datagram;
       if (!(bytes instanceof Uint8Array)) continue;
@@ -286,7 +286,11 @@ class ProbeProcess {
     this.#isReportScheduled = true;
     setTimeout(() => {
       this.#isReportScheduled = false;
-      const update: ProbeNews = { ends: this.#ends, arrived: this.#arrived, rounds: this.#rounds };
+      const update: ProbeUpdate = {
+        ends: this.#ends,
+        arrived: this.#arrived,
+        rounds: this.#rounds,
+      };
       this.#ends = [];
       this.#arrived = [];
       if (!this.#stop.aborted) this.#print(JSON.stringify(update));

@@ -29,7 +29,7 @@ const UNKNOWN = "another inventory";
  *
  * @param contents The inventory's hosts, as text.
  */
-export async function claimOf(file: string, contents: string, manager: string): Promise<Claim> {
+export async function createClaim(file: string, contents: string, manager: string): Promise<Claim> {
   const path = await Deno.realPath(file).catch(() => file); // The file may be a pipe.
   const user = Deno.env.get("USER") ?? Deno.env.get("LOGNAME");
   const origin = [...(user ? [user] : []), Deno.hostname()].join("@");

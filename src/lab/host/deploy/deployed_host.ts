@@ -11,18 +11,25 @@
  * process even if its PID has been reused.
  */
 
-import { behindMark } from "../../../core/host/relay_frames.ts";
+import { skipPreamble } from "../../../core/host/relay_frames.ts";
 import { commandLine, shellQuote } from "../../../core/host/shell_quote.ts";
 import { OWN_HOST_VARIABLE } from "../../../core/host/tcp_client.ts";
-import { closeInput, typeInto } from "../lab_place.ts";
-import { helpWith } from "../remote_executable.ts";
-import { type RemoteFile, type RemotePlace, SECRET_OPTION } from "../remote_place.ts";
+import { closeInput, writeText } from "../lab_place.ts";
+import { rethrowWithHint } from "../remote_executable.ts";
+import { type RemoteExecutable, type RemoteLauncher, SECRET_OPTION } from "../remote_place.ts";
 import type { SshHost } from "../ssh/ssh_host.ts";
 import { type Claim, claimFunctions } from "./claims.ts";
-import { FOLDER, FOLLOW, LIBRARY, LOOK, NOTHING, REMOVE } from "./deployed_scripts.ts";
-import { type Deployed, type DeployedRun, readState } from "./deployed_state.ts";
+import {
+  FOLDER,
+  FOLLOW_SCRIPT,
+  INSPECT_SCRIPT,
+  NOT_DEPLOYED,
+  REMOVE_SCRIPT,
+  SHELL_LIBRARY,
+} from "./deployed_scripts.ts";
+import { type DeployedRun, type DeploymentState, parseState } from "./deployed_state.ts";
 
-export interface Deploying {
+export interface DeployedHostOptions {
   readonly claim: Claim;
   /** Whether to take over processes that other inventories started. */
   readonly isForced: boolean;
@@ -39,18 +46,18 @@ export class DeployedHost {
   /** The shell functions prepended to every script. */
   readonly #library: string;
 
-  constructor(ssh: SshHost, { claim, isForced, managerPort, address }: Deploying) {
+  constructor(ssh: SshHost, { claim, isForced, managerPort, address }: DeployedHostOptions) {
     this.#ssh = ssh;
     this.#address = address;
-    this.#library = LIBRARY + claimFunctions(claim, managerPort, isForced);
+    this.#library = SHELL_LIBRARY + claimFunctions(claim, managerPort, isForced);
   }
 
   /** Returns the state of the deployment, or null if the host has none. */
-  async look(): Promise<Deployed | null> {
+  async inspect(): Promise<DeploymentState | null> {
     try {
-      return readState(await this.#read(LOOK));
+      return parseState(await this.#read(INSPECT_SCRIPT));
     } catch (error) {
-      if ((error as Error).message === NOTHING) return null;
+      if ((error as Error).message === NOT_DEPLOYED) return null;
       throw error;
     }
   }
@@ -66,11 +73,11 @@ export class DeployedHost {
 umask 077
 mkdir -p ${folders.join(" ")} || exit 1
 `,
-    ).catch(helpWith);
+    ).catch(rethrowWithHint);
   }
 
   /** The location of the deployed executable. */
-  get executable(): RemoteFile {
+  get executable(): RemoteExecutable {
     const folder = `${this.#ssh.home}/${FOLDER}`;
     return {
       file: `${folder}/bin/mpcomm`,
@@ -86,7 +93,7 @@ mkdir -p ${folders.join(" ")} || exit 1
    * @param isBusy Whether a run is in progress, in which case no process may be restarted.
    * @param secret The line of the group's secret; null if the group is open.
    */
-  place(executable: string, isBusy: boolean, secret: string | null): RemotePlace {
+  createLauncher(executable: string, isBusy: boolean, secret: string | null): RemoteLauncher {
     const closeStdin = (child: Deno.ChildProcess) => void closeInput(child);
     return {
       ...this.executable,
@@ -119,10 +126,10 @@ until grep '"listening"' run/${role}.json; do
   runs ${role} || { tail -n 20 log/${role}.log >&2; exit 1; }
   nap
 done`);
-        void typeInto(child, `${secret ?? ""}\n`);
+        void writeText(child, `${secret ?? ""}\n`);
         return child;
       },
-      askToEnd: closeStdin,
+      terminate: closeStdin,
       interrupt: closeStdin,
       failure: (code, stderr) => this.#ssh.failure(code, stderr),
     };
@@ -132,7 +139,7 @@ done`);
    * Proposes the secret for a manager that hasn't started yet, and returns the agreed one. A secret
    * that was stored earlier, by a concurrent call or before a reboot, takes precedence.
    */
-  async agreeOn(secret: string): Promise<string> {
+  async agreeOnSecret(secret: string): Promise<string> {
     const commands = `lock
 read_secret manager
 [ -s run/manager.next ] || cat >run/manager.next <<END || exit 1
@@ -145,7 +152,7 @@ cat run/manager.next`;
   }
 
   /** Starts a run. `secret` is null if the group is open. */
-  async begin(id: string, args: readonly string[], secret: string | null): Promise<void> {
+  async startRun(id: string, args: readonly string[], secret: string | null): Promise<void> {
     const table = args.includes("--json") ? "run.jsonl" : "table.txt";
     const output = `>${table} 2>stderr.txt`;
     const script = `${this.#startScript("compare", args, output, secret !== null)}
@@ -171,9 +178,9 @@ launch compare ${shellQuote(script)}`;
    * @throws {Error} if the connection breaks.
    */
   async follow(show: (to: "stdout" | "stderr", bytes: Uint8Array) => Promise<void>) {
-    const child = this.#ssh.spawn(this.#library + FOLLOW);
+    const child = this.#ssh.spawn(this.#library + FOLLOW_SCRIPT);
     await Promise.all((["stdout", "stderr"] as const).map(async (name) => {
-      for await (const bytes of behindMark(child[name])) await show(name, bytes);
+      for await (const bytes of skipPreamble(child[name])) await show(name, bytes);
     }));
     const { code, signal } = await child.status;
     if (signal === null && await this.#ssh.failure(code, "") === null) return code;
@@ -188,7 +195,7 @@ launch compare ${shellQuote(script)}`;
   }
 
   /** Records whether the results of the latest run have been fetched. */
-  async mark(fate: DeployedRun["fate"]): Promise<void> {
+  async mark(fate: DeployedRun["fetchState"]): Promise<void> {
     await this.#run(`put run/fate ${fate}`);
   }
 
@@ -214,7 +221,7 @@ done`);
    * @returns The owners of the remaining roles.
    */
   async remove(): Promise<ReadonlyMap<string, string>> {
-    const printed = await this.#read(REMOVE);
+    const printed = await this.#read(REMOVE_SCRIPT);
     return new Map(printed.matchAll(/^(\w+):(.*)$/gm).map(([, role, who]) => [role!, who!]));
   }
 

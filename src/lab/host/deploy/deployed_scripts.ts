@@ -12,12 +12,12 @@ import { SECURE_FOLDER } from "../../../core/host/secure_folder.ts";
 /** The name of the deployment folder in the user's home folder. */
 export const FOLDER = "mpcomm-deploy";
 /** The error that scripts print if the folder doesn't exist. */
-export const NOTHING = "nothing is deployed there";
+export const NOT_DEPLOYED = "nothing is deployed there";
 /**
  * Shell functions shared by all scripts. No script may contain the folder's full path, or
  * `processes` would match the shell that runs it.
  */
-export const LIBRARY = `${DETACH}${SECURE_FOLDER}
+export const SHELL_LIBRARY = `${DETACH}${SECURE_FOLDER}
 umask 077
 die() { echo "$1" >&2; exit 1; }
 nap() { sleep 0.2 2>/dev/null || sleep 1; }
@@ -98,7 +98,7 @@ END
 lock() {
   number=0
   until ln -s "$$" "run/lock.$number" 2>/dev/null; do
-    [ -d run ] || die '${NOTHING}'
+    [ -d run ] || die '${NOT_DEPLOYED}'
     holder=$(readlink "run/lock.$number") || continue # It was released a moment ago.
     case $(ps -ww -o args= -p "$holder") in
       *${FOLDER}*) nap ;;
@@ -108,11 +108,11 @@ lock() {
   taken=$PWD/run/lock.$number
   trap 'rm -f "$taken"' EXIT
 }
-cd -P ~/${FOLDER} 2>/dev/null || die '${NOTHING}'
+cd -P ~/${FOLDER} 2>/dev/null || die '${NOT_DEPLOYED}'
 `;
 
 /** Prints a line `run/ROLE.runs:ID` for each running process, and lines `FILE:TEXT`. */
-export const LOOK = `for role in ${ROLES.join(" ")}; do
+export const INSPECT_SCRIPT = `for role in ${ROLES.join(" ")}; do
   if runs "$role"; then echo "run/$role.runs:$pid"
   elif [ "$role" = compare ] && [ -f out/id ] && [ ! -f out/code ]; then conclude
   fi
@@ -128,7 +128,7 @@ grep -s '' run/*.since run/*.sh run/*.secret run/fate out/id out/code out/words 
 /**
  * Stops and removes each role that no other inventory claims, and prints the owners of the rest.
  */
-export const REMOVE = `mkdir -p run
+export const REMOVE_SCRIPT = `mkdir -p run
 lock
 kept=
 for role in ${ROLES.join(" ")}; do
@@ -145,7 +145,7 @@ done`;
 
 /** Prints a run's output from beginning to end, and exits with its exit code. It polls only once a
  * second, so as not to disturb the measurement. */
-export const FOLLOW = `runs compare || pid=
+export const FOLLOW_SCRIPT = `runs compare || pid=
 echo '${RELAY_MARK}'
 echo '${RELAY_MARK}' >&2
 # Prints the file $1 without its first $2 bytes.

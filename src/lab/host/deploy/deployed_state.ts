@@ -13,13 +13,13 @@ export interface DeployedRun {
    * Whether the results were fetched; "leaving" means fetched, with the deployment's removal
    * pending.
    */
-  readonly fate: "unfetched" | "fetched" | "leaving";
+  readonly fetchState: "unfetched" | "fetched" | "leaving";
   /** The command line of the comparison server. */
-  readonly words: string;
+  readonly commandLine: string;
 }
 
 /** The state of the deployment on a host. */
-export interface Deployed {
+export interface DeploymentState {
   /** The running processes by role, each with its start time and address as text. */
   readonly running: ReadonlyMap<string, string>;
   /** The roles whose processes belong to the inventory. */
@@ -34,7 +34,7 @@ export interface Deployed {
 }
 
 /** Parses the output of `INSPECT_SCRIPT`. */
-export function readState(printed: string): Deployed {
+export function parseState(printed: string): DeploymentState {
   const files = new Map<string, string>();
   for (const [, name, text] of printed.matchAll(/^(.*?):(.*)$/gm)) {
     files.set(name!, (files.get(name!) ?? "") + text);
@@ -74,8 +74,8 @@ export function readState(printed: string): Deployed {
       ? {
         id: files.get("out/id")!,
         code: code === undefined ? null : Number(code),
-        fate: (files.get("run/fate") ?? "unfetched") as DeployedRun["fate"],
-        words: files.get("out/words")!,
+        fetchState: (files.get("run/fate") ?? "unfetched") as DeployedRun["fetchState"],
+        commandLine: files.get("out/words")!,
       }
       : null,
   };

@@ -25,10 +25,10 @@ import { DETACH } from "../ssh/ssh_words.ts";
  * The supervisor's file descriptors for its children's stdin, which limit how many can run at once.
  * Shells only support single-digit descriptors.
  */
-export const INPUTS: readonly number[] = [4, 5, 6, 7, 8];
+export const INPUT_FDS: readonly number[] = [4, 5, 6, 7, 8];
 
 /** Matches the path of a supervisor's folder. Removing the folder stops the supervisor. */
-export const KEEPER_FOLDER = /\/mpcomm-[\da-f-]{36}$/;
+export const SUPERVISOR_FOLDER = /\/mpcomm-[\da-f-]{36}$/;
 
 /** Precedes the folder's path in the output of `startScript` and `resumeScript`. */
 export const FOLDER_MARK = "mpcomm-folder ";
@@ -37,7 +37,7 @@ export const FOLDER_MARK = "mpcomm-folder ";
 export const END_MARK = "mpcomm-ended ";
 
 /** The error for a supervisor that no longer exists. */
-export const GONE =
+export const SUPERVISOR_GONE =
   "what the lab started there has ended: the host rebooted, or it had no contact with this " +
   "machine for too long";
 
@@ -99,7 +99,7 @@ wait`;
  * Returns a script that starts a supervisor, which exits after `ticks` ticks without a heartbeat.
  * The script reads the secret from its first input line, to keep it off any command line.
  */
-export function openLine(ticks: number, tickS: number): string {
+export function startScript(ticks: number, tickS: number): string {
   return `${DETACH}umask 077
 IFS= read -r secret || exit 1
 folder=\${TMPDIR:-/tmp}/mpcomm-${crypto.randomUUID()}
@@ -112,7 +112,7 @@ ${CONTROL_SCRIPT}`;
 }
 
 /** Returns a script that reattaches to a running supervisor. */
-export function resumeLine(folder: string): string {
+export function resumeScript(folder: string): string {
   return `${enterFolder(folder)}${CONTROL_SCRIPT}`;
 }
 
@@ -123,7 +123,7 @@ export function resumeLine(folder: string): string {
  *
  * @param input One of {@linkcode INPUT_FDS} that no running process uses.
  */
-export function followProcess(
+export function followScript(
   folder: string,
   n: number,
   input: number,
@@ -149,5 +149,7 @@ kill 0`;
 }
 
 function enterFolder(folder: string): string {
-  return `cd ${shellQuote(folder)} 2>/dev/null || { echo ${shellQuote(GONE)} >&2; exit 1; }\n`;
+  return `cd ${shellQuote(folder)} 2>/dev/null || { echo ${
+    shellQuote(SUPERVISOR_GONE)
+  } >&2; exit 1; }\n`;
 }

@@ -8,10 +8,14 @@ import { OWN_HOST_VARIABLE } from "../../../core/host/tcp_client.ts";
 import { assert } from "../../../core/protocol/assert.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import { collect, findLine, lastLine } from "../child_output.ts";
-import { closeInput, passOnInterrupt, typeInto } from "../lab_place.ts";
-import { execScript, type RemotePlace, SECRET_OPTION } from "../remote_place.ts";
-import { FOLDER_MARK, followProcess, INPUTS, openLine, resumeLine } from "./keeper.ts";
-import { type KeptConnection, KeptProcess, type Reconnecting } from "./kept_process.ts";
+import { closeInput, forwardInterrupt, writeText } from "../lab_place.ts";
+import { execScript, type RemoteLauncher, SECRET_OPTION } from "../remote_place.ts";
+import { FOLDER_MARK, followScript, INPUT_FDS, resumeScript, startScript } from "./keeper.ts";
+import {
+  type ConnectionSource,
+  type SupervisedConnection,
+  SupervisedProcess,
+} from "./kept_process.ts";
 
 /**
  * The heartbeat interval. It is shortened if fewer than `MIN_HEARTBEATS` would fit in the timeout.
@@ -22,17 +26,17 @@ const RETRY_MS: Millis = 2000;
 /** The timeout for a host to stop its processes. */
 const STOP_TIMEOUT_MS: Millis = 5000;
 
-export interface KeepOptions {
+export interface SupervisionOptions {
   /** The line of the group's secret. */
   readonly secret: string;
   /** The host stops all processes after this long without a heartbeat. */
-  readonly silenceMs: Millis;
+  readonly orphanTimeoutMs: Millis;
   /**
    * Opens a new connection.
    *
    * @throws if the host is still unreachable.
    */
-  readonly connect: () => Promise<KeptConnection>;
+  readonly connect: () => Promise<SupervisedConnection>;
   /** Cancels attempts to reconnect. */
   readonly stop: AbortSignal;
   /**
@@ -41,32 +45,32 @@ export interface KeepOptions {
    */
   readonly onLost: (until: Date) => void;
   /** Called after a reconnect. */
-  readonly onBack: (ssh: KeptConnection) => void | Promise<void>;
+  readonly onReconnected: (ssh: SupervisedConnection) => void | Promise<void>;
 }
 
-export class KeptHost implements Reconnecting {
-  readonly #options: KeepOptions;
+export class SupervisedHost implements ConnectionSource {
+  readonly #options: SupervisionOptions;
   readonly #heartbeatS: number;
   readonly #ticks: number;
-  #ssh: KeptConnection;
+  #ssh: SupervisedConnection;
   /** The session that forwards commands to the supervisor; null until the supervisor is started. */
   #control: Deno.ChildProcess | null = null;
   #folder = "";
   #processes = 0;
-  readonly #inputs = [...INPUTS];
+  readonly #inputs = [...INPUT_FDS];
   /** Resolves when the current connection has been lost and reconnecting has started. */
   #lost: Promise<void> = Promise.resolve();
-  #connected: Promise<KeptConnection>;
+  #connected: Promise<SupervisedConnection>;
   #until: Date | null = null;
   readonly #closed = new AbortController();
 
-  constructor(ssh: KeptConnection, options: KeepOptions) {
+  constructor(ssh: SupervisedConnection, options: SupervisionOptions) {
     this.#ssh = ssh;
     this.#connected = Promise.resolve(ssh);
     this.#options = options;
-    const maxHeartbeatS = Math.floor(options.silenceMs / 1000 / MIN_HEARTBEATS);
+    const maxHeartbeatS = Math.floor(options.orphanTimeoutMs / 1000 / MIN_HEARTBEATS);
     this.#heartbeatS = Math.max(Math.min(HEARTBEAT_S, maxHeartbeatS), 1);
-    this.#ticks = Math.ceil(options.silenceMs / 1000 / this.#heartbeatS);
+    this.#ticks = Math.ceil(options.orphanTimeoutMs / 1000 / this.#heartbeatS);
   }
 
   /**
@@ -82,14 +86,14 @@ export class KeptHost implements Reconnecting {
    * @param file The path of mpcomm on the host.
    * @param address The host's advertised address, which the host itself may be unable to reach.
    */
-  place(file: string, address: string): RemotePlace {
+  createLauncher(file: string, address: string): RemoteLauncher {
     const environment: Record<string, string> = { [OWN_HOST_VARIABLE]: address };
     return {
       file,
       environment,
-      begin: async () => {
+      prepare: async () => {
         const { secret } = this.#options;
-        await this.#attach(this.#ssh, openLine(this.#ticks, this.#heartbeatS), `${secret}\n`);
+        await this.#attach(this.#ssh, startScript(this.#ticks, this.#heartbeatS), `${secret}\n`);
         environment.TMPDIR = this.#folder;
       },
       spawn: (args, extraEnvironment) => {
@@ -98,19 +102,19 @@ export class KeptHost implements Reconnecting {
         assert(input !== undefined, "a host has a free input descriptor");
         const fullArgs = [...args, SECRET_OPTION, `${this.#folder}/secret`];
         const script = execScript({ file, environment }, fullArgs, extraEnvironment);
-        const follow = (from: number) => followProcess(this.#folder, n, input, script, from);
-        const child = new KeptProcess(this, follow);
+        const follow = (from: number) => followScript(this.#folder, n, input, script, from);
+        const child = new SupervisedProcess(this, follow);
         void child.ended.then(() => this.#inputs.push(input));
         return child;
       },
-      letGo: (child) => void closeInput(child),
-      askToEnd: (child) => void closeInput(child),
-      interrupt: passOnInterrupt,
+      release: (child) => void closeInput(child),
+      terminate: (child) => void closeInput(child),
+      interrupt: forwardInterrupt,
       failure: (code, errorOutput) => this.#ssh.failure(code, errorOutput),
     };
   }
 
-  async connection(broken: KeptConnection | null): Promise<KeptConnection> {
+  async connection(broken: SupervisedConnection | null): Promise<SupervisedConnection> {
     if (broken === this.#ssh) await this.#lost;
     return await this.#connected;
   }
@@ -123,7 +127,7 @@ export class KeptHost implements Reconnecting {
     this.#closed.abort();
     if (this.#until !== null) return;
     const control = this.#control;
-    await typeInto(control, "end\n");
+    await writeText(control, "end\n");
     let hasEnded = false;
     await waitAtMost(STOP_TIMEOUT_MS, control.status.then(() => hasEnded = true));
     if (!hasEnded) this.#until = this.#orphanDeadline();
@@ -133,10 +137,10 @@ export class KeptHost implements Reconnecting {
    * Attaches to the supervisor by running `script`, which reads `input` and prints the supervisor's
    * folder.
    */
-  async #attach(ssh: KeptConnection, script: string, input = ""): Promise<void> {
+  async #attach(ssh: SupervisedConnection, script: string, input = ""): Promise<void> {
     const control = ssh.spawn(script);
     ssh.endsWithInput = true;
-    if (input !== "") void typeInto(control, input);
+    if (input !== "") void writeText(control, input);
     const stderr = collect(control.stderr);
     const folder = await findLine(
       control.stdout,
@@ -149,7 +153,7 @@ export class KeptHost implements Reconnecting {
         await ssh.failure(code, errorOutput) ?? lastLine(errorOutput) ?? "its shell has ended",
       );
     }
-    const timer = setInterval(() => void typeInto(control, "alive\n"), this.#heartbeatS * 1000);
+    const timer = setInterval(() => void writeText(control, "alive\n"), this.#heartbeatS * 1000);
     void control.status.then(() => clearInterval(timer));
     this.#folder = folder;
     this.#control = control;
@@ -163,20 +167,20 @@ export class KeptHost implements Reconnecting {
     });
   }
 
-  async #reconnect(): Promise<KeptConnection> {
-    const { connect, onBack: onReconnected } = this.#options;
+  async #reconnect(): Promise<SupervisedConnection> {
+    const { connect, onReconnected } = this.#options;
     const stop = AbortSignal.any([this.#options.stop, this.#closed.signal]);
     const until = this.#until!;
     for (;;) {
-      let ssh: KeptConnection | null = null;
+      let ssh: SupervisedConnection | null = null;
       try {
         ssh = await connect();
-        await this.#attach(ssh, resumeLine(this.#folder));
+        await this.#attach(ssh, resumeScript(this.#folder));
         await onReconnected(ssh);
         return ssh;
       } catch (error) {
         // If the host is reachable but the supervisor is gone, retrying is pointless.
-        const isSupervisorGone = ssh !== null && ssh.trouble === null;
+        const isSupervisorGone = ssh !== null && ssh.closeReason === null;
         if (isSupervisorGone) this.#control = null;
         if (isSupervisorGone || stop.aborted || Date.now() > until.getTime()) throw error;
       }
@@ -185,6 +189,6 @@ export class KeptHost implements Reconnecting {
   }
 
   #orphanDeadline(): Date {
-    return new Date(Date.now() + this.#options.silenceMs);
+    return new Date(Date.now() + this.#options.orphanTimeoutMs);
   }
 }

@@ -3,45 +3,45 @@
  * across reconnects.
  */
 
-import { behindMark, RELAY_MARK } from "../../../core/host/relay_frames.ts";
+import { RELAY_MARK, skipPreamble } from "../../../core/host/relay_frames.ts";
 import { lastLine, readLines } from "../child_output.ts";
-import { closeInput, type LabChild, writeInto } from "../lab_place.ts";
+import { closeInput, type LabChild, writeBytes } from "../lab_place.ts";
 import type { SshHost } from "../ssh/ssh_host.ts";
 import { SSH_FAILED } from "../ssh/ssh_reasons.ts";
-import { END_MARK, GONE } from "./keeper.ts";
+import { END_MARK, SUPERVISOR_GONE } from "./keeper.ts";
 
 /** The exit code reported for a process that was abandoned before it exited. */
 const DETACHED_EXIT_CODE = 137;
 
 /** The part of an ssh connection that a supervised process uses. */
-export type KeptConnection = Pick<
+export type SupervisedConnection = Pick<
   SshHost,
-  "spawn" | "failure" | "trouble" | "untilLost" | "endsWithInput" | "ports"
+  "spawn" | "failure" | "closeReason" | "untilLost" | "endsWithInput" | "ports"
 >;
 
 /** A source of successive connections to one host. */
-export interface Reconnecting {
+export interface ConnectionSource {
   /**
    * Returns a connection other than the broken one. This may take hours.
    *
    * @throws {Error} with a one-line message, if reconnecting has failed permanently.
    */
-  connection(broken: KeptConnection | null): Promise<KeptConnection>;
+  connection(broken: SupervisedConnection | null): Promise<SupervisedConnection>;
 }
 
 interface Exit {
   readonly code: number;
   /** The last lines of the process's stderr. */
-  readonly said: string;
+  readonly stderrTail: string;
 }
 
 /** A handle to a supervised process. Closing its stdin or killing it only detaches the handle. */
-export class KeptProcess implements LabChild {
+export class SupervisedProcess implements LabChild {
   readonly stdin: WritableStream<Uint8Array>;
   readonly stdout: ReadableStream<Uint8Array>;
   readonly stderr: ReadableStream<Uint8Array>;
   readonly status: Promise<{ readonly code: number }>;
-  readonly #host: Reconnecting;
+  readonly #host: ConnectionSource;
   readonly #follow: (from: number) => string;
   readonly #ended = Promise.withResolvers<void>();
   readonly #end = Promise.withResolvers<Exit>();
@@ -50,12 +50,12 @@ export class KeptProcess implements LabChild {
   #session: Deno.ChildProcess | null = null;
 
   /** @param follow Returns a script that prints the process's output from a byte offset. */
-  constructor(host: Reconnecting, follow: (from: number) => string) {
+  constructor(host: ConnectionSource, follow: (from: number) => string) {
     this.#host = host;
     this.#follow = follow;
     this.stdin = new WritableStream({
       write: async (bytes) => {
-        if (this.#session !== null) await writeInto(this.#session, bytes);
+        if (this.#session !== null) await writeBytes(this.#session, bytes);
       },
       close: () => this.kill(),
     });
@@ -71,21 +71,21 @@ export class KeptProcess implements LabChild {
 
   kill(): void {
     this.#detached.resolve(null);
-    this.#end.resolve({ code: DETACHED_EXIT_CODE, said: "" });
+    this.#end.resolve({ code: DETACHED_EXIT_CODE, stderrTail: "" });
   }
 
   async *#readStderr(): AsyncGenerator<Uint8Array> {
-    yield new TextEncoder().encode((await this.#end.promise).said);
+    yield new TextEncoder().encode((await this.#end.promise).stderrTail);
   }
 
   async *#read(): AsyncGenerator<Uint8Array> {
     try {
-      let ssh: KeptConnection | null = null;
+      let ssh: SupervisedConnection | null = null;
       do {
         ssh = await Promise.race([this.#host.connection(ssh), this.#detached.promise]);
       } while (ssh !== null && !(yield* this.#readFrom(ssh)));
     } catch (error) {
-      this.#end.resolve({ code: SSH_FAILED, said: (error as Error).message });
+      this.#end.resolve({ code: SSH_FAILED, stderrTail: (error as Error).message });
     } finally {
       this.kill();
     }
@@ -96,7 +96,7 @@ export class KeptProcess implements LabChild {
    *
    * @throws {Error} with a one-line message, if the output stops although the connection is open.
    */
-  async *#readFrom(ssh: KeptConnection): AsyncGenerator<Uint8Array, boolean> {
+  async *#readFrom(ssh: SupervisedConnection): AsyncGenerator<Uint8Array, boolean> {
     const session = this.#session = ssh.spawn(this.#follow(this.#received));
     const complete = Promise.withResolvers<null>();
     let length = Infinity;
@@ -104,7 +104,7 @@ export class KeptProcess implements LabChild {
     let stderrTail = "";
     const checkComplete = () => {
       if (this.#received < length) return;
-      this.#end.resolve({ code, said: stderrTail });
+      this.#end.resolve({ code, stderrTail });
       complete.resolve(null);
     };
     void readLines(session.stderr, (line) => {
@@ -116,7 +116,7 @@ export class KeptProcess implements LabChild {
         checkComplete();
       }
     });
-    const output = behindMark(session.stdout);
+    const output = skipPreamble(session.stdout);
     let isOver = false;
     let stop = () => {};
     void Promise.race([complete.promise, this.#detached.promise]).then(() => {
@@ -142,7 +142,7 @@ export class KeptProcess implements LabChild {
     }
     await session.status;
     const reason = await ssh.failure(SSH_FAILED, stderrTail);
-    if (ssh.trouble !== null) return false;
-    throw new Error(lastLine(stderrTail) === null ? GONE : reason!);
+    if (ssh.closeReason !== null) return false;
+    throw new Error(lastLine(stderrTail) === null ? SUPERVISOR_GONE : reason!);
   }
 }

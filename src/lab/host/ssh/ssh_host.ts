@@ -6,12 +6,12 @@
  */
 
 import { pause } from "../../../core/host/pause.ts";
-import { behindMark, RELAY_MARK } from "../../../core/host/relay_frames.ts";
+import { RELAY_MARK, skipPreamble } from "../../../core/host/relay_frames.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import { collect, lastLine, readLines } from "../child_output.ts";
-import { closeInput, endsWithin, signalChild } from "../lab_place.ts";
+import { closeInput, signalChild, waitOrKill } from "../lab_place.ts";
 import { SshPorts } from "./ssh_ports.ts";
-import { reasonOf, SSH_FAILED } from "./ssh_reasons.ts";
+import { explainSshError, SSH_FAILED } from "./ssh_reasons.ts";
 import { remoteCommand } from "./ssh_words.ts";
 import { startProgram } from "../../../core/host/subprocess.ts";
 
@@ -23,9 +23,9 @@ export interface SshOptions {
   /** A private folder for control sockets. Socket paths must be short. */
   readonly folder: string;
   /** Extra arguments for ssh, placed before all others. */
-  readonly words?: readonly string[];
+  readonly extraArgs?: readonly string[];
   /** The timeout for the remote shell to start; 30 s by default. */
-  readonly patienceMs?: Millis;
+  readonly loginTimeoutMs?: Millis;
 }
 
 export interface ScriptInput {
@@ -124,7 +124,7 @@ export class SshHost {
       ...(options.acceptNewHostKeys ? ["-o", "StrictHostKeyChecking=accept-new"] : []),
     ], MASTER_SCRIPT);
     this.#stderr = collect(this.#master.stderr);
-    void this.#stderr.then((text) => this.#closeReason = reasonOf(text) ?? BROKEN);
+    void this.#stderr.then((text) => this.#closeReason = explainSshError(text) ?? BROKEN);
   }
 
   /**
@@ -135,7 +135,7 @@ export class SshHost {
     const stderr = await this.#stderr;
     await this.#master.status;
     if (this.#isEnding) await new Promise(() => {});
-    return reasonOf(stderr) ?? BROKEN;
+    return explainSshError(stderr) ?? BROKEN;
   }
 
   /** The output of `uname -sm` on the host. */
@@ -149,7 +149,7 @@ export class SshHost {
   }
 
   /** A short reason why the connection has ended; null while it is open. */
-  get trouble(): string | null {
+  get closeReason(): string | null {
     return this.#closeReason;
   }
 
@@ -192,7 +192,7 @@ export class SshHost {
   async *read(script: string): AsyncGenerator<Uint8Array> {
     const child = this.spawn(`echo '${RELAY_MARK}'\n${script}`);
     const stderr = collect(child.stderr);
-    yield* behindMark(child.stdout);
+    yield* skipPreamble(child.stdout);
     await this.#check((await child.status).code, stderr);
   }
 
@@ -201,14 +201,14 @@ export class SshHost {
     if (code !== SSH_FAILED) return null;
     // If the master connection has failed, its error message is about to arrive.
     await Promise.race([this.#stderr, pause(ERROR_WAIT_MS)]);
-    return this.#closeReason ?? reasonOf(message) ?? BROKEN;
+    return this.#closeReason ?? explainSshError(message) ?? BROKEN;
   }
 
   async close(): Promise<void> {
     this.#isEnding = true;
     await closeInput(this.#master);
     this.endsWithInput = false;
-    await endsWithin(this.#master, CLOSE_TIMEOUT_MS, () => this.kill());
+    await waitOrKill(this.#master, CLOSE_TIMEOUT_MS, () => this.kill());
   }
 
   /** Kills the connection and all its sessions. */
@@ -237,7 +237,7 @@ export class SshHost {
       else if (line.trim() !== "") greeting = line.trim();
       if (facts.length === FACT_COUNT) complete.resolve();
     }).then(() => complete.resolve());
-    const { patienceMs: loginTimeoutMs = LOGIN_TIMEOUT_MS } = this.#options;
+    const { loginTimeoutMs = LOGIN_TIMEOUT_MS } = this.#options;
     const tooLong = `its shell doesn't respond: no output for ${loginTimeoutMs / 1000} s`;
     const timer = setTimeout(() => complete.reject(new Error(tooLong)), loginTimeoutMs);
     await complete.promise.finally(() => clearTimeout(timer));
@@ -246,7 +246,7 @@ export class SshHost {
     const stderr = await this.#stderr;
     const { code } = await this.#master.status;
     if (system !== undefined || code === SSH_FAILED && stderr !== "") {
-      throw new Error(reasonOf(stderr) ?? BROKEN);
+      throw new Error(explainSshError(stderr) ?? BROKEN);
     }
     // Cloud images and accounts without a shell print the reason as a greeting.
     const message = greeting || lastLine(stderr);
@@ -266,9 +266,9 @@ export class SshHost {
   }
 
   #args(more: readonly string[]): string[] {
-    const { config, words = [] } = this.#options;
+    const { config, extraArgs = [] } = this.#options;
     return [
-      ...words,
+      ...extraArgs,
       "-a",
       "-x",
       "-T",

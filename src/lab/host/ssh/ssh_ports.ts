@@ -1,7 +1,7 @@
 /** Probes and forwards a host's loopback ports through the master connection. */
 
 import { collect, lastLine } from "../child_output.ts";
-import { endsWithin } from "../lab_place.ts";
+import { waitOrKill } from "../lab_place.ts";
 import { SSH_FAILED } from "./ssh_reasons.ts";
 import { startProgram } from "../../../core/host/subprocess.ts";
 
@@ -68,7 +68,7 @@ export class SshPorts {
     const output = { stdin: "null", stdout: "null", stderr: "piped" } as const;
     const child = startProgram("ssh", { args, ...output, detached: true });
     const stderr = collect(child.stderr);
-    await endsWithin(child, CONTROL_TIMEOUT_MS);
+    await waitOrKill(child, CONTROL_TIMEOUT_MS);
     return { code: (await child.status).code, stderr: await stderr };
   }
 }

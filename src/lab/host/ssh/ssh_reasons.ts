@@ -66,7 +66,7 @@ const REASONS: readonly (readonly [RegExp, (...found: string[]) => string])[] = 
 const FOLLOW_UP_ERROR = /^(kex_exchange_identification: |Connection closed by UNKNOWN )/;
 
 /** Returns a one-line explanation of ssh's stderr, or null if it is empty. */
-export function reasonOf(stderr: string): string | null {
+export function explainSshError(stderr: string): string | null {
   const text = stderr.replaceAll("\r", "");
   for (const [pattern, format] of REASONS) {
     const found = pattern.exec(text);
@@ -77,6 +77,6 @@ export function reasonOf(stderr: string): string | null {
 }
 
 /** Returns whether the error could come from a machine that is still booting. */
-export function isStarting(reason: string): boolean {
+export function mayBeBooting(reason: string): boolean {
   return /refused|timed out|No route to host|Host is down|reset by|booting up/i.test(reason);
 }

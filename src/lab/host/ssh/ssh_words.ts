@@ -22,10 +22,10 @@ const MIN_VERSION = [8, 7] as const;
  * @returns The arguments to pass on every call.
  * @throws {Error} with a one-line message, if ssh isn't installed.
  */
-export async function lookForSsh(): Promise<readonly string[]> {
+export async function detectSsh(): Promise<readonly string[]> {
   try {
     const { stderr } = await programOutput("ssh", { args: ["-V"] });
-    return usualOptions(new TextDecoder().decode(stderr));
+    return defaultOptions(new TextDecoder().decode(stderr));
   } catch (error) {
     if (!(error instanceof Deno.errors.NotFound)) throw error;
     throw new Error("there is no ssh on this machine: install the OpenSSH client");
@@ -33,7 +33,7 @@ export async function lookForSsh(): Promise<readonly string[]> {
 }
 
 /** Returns the arguments to pass on every call to this version of ssh. */
-export function usualOptions(version: string): readonly string[] {
+export function defaultOptions(version: string): readonly string[] {
   const [, major = 0, minor = 0] = (/OpenSSH_\D*(\d+)\.(\d+)/.exec(version) ?? []).map(Number);
   const [firstMajor, firstMinor] = MIN_VERSION;
   const isSupported = major > firstMajor || major === firstMajor && minor >= firstMinor;

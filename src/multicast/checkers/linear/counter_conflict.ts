@@ -7,8 +7,14 @@
  */
 
 import type { Operation } from "../../history/operation.ts";
-import { lowest } from "./lowest.ts";
-import { did, hadDone, period, show, showTime } from "./operation_words.ts";
+import { findFirstTrue } from "./lowest.ts";
+import {
+  describeEarlier,
+  describeOperation,
+  formatInterval,
+  formatTime,
+  formatValue,
+} from "./operation_words.ts";
 import type { Conflict } from "./register_conflict.ts";
 import { ADD, ANY, MISS, PUT, READ, type Step, type Steps, SWAP } from "./steps.ts";
 
@@ -36,12 +42,15 @@ export function findCounterConflict(history: Steps): Conflict | null {
     const negative = Math.min(read.amount, 0);
     const certain = ended.before(read.start);
     const possible = started.until(read.end);
-    const lowerBound = certain.more + positive + possible.less;
-    const upperBound = possible.more + certain.less + negative;
+    const lowerBound = certain.positive + positive + possible.negative;
+    const upperBound = possible.positive + certain.negative + negative;
     if (sum >= lowerBound && sum <= upperBound) continue;
     const { operation } = read;
     if (Number.isNaN(sum)) {
-      const sentence = `${did(operation)} ${period(operation)}, but nobody wrote anything there: ` +
+      const sentence =
+        `${describeOperation(operation)} ${
+          formatInterval(operation)
+        }, but nobody wrote anything there: ` +
         "they only added to it";
       return { sentence, operations: [operation] };
     }
@@ -51,7 +60,7 @@ export function findCounterConflict(history: Steps): Conflict | null {
     ).map((step) => step.operation);
     const others = known.length > MAX_EXAMPLES ? known.slice(-MAX_EXAMPLES) : known;
     return {
-      sentence: `${did(operation)} ${period(operation)}, but ${
+      sentence: `${describeOperation(operation)} ${formatInterval(operation)}, but ${
         isLow
           ? describeTooLow(known, lowerBound, operation)
           : describeTooHigh(known, upperBound, operation)
@@ -68,19 +77,19 @@ function observedSum({ kind, a, b }: Step): number {
 
 function describeTooLow(adds: readonly Operation[], lowerBound: number, read: Operation): string {
   if (adds.length <= MAX_LISTED && adds.length > 0) {
-    return `${adds.map(hadDone).join(" and ")} by ${
-      showTime(Math.max(...adds.map(({ end }) => end)))
+    return `${adds.map(describeEarlier).join(" and ")} by ${
+      formatTime(Math.max(...adds.map(({ end }) => end)))
     }`;
   }
-  return `what had been added by ${showTime(read.start)} came to at least ${lowerBound}`;
+  return `what had been added by ${formatTime(read.start)} came to at least ${lowerBound}`;
 }
 
 function describeTooHigh(adds: readonly Operation[], upperBound: number, read: Operation): string {
   if (adds.length === 0) return "nobody else had added anything";
-  const sum = `it can't have been more than ${upperBound} by ${showTime(read.end)}`;
+  const sum = `it can't have been more than ${upperBound} by ${formatTime(read.end)}`;
   if (adds.length > MAX_LISTED) return sum;
   return `${sum}: ${
-    adds.map(({ client, value }) => `${show(client)} added ${show(value)}`).join(", ")
+    adds.map(({ client, value }) => `${formatValue(client)} added ${formatValue(value)}`).join(", ")
   }`;
 }
 
@@ -101,10 +110,12 @@ function findDecrease(reads: readonly Step[], { values }: Steps): Conflict | nul
     const { operation } = read;
     const earlier = highest.operation;
     const had = earlier.op === "get"
-      ? hadDone(earlier)
-      : `${hadDone(earlier)} and got ${amount(highest)}`;
+      ? describeEarlier(earlier)
+      : `${describeEarlier(earlier)} and got ${amount(highest)}`;
     return {
-      sentence: `${did(operation)} ${period(operation)}, but ${had} by ${showTime(earlier.end)}`,
+      sentence: `${describeOperation(operation)} ${formatInterval(operation)}, but ${had} by ${
+        formatTime(earlier.end)
+      }`,
       operations: [earlier, operation],
     };
   }
@@ -117,9 +128,9 @@ function findDecrease(reads: readonly Step[], { values }: Steps): Conflict | nul
     const one = same.operation;
     const other = read.operation;
     return {
-      sentence: `${did(one)} ${period(one)}, and ${did(other)} ${
-        period(other)
-      }: one of them was lost`,
+      sentence: `${describeOperation(one)} ${formatInterval(one)}, and ${
+        describeOperation(other)
+      } ${formatInterval(other)}: one of them was lost`,
       operations: [one, other],
     };
   }
@@ -129,7 +140,10 @@ function findDecrease(reads: readonly Step[], { values }: Steps): Conflict | nul
 /** Prefix sums over time, of the positive and of the negative amounts. */
 class PrefixSums {
   readonly #times: number[];
-  readonly #sums: { readonly more: number; readonly less: number }[] = [{ more: 0, less: 0 }];
+  readonly #sums: { readonly positive: number; readonly negative: number }[] = [{
+    positive: 0,
+    negative: 0,
+  }];
 
   constructor(adds: readonly Step[], timeOf: (step: Step) => number) {
     const sorted = [...adds].sort((one, other) => timeOf(one) - timeOf(other));
@@ -139,15 +153,15 @@ class PrefixSums {
     for (const { amount } of sorted) {
       if (amount > 0) positive += amount;
       else negative += amount;
-      this.#sums.push({ more: positive, less: negative });
+      this.#sums.push({ positive, negative });
     }
   }
 
   before(time: number) {
-    return this.#sums[lowest(this.#times.length, (i) => this.#times[i]! >= time)]!;
+    return this.#sums[findFirstTrue(this.#times.length, (i) => this.#times[i]! >= time)]!;
   }
 
   until(time: number) {
-    return this.#sums[lowest(this.#times.length, (i) => this.#times[i]! > time)]!;
+    return this.#sums[findFirstTrue(this.#times.length, (i) => this.#times[i]! > time)]!;
   }
 }

@@ -27,12 +27,12 @@
  * observe.
  */
 
-import { lowest } from "./lowest.ts";
+import { findFirstTrue } from "./lowest.ts";
 import { narrow } from "./narrow.ts";
 import { ADD, ANY, MISS, READ, type Step, type Steps, SWAP } from "./steps.ts";
 
 /** The remaining work budget, counted in examined steps and in characters of memoized states. */
-export interface Effort {
+export interface Budget {
   left: number;
 }
 
@@ -40,7 +40,7 @@ export interface Effort {
 const SORT_COST = 8;
 
 /** Returns whether a linearization exists, or null if the budget runs out first. */
-export function hasOrder(history: Steps, budget: Effort): boolean | null {
+export function hasOrder(history: Steps, budget: Budget): boolean | null {
   budget.left -= history.steps.length;
   const steps = narrow(history);
   return steps !== null && new Search(steps, history, budget).run();
@@ -54,7 +54,7 @@ interface Choice {
   /** The highest index among those steps. */
   readonly highest: number;
   /** The number of taken steps at which to check for a closed part again. */
-  lookAgain: number;
+  recheckAt: number;
   /** The steps that may be next, and how many of them have been tried. */
   readonly options: readonly number[];
   tried: number;
@@ -69,7 +69,7 @@ interface OpenClass {
 
 class Search {
   readonly #history: Steps;
-  readonly #budget: Effort;
+  readonly #budget: Budget;
   /** The answered steps, which must all be taken. */
   readonly #steps: readonly Step[];
   readonly #kinds: Uint8Array;
@@ -118,7 +118,7 @@ class Search {
   #round = 0;
   readonly #candidates: number[] = [];
 
-  constructor(steps: readonly Step[], history: Steps, budget: Effort) {
+  constructor(steps: readonly Step[], history: Steps, budget: Budget) {
     this.#history = history;
     this.#budget = budget;
     this.#value = history.initial;
@@ -354,8 +354,8 @@ class Search {
   #dropClosedChoices(): void {
     for (let choice = this.#choices.at(-1); choice !== undefined; choice = this.#choices.at(-1)) {
       const taken = this.#taken.length;
-      if (taken < choice.lookAgain) return;
-      choice.lookAgain = taken + Math.ceil((taken - choice.taken) / 4);
+      if (taken < choice.recheckAt) return;
+      choice.recheckAt = taken + Math.ceil((taken - choice.taken) / 4);
       // If the steps since this choice aren't closed, neither are those since an earlier one.
       if (this.#history.hasAdds) {
         if (!this.#isCounter || !this.#isCounterClosed(choice)) return;
@@ -422,7 +422,7 @@ class Search {
 
   /** Returns the first step that started after this time, or one past the last step. */
   #firstAfter(time: number): number {
-    return 1 + lowest(this.#steps.length, (i) => this.#starts[i + 1]! > time);
+    return 1 + findFirstTrue(this.#steps.length, (i) => this.#starts[i + 1]! > time);
   }
 
   #choose(options: readonly number[]): void {
@@ -430,7 +430,7 @@ class Search {
       value: this.#value,
       taken: this.#taken.length,
       highest: this.#highest,
-      lookAgain: 0,
+      recheckAt: 0,
       options,
       tried: 1,
     });
@@ -443,7 +443,7 @@ class Search {
       while (this.#taken.length > choice.taken) this.#undoLastStep();
       this.#value = choice.value;
       this.#highest = choice.highest;
-      choice.lookAgain = 0;
+      choice.recheckAt = 0;
       if (choice.tried < choice.options.length) {
         this.#take(choice.options[choice.tried++]!);
         return true;

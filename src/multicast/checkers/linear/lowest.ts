@@ -4,7 +4,7 @@
  * Returns the lowest number from 0 for which the predicate holds, or `limit` if there is none below
  * it. The predicate must also hold for all higher numbers.
  */
-export function lowest(limit: number, isTrue: (number: number) => boolean): number {
+export function findFirstTrue(limit: number, isTrue: (number: number) => boolean): number {
   let low = 0;
   let high = limit;
   while (low < high) {

@@ -11,9 +11,15 @@
  */
 
 import type { Operation } from "../../history/operation.ts";
-import { lowest } from "./lowest.ts";
+import { findFirstTrue } from "./lowest.ts";
 import { narrow } from "./narrow.ts";
-import { did, hadDone, period, show, showTime } from "./operation_words.ts";
+import {
+  describeEarlier,
+  describeOperation,
+  formatInterval,
+  formatTime,
+  formatValue,
+} from "./operation_words.ts";
 import { ANY, MISS, type Step, type Steps } from "./steps.ts";
 
 /** Operations that no linearization explains. */
@@ -119,7 +125,7 @@ function valueAfter({ kind, a, b }: Step): number {
 
 /** Returns the number of steps that started by this time. */
 function countUntil(steps: readonly Step[], time: number): number {
-  return lowest(steps.length, (i) => steps[i]!.start > time);
+  return findFirstTrue(steps.length, (i) => steps[i]!.start > time);
 }
 
 /** Returns the value that an operation observed. */
@@ -149,12 +155,14 @@ function explainStale(
     other.end > one.end ? other : one
   );
   const when = later === undefined ? "after that" : "in between";
-  const back = found === null ? `deleted ${show(operation.key)}` : `wrote ${show(found)}`;
+  const back = found === null
+    ? `deleted ${formatValue(operation.key)}`
+    : `wrote ${formatValue(found)}`;
   return {
     sentence:
-      `${did(operation)} ${period(operation)}, but ${hadDone(last.operation)} by ${
-        showTime(last.end)
-      }, ` +
+      `${describeOperation(operation)} ${formatInterval(operation)}, but ${
+        describeEarlier(last.operation)
+      } by ${formatTime(last.end)}, ` +
       `and nobody ${back} ${when}`,
     operations: [...writer ? [writer] : [], last.operation, operation],
   };
@@ -167,8 +175,8 @@ function explainUnwritten(
   writes: Writes | undefined,
 ): Conflict {
   const found = observedValue(operation);
-  const value = show(found);
-  const isAlike = (other: Operation) => other.op !== "get" && show(other.value) === value;
+  const value = formatValue(found);
+  const isAlike = (other: Operation) => other.op !== "get" && formatValue(other.value) === value;
   const refused = failed.find(isAlike);
   const later = writes?.steps.find(({ start }) => start > end)?.operation;
   // A number and the string of its digits are formatted alike.
@@ -177,12 +185,15 @@ function explainUnwritten(
   const why = other === undefined
     ? `nobody ever wrote ${value}`
     : other === refused
-    ? `when ${show(other.client)} tried to write ${value}, that failed`
+    ? `when ${formatValue(other.client)} tried to write ${value}, that failed`
     : other === later
-    ? `nobody wrote ${value} before ${show(other.client)} did, from ${showTime(other.start)} on`
-    : `${show(other.client)} wrote ${value} as a ${typeof other.value}, not as a ${typeof found}`;
+    ? `nobody wrote ${value} before ${formatValue(other.client)} did, from ${
+      formatTime(other.start)
+    } on`
+    : `${formatValue(other.client)} wrote ${value} as a ${typeof other
+      .value}, not as a ${typeof found}`;
   return {
-    sentence: `${did(operation)} ${period(operation)}, but ${why}`,
+    sentence: `${describeOperation(operation)} ${formatInterval(operation)}, but ${why}`,
     operations: [...other === undefined ? [] : [other], operation]
       .sort((one, another) => one.start - another.start),
   };

@@ -10,9 +10,9 @@
  */
 
 import type { Operation } from "../../history/operation.ts";
-import { type Effort, hasOrder } from "./find_order.ts";
-import { lowest } from "./lowest.ts";
-import { did, period, show } from "./operation_words.ts";
+import { type Budget, hasOrder } from "./find_order.ts";
+import { findFirstTrue } from "./lowest.ts";
+import { describeOperation, formatInterval, formatValue } from "./operation_words.ts";
 import type { Conflict } from "./register_conflict.ts";
 import { ADD, ANY, MISS, READ, type Step, type Steps, SWAP } from "./steps.ts";
 
@@ -23,16 +23,16 @@ const MAX_OPERATIONS = 12;
  * Explains why a history isn't linearizable. If the budget runs out, the explanation may not be
  * minimal.
  */
-export function findSmallestConflict(history: Steps, budget: Effort): Conflict {
+export function findSmallestConflict(history: Steps, budget: Budget): Conflict {
   const answered = history.steps.filter(({ end }) => end < Infinity)
     .sort((one, other) => one.end - other.end);
   const isBroken = (kept: readonly Step[]) =>
     hasOrder(keepAnswers(history, kept), budget) === false;
-  const count = lowest(answered.length, (length) => isBroken(answered.slice(0, length)));
+  const count = findFirstTrue(answered.length, (length) => isBroken(answered.slice(0, length)));
   const needed = [answered[count - 1]!];
   let others = answered.slice(0, count - 1).reverse();
   while (needed.length < MAX_OPERATIONS && budget.left > 0 && !isBroken(needed)) {
-    const length = lowest(
+    const length = findFirstTrue(
       others.length,
       (length) => isBroken([...needed, ...others.slice(0, length)]),
     );
@@ -54,12 +54,16 @@ function explainSources({ steps }: Steps, needed: readonly Step[]): string {
   return steps.filter((step) =>
     step.kind === SWAP && isFound(step.b) && !needed.includes(step) &&
     steps.every((other) => other === step || other.b !== step.b)
-  ).map(({ operation }) => `; ${show(operation.value)} only came about when ${did(operation)}`)
+  ).map(({ operation }) =>
+    `; ${formatValue(operation.value)} only came about when ${describeOperation(operation)}`
+  )
     .join("");
 }
 
 function explain(operations: readonly Operation[]): string {
-  const parts = operations.map((operation) => `${did(operation)} ${period(operation)}`);
+  const parts = operations.map((operation) =>
+    `${describeOperation(operation)} ${formatInterval(operation)}`
+  );
   if (parts.length === 1) return `${parts[0]}, which fits nothing that was written`;
   return `in no order could all of this be answered: ${parts.join("; ")}`;
 }

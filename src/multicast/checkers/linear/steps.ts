@@ -5,7 +5,7 @@
  * and unanswered reads constrain nothing, and get no step.
  */
 
-import { sortedText } from "../../../core/protocol/json_text.ts";
+import { canonicalJson } from "../../../core/protocol/json_text.ts";
 import type { Operation } from "../../history/operation.ts";
 
 /** Observes the value `a`. */
@@ -37,7 +37,7 @@ export interface Step {
 export interface Steps {
   /** Sorted by start. */
   readonly steps: readonly Step[];
-  readonly values: Values;
+  readonly values: ValueTable;
   readonly initial: number;
   /** Operations that failed. They matter only if one seems to have taken effect. */
   readonly failed: readonly Operation[];
@@ -46,7 +46,7 @@ export interface Steps {
 }
 
 /** Interns a key's values as numbers. */
-export class Values {
+export class ValueTable {
   readonly #simple = new Map<unknown, number>();
   /** The numbers of objects and arrays, by their canonical text. */
   #composed: Map<string, number> | null = null;
@@ -62,7 +62,7 @@ export class Values {
       return this.#number(this.#simple, value, value);
     }
     this.#composed ??= new Map();
-    return this.#number(this.#composed, sortedText(value), value);
+    return this.#number(this.#composed, canonicalJson(value), value);
   }
 
   /** Returns a value's numeric amount, or NaN if nothing can be added to it. */
@@ -85,14 +85,14 @@ export class Values {
 /** An integer as a string, as it comes out of an HTTP response. */
 const INTEGER_PATTERN = /^-?(0|[1-9]\d{0,15})$/;
 
-export function stepsOf(operations: readonly Operation[]): Steps {
+export function toSteps(operations: readonly Operation[]): Steps {
   let hasAdds = false;
   let isRegister = false;
   for (const { op } of operations) {
     if (op === "add") hasAdds = true;
     else if (op !== "get") isRegister = true;
   }
-  const values = new Values();
+  const values = new ValueTable();
   const numberOf = (value: unknown = null) => {
     if (isRegister && !hasAdds) return values.numberOf(value);
     // An untouched counter reads as 0 in some stores, and as absent in others.

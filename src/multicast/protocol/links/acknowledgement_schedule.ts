@@ -24,16 +24,16 @@ const MIN_DELAY_MS: Millis = 1;
  * How long an acknowledgement that no delivery depends on waits for data to piggyback on. A sender
  * can request it earlier. (QUIC's max_ack_delay, RFC 9000, 18.2.)
  */
-export const PATIENCE_MS: Millis = 25;
+export const MAX_ACK_DELAY_MS: Millis = 25;
 
 /** The receiver's acknowledgement timer. */
-export class AcknowledgementSchedule {
+export class AckTimer {
   /** The same at all members; 0 if deliveries depend on acknowledgements. */
-  readonly patienceMs: Millis;
+  readonly maxAckDelayMs: Millis;
   #deadline: Millis = Infinity;
 
   constructor(maxAckDelayMs: Millis) {
-    this.patienceMs = maxAckDelayMs;
+    this.maxAckDelayMs = maxAckDelayMs;
   }
 
   /** When to send an acknowledgement; Infinity if none is pending. */
@@ -42,25 +42,26 @@ export class AcknowledgementSchedule {
   }
 
   /** Whether the acknowledgement goes only to the senders of the new segments. */
-  get isForOrigins(): boolean {
-    return this.patienceMs > 0 && this.#deadline !== -Infinity;
+  get isForSendersOnly(): boolean {
+    return this.maxAckDelayMs > 0 && this.#deadline !== -Infinity;
   }
 
   /**
    * Schedules the acknowledgement of a segment. `slowestRoundTripMs` is called only if needed, and
    * returns 0 if any round trip is unknown.
    */
-  accepted(now: Millis, slowestRoundTripMs: () => Millis): void {
+  schedule(now: Millis, slowestRoundTripMs: () => Millis): void {
     if (this.#deadline !== Infinity) return;
-    this.#deadline = now + (this.patienceMs > 0 ? this.patienceMs : delayMs(slowestRoundTripMs()));
+    this.#deadline = now +
+      (this.maxAckDelayMs > 0 ? this.maxAckDelayMs : delayMs(slowestRoundTripMs()));
   }
 
   /** Makes an acknowledgement to all members due immediately. */
-  hurry(): void {
+  scheduleNow(): void {
     this.#deadline = -Infinity;
   }
 
-  told(): void {
+  markSent(): void {
     this.#deadline = Infinity;
   }
 }
@@ -79,7 +80,7 @@ const REQUESTS_PER_WINDOW = 4;
  * segment after an idle period, whose loss no later segment would reveal. If a requested
  * acknowledgement doesn't arrive within a round trip, a datagram was lost.
  */
-export class PromptRequests {
+export class ImmediateAckPolicy {
   readonly #idleMs: Millis;
   #lastSeq = 0;
   #sentAt: Millis = -Infinity;
@@ -93,7 +94,13 @@ export class PromptRequests {
    * Returns whether the segments up to `last`, which are being sent, should request an immediate
    * acknowledgement, and if so records the request. All members have the segments up to `stable`.
    */
-  ask(now: Millis, last: number, stable: number, isNearlyFull: boolean, isTimed: boolean): boolean {
+  shouldRequest(
+    now: Millis,
+    last: number,
+    stable: number,
+    isNearlyFull: boolean,
+    isTimed: boolean,
+  ): boolean {
     const isAfterIdle = now >= this.#sentAt + this.#idleMs;
     this.#sentAt = now;
     const isRequestDue = (last - this.#lastSeq) * REQUESTS_PER_WINDOW >= last - stable;
@@ -103,7 +110,7 @@ export class PromptRequests {
   }
 
   /** Whether an acknowledgement up to `acknowledged` leaves a request unanswered. */
-  isOpen(acknowledged: number): boolean {
+  isPending(acknowledged: number): boolean {
     return acknowledged < this.#lastSeq;
   }
 }

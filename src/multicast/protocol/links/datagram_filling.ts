@@ -11,7 +11,7 @@ export const SEGMENT_OVERHEAD_BYTES = 16;
 const MIN_FREE_FRACTION = 1 / 8;
 
 /** Predicts how a sequence of segments is distributed over datagrams. */
-export class DatagramFilling {
+export class DatagramPacker {
   /** The bytes available for segments in one datagram. */
   capacity: number;
   #bytes = 0;
@@ -20,7 +20,7 @@ export class DatagramFilling {
     this.capacity = capacity;
   }
 
-  begin(): void {
+  startDatagram(): void {
     this.#bytes = 0;
   }
 
@@ -39,7 +39,7 @@ export class DatagramFilling {
    * Returns how many of a message's remaining bytes go into the next segment: all of them, or
    * enough to fill the datagram.
    */
-  cut(payloadBytes: number): number {
+  nextFragmentBytes(payloadBytes: number): number {
     const freeBytes = this.capacity - this.#bytes - SEGMENT_OVERHEAD_BYTES;
     const isWorthFilling = this.#bytes > 0 && freeBytes > MIN_FREE_FRACTION * this.capacity;
     return isWorthFilling ? Math.min(payloadBytes, freeBytes) : payloadBytes;

@@ -22,7 +22,7 @@ const FIRST_RAISE_MS: Millis = 2000;
 const MAX_RAISE_MS: Millis = 600_000;
 
 /** The search on one path. */
-export class DatagramSize {
+export class PathMtu {
   /** The candidate sizes above the base size, in ascending order. */
   readonly #sizes: readonly number[];
   #probes = 0;
@@ -52,7 +52,7 @@ export class DatagramSize {
   }
 
   /** Probes the current size again, because datagrams of that size were lost repeatedly. */
-  doubt(now: Millis): void {
+  revalidate(now: Millis): void {
     const isValidating = !this.#isSearching && this.#probes > 0;
     if (this.bytes === 0 || isValidating || now < this.#confirmedAt + TRUSTED_MS) return;
     this.#scheduleProbes(false, now);
@@ -71,7 +71,7 @@ export class DatagramSize {
   }
 
   /** Records that a probe of this size was answered. */
-  hear(bytes: number, now: Millis): void {
+  confirm(bytes: number, now: Millis): void {
     if (!this.#sizes.includes(bytes) || bytes < this.bytes) return;
     this.bytes = bytes;
     this.#confirmedAt = now;
@@ -91,10 +91,10 @@ export class DatagramSize {
 const WORTH_LARGER_BYTES = 2048;
 
 /** Runs the search on the paths to all other members. */
-export class DatagramSizes {
+export class PathMtuDiscovery {
   readonly #outbox: FrameOutbox;
   /** By process number; null for this process. */
-  readonly #paths: readonly (DatagramSize | null)[];
+  readonly #paths: readonly (PathMtu | null)[];
   readonly #frame = new Frame(0);
 
   /** @param sizes The candidate sizes above the base size, in ascending order. */
@@ -107,7 +107,7 @@ export class DatagramSizes {
     this.#outbox = outbox;
     this.#paths = Array.from(
       { length: size },
-      (_, q) => q === self ? null : new DatagramSize(sizes),
+      (_, q) => q === self ? null : new PathMtu(sizes),
     );
     this.#frame.kind = FrameKind.size;
   }
@@ -121,7 +121,7 @@ export class DatagramSizes {
     return deadline;
   }
 
-  to(q: ProcessId): DatagramSize {
+  to(q: ProcessId): PathMtu {
     return this.#paths[q]!;
   }
 
@@ -129,7 +129,7 @@ export class DatagramSizes {
    * Returns the largest datagram size that all paths carry. A large batch of `bytes` starts the
    * searches.
    */
-  toAll(bytes: number, now: Millis): number {
+  commonBytes(bytes: number, now: Millis): number {
     let smallest = Infinity;
     for (const path of this.#paths) {
       if (path === null) continue;

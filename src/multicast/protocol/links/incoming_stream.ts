@@ -3,11 +3,11 @@
  * missing segments with negative acknowledgements (NACKs).
  */
 
-import { LINK_LANDMARKS, ROOM_LANDMARKS } from "../landmarks.ts";
+import { BUFFER_COVERAGE, TRANSPORT_COVERAGE } from "../landmarks.ts";
 import type { GroupLimits } from "../limits.ts";
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
 import { isWorthSecondCopy, SECOND_COPY_DELAY_MS } from "./recent_repairs.ts";
-import type { RoundTrip } from "./round_trip.ts";
+import type { RttEstimator } from "./round_trip.ts";
 import { SegmentBuffer } from "./segment_buffer.ts";
 
 /** Receives each sender's segments in FIFO order, exactly once. */
@@ -21,7 +21,7 @@ export interface SegmentHandler {
 }
 
 /** A `SegmentHandler` for a single sender. */
-export interface SegmentTaker {
+export interface SegmentConsumer {
   hasRoom(): boolean;
   take(seq: number, time: number, kind: number, payload: Uint8Array): void;
 }
@@ -39,9 +39,9 @@ interface Gap {
   last: number;
   readonly since: Millis;
   /** When to request the segments that are still missing. */
-  askAt: Millis;
+  nackAt: Millis;
   /** When the gap was last requested. */
-  askedAt: Millis;
+  nackedAt: Millis;
   /** Whether the next request is the second copy of the first one, rather than a retry. */
   isCopyDue: boolean;
 }
@@ -53,8 +53,8 @@ interface Gap {
 export class IncomingStream {
   readonly #reorderLimit: number;
   readonly #maxGaps: number;
-  readonly #consumer: SegmentTaker;
-  readonly #roundTrip: RoundTrip;
+  readonly #consumer: SegmentConsumer;
+  readonly #roundTrip: RttEstimator;
   readonly #nacksTwice: boolean;
   /** Segments that arrived out of order. */
   readonly #reorderBuffer: SegmentBuffer;
@@ -72,17 +72,17 @@ export class IncomingStream {
 
   /** @param nacksTwice Whether a gap's first request is sent twice when that is worthwhile. */
   constructor(
-    { aheadLimit, gapLimit }: GroupLimits,
-    roundTrip: RoundTrip,
-    consumer: SegmentTaker,
+    { reorderLimit, gapLimit }: GroupLimits,
+    roundTrip: RttEstimator,
+    consumer: SegmentConsumer,
     nacksTwice = false,
   ) {
-    this.#reorderLimit = aheadLimit;
+    this.#reorderLimit = reorderLimit;
     this.#maxGaps = gapLimit;
     this.#roundTrip = roundTrip;
     this.#consumer = consumer;
     this.#nacksTwice = nacksTwice;
-    this.#reorderBuffer = new SegmentBuffer(aheadLimit);
+    this.#reorderBuffer = new SegmentBuffer(reorderLimit);
   }
 
   /**
@@ -92,7 +92,7 @@ export class IncomingStream {
   receive(seq: number, time: number, kind: number, payload: Uint8Array, now: Millis): boolean {
     if (seq <= this.#received) return false;
     if (seq > this.#highest) {
-      this.hearOf(seq - 1, now);
+      this.noteExists(seq - 1, now);
       this.#highest = seq;
     } else this.#classifyLateArrival(seq, now);
     if (seq > this.#received + 1) {
@@ -105,12 +105,12 @@ export class IncomingStream {
     return true;
   }
 
-  lacks(seq: number): boolean {
+  isMissing(seq: number): boolean {
     return seq > this.#received && !this.#reorderBuffer.has(seq);
   }
 
   /** Records that the segments up to `seq` exist. */
-  hearOf(seq: number, now: Millis): void {
+  noteExists(seq: number, now: Millis): void {
     if (seq <= this.#highest) return;
     this.#addGap(this.#highest + 1, seq, now, now + this.#roundTrip.reorderingMs);
     this.#highest = seq;
@@ -128,12 +128,12 @@ export class IncomingStream {
     if (!this.#isFull || !this.#consumer.hasRoom()) return false;
     this.#isFull = false;
     this.#nackRetries = 0;
-    ROOM_LANDMARKS.resumed.pass();
+    BUFFER_COVERAGE.resumed.hit();
     this.#drainBuffer();
     this.#gaps = [];
     const last = this.#highest;
     this.#highest = this.#received;
-    this.hearOf(last, now);
+    this.noteExists(last, now);
     return true;
   }
 
@@ -141,7 +141,7 @@ export class IncomingStream {
   get deadline(): Millis {
     if (this.#hasBacklog) return -Infinity;
     let deadline = Infinity;
-    for (const { last, askAt: nackAt } of this.#gaps) {
+    for (const { last, nackAt } of this.#gaps) {
       if (last > this.#received && nackAt < deadline) deadline = nackAt;
     }
     return deadline;
@@ -151,7 +151,7 @@ export class IncomingStream {
    * Appends the ranges to request now to `missing`, as pairs of first and last. Returns how many of
    * them are requested for the first time.
    */
-  ask(now: Millis, missing: number[]): number {
+  collectNacks(now: Millis, missing: number[]): number {
     let firstRequests = 0;
     const maxLength = 2 * this.#maxGaps;
     const kept: Gap[] = [];
@@ -159,7 +159,7 @@ export class IncomingStream {
     for (const gap of this.#gaps) {
       if (gap.last <= this.#received) continue;
       kept.push(gap);
-      if (now < gap.askAt || missing.length >= maxLength) continue;
+      if (now < gap.nackAt || missing.length >= maxLength) continue;
       const before = missing.length;
       const next = this.#appendMissing(gap, missing, maxLength);
       if (next <= gap.last && missing.length >= maxLength) {
@@ -170,21 +170,21 @@ export class IncomingStream {
         kept.pop(); // The gap has been filled.
         continue;
       }
-      const isFirst = gap.askedAt === -Infinity;
+      const isFirst = gap.nackedAt === -Infinity;
       if (isFirst) {
         firstRequests += (missing.length - before) / 2;
-        LINK_LANDMARKS.askedFirst.pass();
+        TRANSPORT_COVERAGE.nackSent.hit();
       } else if (!gap.isCopyDue) isRepeated = true;
-      if (!gap.isCopyDue) gap.askedAt = now;
+      if (!gap.isCopyDue) gap.nackedAt = now;
       gap.isCopyDue = isFirst && this.#nacksTwice &&
         isWorthSecondCopy(this.#highest - gap.last, this.#roundTrip);
       const timeoutMs = this.#roundTrip.timeoutMs(isRepeated ? this.#nackRetries + 1 : 0);
-      gap.askAt = now + (gap.isCopyDue ? SECOND_COPY_DELAY_MS : timeoutMs);
+      gap.nackAt = now + (gap.isCopyDue ? SECOND_COPY_DELAY_MS : timeoutMs);
     }
     this.#gaps = kept;
-    if (missing.length >= maxLength) LINK_LANDMARKS.gapsLeftOver.pass();
+    if (missing.length >= maxLength) TRANSPORT_COVERAGE.gapsLeftOver.hit();
     if (!isRepeated) return firstRequests;
-    LINK_LANDMARKS.askedAgain.pass();
+    TRANSPORT_COVERAGE.nackRepeated.hit();
     this.#nackRetries++;
     return firstRequests;
   }
@@ -205,7 +205,7 @@ export class IncomingStream {
 
   #addGap(first: number, last: number, since: Millis, nackAt: Millis): void {
     while (this.#gaps.length > 0 && this.#gaps[0]!.last <= this.#received) this.#gaps.shift();
-    this.#gaps.push({ first, last, since, askAt: nackAt, askedAt: -Infinity, isCopyDue: false });
+    this.#gaps.push({ first, last, since, nackAt, nackedAt: -Infinity, isCopyDue: false });
   }
 
   /**
@@ -215,15 +215,15 @@ export class IncomingStream {
   #classifyLateArrival(seq: number, now: Millis): void {
     const gap = this.#gaps.find(({ first, last }) => first <= seq && seq <= last);
     if (gap === undefined || this.#reorderBuffer.has(seq)) return;
-    const isRepair = gap.askedAt !== -Infinity && !this.#roundTrip.isTooEarly(now - gap.askedAt);
-    const isSpurious = !isRepair && gap.askedAt !== -Infinity;
-    if (isSpurious) LINK_LANDMARKS.askedInVain.pass();
-    this.#roundTrip.overtaken(isRepair ? 0 : now - gap.since, isSpurious, now);
+    const isRepair = gap.nackedAt !== -Infinity && !this.#roundTrip.isTooEarly(now - gap.nackedAt);
+    const isSpurious = !isRepair && gap.nackedAt !== -Infinity;
+    if (isSpurious) TRANSPORT_COVERAGE.nackSpurious.hit();
+    this.#roundTrip.onGapFilled(isRepair ? 0 : now - gap.since, isSpurious, now);
   }
 
   #buffer(seq: number, time: number, kind: number, payload: Uint8Array, now: Millis): void {
     if (seq > this.#received + this.#reorderLimit) {
-      ROOM_LANDMARKS.beyondAhead.pass();
+      BUFFER_COVERAGE.beyondAhead.hit();
       // It will be requested once it fits into the buffer.
       const gap = this.#gaps.at(-1);
       if (gap?.last === seq - 1) gap.last = seq;
@@ -261,7 +261,7 @@ export class IncomingStream {
   #hasRoom(): boolean {
     if (this.#consumer.hasRoom()) return true;
     this.#isFull = true;
-    ROOM_LANDMARKS.noRoom.pass();
+    BUFFER_COVERAGE.noRoom.hit();
     return false;
   }
 }

@@ -31,7 +31,7 @@ const LIMIT_FACTOR = 1.5;
  * The lowest limit, in bytes per millisecond. Below it there would be too little traffic to
  * measure.
  */
-export const SLOWEST = 100;
+export const MIN_RATE_LIMIT = 100;
 
 /** Senders below this fraction of the fastest one's rate are left out of the average. */
 const ACTIVE_SENDER_FRACTION = 1 / 10;
@@ -41,9 +41,9 @@ const SMOOTHING_SAMPLES = 8;
 
 /** How often a limit is advertised, and how long it stays valid. */
 const ADVERTISE_INTERVAL_MS: Millis = 50;
-export const TOLD_MS: Millis = 400;
+export const RATE_LIMIT_TTL_MS: Millis = 400;
 
-export class Intake {
+export class ReceiveRateLimiter {
   readonly #outbox: FrameOutbox;
   readonly #frame = new Frame(0);
   /**
@@ -86,7 +86,7 @@ export class Intake {
       this.#frame.probedBytes = PROBE_BYTES;
       this.#outbox.send(this.#frame.from, this.#frame);
     }
-    if (now > this.#measuredAt + TOLD_MS) this.#limit = Infinity;
+    if (now > this.#measuredAt + RATE_LIMIT_TTL_MS) this.#limit = Infinity;
     if (this.#limit === Infinity || now < this.#advertisedAt + ADVERTISE_INTERVAL_MS) return;
     this.#advertisedAt = now;
     this.#frame.kind = FrameKind.pace;
@@ -95,7 +95,7 @@ export class Intake {
   }
 
   /** Handles the returned probe, which has passed through the receive buffer twice. */
-  hear(now: Millis): void {
+  receiveProbe(now: Millis): void {
     if (this.#probedAt === null) return;
     this.#queueDelayMs += ((now - this.#probedAt) / 2 - this.#queueDelayMs) / SMOOTHING_SAMPLES;
     this.#probedAt = null;
@@ -105,8 +105,8 @@ export class Intake {
     this.#totalBytes = 0;
     this.#bytes.fill(0);
     // After a pause, the measured rates are too low.
-    const isBusy = this.#queueDelayMs >= BUSY_DELAY_MS && ms <= TOLD_MS;
-    this.#limit = isBusy ? Math.max(SLOWEST, LIMIT_FACTOR * average) : Infinity;
+    const isBusy = this.#queueDelayMs >= BUSY_DELAY_MS && ms <= RATE_LIMIT_TTL_MS;
+    this.#limit = isBusy ? Math.max(MIN_RATE_LIMIT, LIMIT_FACTOR * average) : Infinity;
   }
 
   /**

@@ -3,7 +3,7 @@
 import type { Millis } from "../../../core/protocol/process.ts";
 
 /** The minimum of the recent samples. A sample expires after one to two windows. */
-export class LowestOf {
+export class WindowedMin {
   readonly #windowMs: Millis;
   #value = Infinity;
   #next = Infinity;

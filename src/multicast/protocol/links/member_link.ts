@@ -3,7 +3,7 @@
 import type { IncomingStream } from "./incoming_stream.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import { RecentRepairs } from "./recent_repairs.ts";
-import type { RoundTrip } from "./round_trip.ts";
+import type { RttEstimator } from "./round_trip.ts";
 
 /** A first round-trip sample above this is measured again. */
 const SLOW_MS: Millis = 1000;
@@ -16,19 +16,19 @@ const FIRST_SAMPLES = 4;
  * help isn't asked again as fast as it replies.
  */
 export class MemberLink {
-  readonly roundTrip: RoundTrip;
+  readonly roundTrip: RttEstimator;
   /** The member's own segments. */
   readonly incoming: IncomingStream;
 
   /** Whether the member has requested an acknowledgement. */
   isReplyOwed = false;
   /** Whether the member has sent segments that haven't been acknowledged to it. */
-  isUntold = false;
+  isAckPending = false;
   /** The segments that the member has requested, as pairs of first and last. */
-  wanted: number[] = [];
+  requested: number[] = [];
 
   /** The highest segment that the member has ever requested. */
-  missed = 0;
+  highestRequested = 0;
   /** When to send the next batch of requested segments. */
   repairAt: Millis = Infinity;
   /**
@@ -39,7 +39,7 @@ export class MemberLink {
   repairedAt: Millis = -Infinity;
   repairedBytes = 0;
   /** The number of segments retransmitted to the member. */
-  repairs = 0;
+  repairCount = 0;
   readonly recentRepairs: RecentRepairs;
 
   /** When the retransmission timer expires. */
@@ -57,12 +57,12 @@ export class MemberLink {
    * Whether the timed segment is unacknowledged, and a retransmission has made its sample
    * ambiguous.
    */
-  isRepaired = false;
+  isSampleAmbiguous = false;
   /** The number of consecutive samples that were both ambiguous and late. */
-  untimed = 0;
+  ambiguousSamples = 0;
 
   /** Whether the latest reply was so late that the round trip has to be measured again. */
-  isDoubtful = false;
+  needsRemeasuring = false;
 
   /** The send time of the latest hello that the member has answered. */
   helloAt: Millis = -Infinity;
@@ -70,7 +70,7 @@ export class MemberLink {
   /**
    * When an unusually slow hello was answered, until a later hello confirms it; otherwise Infinity.
    */
-  doubtedAt: Millis = Infinity;
+  slowSampleAt: Millis = Infinity;
 
   #sampleCount = 0;
   #sampledAt: Millis = -Infinity;
@@ -80,7 +80,7 @@ export class MemberLink {
   /** The number of probes since the member last sent new information. */
   probes = 0;
 
-  constructor(roundTrip: RoundTrip, incoming: IncomingStream) {
+  constructor(roundTrip: RttEstimator, incoming: IncomingStream) {
     this.roundTrip = roundTrip;
     this.incoming = incoming;
     this.recentRepairs = new RecentRepairs(roundTrip);
@@ -98,9 +98,9 @@ export class MemberLink {
     const isSlow = ms > (isMeasured ? roundTrip.timeoutMs() : SLOW_MS);
     // A process may have been paused. Only a new hello shows whether the path is that slow; those
     // already in flight don't.
-    const isUnconfirmed = isSlow && this.helloAt < this.doubtedAt;
-    this.isDoubtful = isUnconfirmed && this.doubtedAt === Infinity;
-    this.doubtedAt = isUnconfirmed ? Math.min(this.doubtedAt, now) : Infinity;
+    const isUnconfirmed = isSlow && this.helloAt < this.slowSampleAt;
+    this.needsRemeasuring = isUnconfirmed && this.slowSampleAt === Infinity;
+    this.slowSampleAt = isUnconfirmed ? Math.min(this.slowSampleAt, now) : Infinity;
     if (isUnconfirmed && isMeasured) return;
     // The estimator expects one sample per round trip, but the first few samples are all used.
     if (this.#sampleCount >= FIRST_SAMPLES && this.helloAt < this.#sampledAt) return;
@@ -114,16 +114,16 @@ export class MemberLink {
     this.repaired = last;
     this.repairedAt = now;
     this.repairedBytes += bytes;
-    this.repairs += count;
+    this.repairCount += count;
   }
 
   /**
    * Returns and clears `needsRemeasuring`. A late reply can mean a longer round trip, a lost
    * earlier reply or a paused process, and another hello distinguishes them.
    */
-  takeDoubt(): boolean {
-    const { isDoubtful: needsRemeasuring } = this;
-    this.isDoubtful = false;
+  takeRemeasureRequest(): boolean {
+    const { needsRemeasuring } = this;
+    this.needsRemeasuring = false;
     return needsRemeasuring;
   }
 
@@ -134,7 +134,7 @@ export class MemberLink {
   }
 
   /** Call this when the member has sent new information, or is no longer awaited. */
-  endProbing(): void {
+  stopProbing(): void {
     this.probeAt = Infinity;
     this.probes = 0;
   }

@@ -6,9 +6,9 @@
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
 import { type Frame, MAX_SEQ } from "../frame.ts";
 import type { GroupLimits } from "../limits.ts";
-import { DatagramFilling, SEGMENT_OVERHEAD_BYTES } from "./datagram_filling.ts";
+import { DatagramPacker, SEGMENT_OVERHEAD_BYTES } from "./datagram_filling.ts";
 import { Pacer } from "./pacer.ts";
-import { PathWindow } from "./path_window.ts";
+import { CongestionWindow } from "./path_window.ts";
 import { SegmentBuffer } from "./segment_buffer.ts";
 
 const INITIAL_CAPACITY = 64;
@@ -93,12 +93,12 @@ export class OutgoingStream {
   readonly #fragmentBytes: number;
   readonly #isLocal: boolean;
   /** The datagram boundaries of the queued segments, and of the segments being sent. */
-  readonly #queuedPacker: DatagramFilling;
-  readonly #sendingPacker: DatagramFilling;
+  readonly #queuedPacker: DatagramPacker;
+  readonly #sendingPacker: DatagramPacker;
   readonly #pacer: Pacer;
   /** The congestion windows, by process number. */
-  readonly #paths: readonly PathWindow[];
-  readonly #others: readonly PathWindow[];
+  readonly #paths: readonly CongestionWindow[];
+  readonly #others: readonly CongestionWindow[];
   #queued = 0;
   #queuedBytes = 0;
   #transmitted = 0;
@@ -107,22 +107,22 @@ export class OutgoingStream {
 
   /** The bytes that may be sent before a window is full, and the window that fills first. */
   #roomBytes = Infinity;
-  #tightest: PathWindow | null = null;
+  #tightest: CongestionWindow | null = null;
   /** The pacing rate of the slowest path, in bytes per millisecond. */
   #rate = Infinity;
 
   constructor(
     self: ProcessId,
     size: number,
-    { aheadLimit, sharedBufferBytes }: GroupLimits,
+    { reorderLimit, sharedBufferBytes }: GroupLimits,
     fragmentBytes: number,
     isLocal: boolean,
   ) {
-    this.#reorderLimit = aheadLimit;
+    this.#reorderLimit = reorderLimit;
     this.#fragmentBytes = fragmentBytes;
     this.#isLocal = isLocal;
-    this.#queuedPacker = new DatagramFilling(fragmentBytes + SEGMENT_OVERHEAD_BYTES);
-    this.#sendingPacker = new DatagramFilling(fragmentBytes + SEGMENT_OVERHEAD_BYTES);
+    this.#queuedPacker = new DatagramPacker(fragmentBytes + SEGMENT_OVERHEAD_BYTES);
+    this.#sendingPacker = new DatagramPacker(fragmentBytes + SEGMENT_OVERHEAD_BYTES);
     // The kernel's receive buffer is small, can't be resized from here, and drops datagrams when it
     // is full. All senders share one half; the other half is for the kernel's overhead and
     // acknowledgements.
@@ -132,7 +132,7 @@ export class OutgoingStream {
       halfBytes / Math.max(1, size - 1),
     );
     this.#pacer = new Pacer(shareBytes * BURST_FRACTION);
-    this.#paths = Array.from({ length: size }, () => new PathWindow(shareBytes, !isLocal));
+    this.#paths = Array.from({ length: size }, () => new CongestionWindow(shareBytes, !isLocal));
     this.#others = this.#paths.filter((_, q) => q !== self);
     this.#updateLimits();
   }
@@ -147,7 +147,7 @@ export class OutgoingStream {
     return this.#stable;
   }
 
-  get isWaiting(): boolean {
+  get hasUnsent(): boolean {
     return this.#transmitted < this.#queued;
   }
 
@@ -155,14 +155,14 @@ export class OutgoingStream {
    * When the pacer allows the next segment; Infinity if nothing is queued or a window is closed.
    */
   get deadline(): Millis {
-    if (!this.isWaiting || !this.#isOpen) return Infinity;
+    if (!this.hasUnsent || !this.#isOpen) return Infinity;
     return this.#pacer.readyAt(this.#queuedBytes);
   }
 
   /** Whether another segment would be sent soon, rather than sit in the queue. */
   get writable(): boolean {
     const roomBytes = Math.max(this.#roomBytes, this.#minOpenBytes);
-    return this.#queuedBytes < Math.min(roomBytes, 2 * this.#pacer.portionBytes) &&
+    return this.#queuedBytes < Math.min(roomBytes, 2 * this.#pacer.quantumBytes) &&
       this.#queued - this.#stable < this.#reorderLimit && this.#queued < MAX_SEQ;
   }
 
@@ -172,12 +172,12 @@ export class OutgoingStream {
       this.#queued - this.#stable >= this.#reorderLimit;
   }
 
-  get fillsPath(): boolean {
-    return this.#others.some((path) => path.isFilled);
+  get saturatesPath(): boolean {
+    return this.#others.some((path) => path.isSaturated);
   }
 
   /** Whether more than half of a window is in use. */
-  get isTight(): boolean {
+  get isNearlyFull(): boolean {
     return this.#roomBytes < (this.#tightest?.bytes ?? 0) / 2 ||
       this.#transmitted - this.#stable > this.#reorderLimit / 2;
   }
@@ -190,8 +190,8 @@ export class OutgoingStream {
   /**
    * Returns whether to measure the path to q now, and if so records the start of the measurement.
    */
-  takeSample(q: ProcessId, now: Millis): boolean {
-    return this.#paths[q]!.takeSample(this.#sent.total, now);
+  startSample(q: ProcessId, now: Millis): boolean {
+    return this.#paths[q]!.startSample(this.#sent.total, now);
   }
 
   /** Records a round-trip time to q, and its one-way part. */
@@ -201,8 +201,8 @@ export class OutgoingStream {
   }
 
   /** Applies q's advertised rate limit, in bytes per millisecond. */
-  heed(q: ProcessId, rate: number, now: Millis): void {
-    this.#paths[q]!.heed(rate, now);
+  applyRateLimit(q: ProcessId, rate: number, now: Millis): void {
+    this.#paths[q]!.applyRateLimit(rate, now);
     this.#updateLimits();
   }
 
@@ -211,20 +211,22 @@ export class OutgoingStream {
     return 1000 * this.#paths[q]!.arrivedBytes / Math.max(1, now - this.#startedAt);
   }
 
-  pathTo(q: ProcessId): PathWindow {
+  windowTo(q: ProcessId): CongestionWindow {
     return this.#paths[q]!;
   }
 
   /** Sets how much larger than the base size a datagram may be. */
-  set moreBytes(bytes: number) {
+  set extraDatagramBytes(bytes: number) {
     const capacity = this.#fragmentBytes + SEGMENT_OVERHEAD_BYTES + bytes;
     this.#queuedPacker.capacity = this.#sendingPacker.capacity = capacity;
   }
 
   /** Returns how many of a message's remaining bytes go into the next segment. */
-  cut(payloadBytes: number): number {
+  nextFragmentBytes(payloadBytes: number): number {
     const maxBytes = Math.min(payloadBytes, this.#fragmentBytes);
-    return this.isWaiting && this.#packsDatagrams ? this.#queuedPacker.cut(maxBytes) : maxBytes;
+    return this.hasUnsent && this.#packsDatagrams
+      ? this.#queuedPacker.nextFragmentBytes(maxBytes)
+      : maxBytes;
   }
 
   /**
@@ -234,7 +236,7 @@ export class OutgoingStream {
    */
   push(time: number, kind: number, payload: Uint8Array): number {
     const seq = this.#queued + 1;
-    if (!this.isWaiting) this.#queuedPacker.begin();
+    if (!this.hasUnsent) this.#queuedPacker.startDatagram();
     this.#queuedPacker.add(payload.length);
     this.#segments.put(this.#stable + 1, seq, time, kind, payload);
     this.#queued = seq;
@@ -245,8 +247,8 @@ export class OutgoingStream {
   /**
    * Marks as transmitted the queued segments that may be sent now, and returns how many they are.
    */
-  openWindow(now: Millis): number {
-    if (!this.isWaiting) return 0;
+  takeSendable(now: Millis): number {
+    if (!this.hasUnsent) return 0;
     if (!this.#isOpen) {
       this.#markBottlenecks();
       return 0;
@@ -255,8 +257,8 @@ export class OutgoingStream {
     const before = this.#transmitted;
     let allowed = this.#pacer.allow(this.#rate, this.#queuedBytes, now);
     const packsDatagrams = this.#packsDatagrams;
-    this.#sendingPacker.begin();
-    while (this.isWaiting) {
+    this.#sendingPacker.startDatagram();
+    while (this.hasUnsent) {
       const payloadBytes = this.#segments.payloadAt(this.#transmitted + 1).length;
       const isDue = allowed > 0 && this.#roomBytes > 0;
       if (!isDue && !(packsDatagrams && this.#sendingPacker.fits(payloadBytes))) break;
@@ -269,7 +271,7 @@ export class OutgoingStream {
       this.#roomBytes -= bytes;
       allowed -= bytes;
     }
-    const hasBacklog = this.isWaiting && !this.#pacer.isSharing;
+    const hasBacklog = this.hasUnsent && !this.#pacer.isCoalescing;
     if (this.#roomBytes <= this.#queuedBytes || hasBacklog) this.#markBottlenecks();
     this.#pacer.isBusy = hasBacklog || this.#roomBytes <= 0;
     return this.#transmitted - before;
@@ -280,14 +282,14 @@ export class OutgoingStream {
    * new segments.
    */
   get repairBytes(): number {
-    return Math.min(MAX_REPAIR_BYTES, Math.max(this.#pacer.portionBytes, MIN_REPAIR_BYTES));
+    return Math.min(MAX_REPAIR_BYTES, Math.max(this.#pacer.quantumBytes, MIN_REPAIR_BYTES));
   }
 
   /**
    * Charges the pacer for a retransmission to one member. Returns how long it takes on the slowest
    * path.
    */
-  repeat(bytes: number): Millis {
+  chargeRepair(bytes: number): Millis {
     // A retransmission uses only one path, and in a large group the others mostly use different
     // ones.
     this.#pacer.spend(bytes * Math.min(1, LOSSY_PATHS / this.#others.length));
@@ -295,20 +297,20 @@ export class OutgoingStream {
   }
 
   /** Records that q has lost these segments. `datagramBytes` is 0 for the base size. */
-  lose(q: ProcessId, first: number, last: number, datagramBytes: number): void {
+  onLoss(q: ProcessId, first: number, last: number, datagramBytes: number): void {
     const bytes = this.#sent.upTo(last) - this.#sent.upTo(first - 1);
-    this.#paths[q]!.lose(bytes, Math.max(datagramBytes, BASE_DATAGRAM_BYTES));
+    this.#paths[q]!.onLoss(bytes, Math.max(datagramBytes, BASE_DATAGRAM_BYTES));
   }
 
   /** Records that every segment up to `seq` has either reached q or been lost. */
-  pass(q: ProcessId, seq: number, now: Millis): void {
-    this.#paths[q]!.pass(this.#sent.upTo(seq), this.#sent.total, now);
+  onAckedOrLost(q: ProcessId, seq: number, now: Millis): void {
+    this.#paths[q]!.onAckedOrLost(this.#sent.upTo(seq), this.#sent.total, now);
     this.#updateLimits();
   }
 
   /** Records that every segment up to `seq` has reached q. */
-  arrive(q: ProcessId, seq: number, now: Millis): void {
-    this.#paths[q]!.arrive(this.#sent.upTo(seq), this.#sent.total, now);
+  onAcked(q: ProcessId, seq: number, now: Millis): void {
+    this.#paths[q]!.onAcked(this.#sent.upTo(seq), this.#sent.total, now);
     this.#updateLimits();
   }
 
@@ -339,7 +341,7 @@ export class OutgoingStream {
    * clock must be below all of them.
    */
   announcedClock(clock: number): number {
-    if (!this.isWaiting) return clock;
+    if (!this.hasUnsent) return clock;
     return Math.max(0, this.#segments.timeAt(this.#transmitted + 1) - 1);
   }
 
@@ -365,9 +367,9 @@ export class OutgoingStream {
   #markBottlenecks(): void {
     for (const path of this.#others) {
       const roomBytes = path.bytes - (this.#sent.total - path.arrivedBytes);
-      if (roomBytes <= this.#queuedBytes) path.block(true);
+      if (roomBytes <= this.#queuedBytes) path.markLimiting(true);
       else if (roomBytes < path.bytes / 4 || path.rate < BOTTLENECK_FACTOR * this.#rate) {
-        path.block(false);
+        path.markLimiting(false);
       }
     }
   }
@@ -388,7 +390,7 @@ export class OutgoingStream {
       const { rate } = path;
       if (rate < this.#rate) this.#rate = rate;
     }
-    this.#pacer.gapMs = inFlightBytes < COALESCE_ABOVE_BYTES
+    this.#pacer.coalesceMs = inFlightBytes < COALESCE_ABOVE_BYTES
       ? 0
       : Math.min(COALESCE_RTT_FRACTION * shortestMs, MAX_COALESCE_MS);
   }

@@ -29,16 +29,16 @@ export class Pacer {
 
   /** When bytes were last sent, and how long later bytes are held back to be coalesced. */
   #sentAt: Millis = -Infinity;
-  gapMs: Millis = 0;
+  coalesceMs: Millis = 0;
   /** Whether the queued bytes are only held back to be coalesced. */
-  isSharing = false;
+  isCoalescing = false;
 
   /** @param burstBytes The size of a burst after an idle period. */
   constructor(burstBytes: number) {
     this.#burstBytes = burstBytes;
   }
 
-  get portionBytes(): number {
+  get quantumBytes(): number {
     return QUANTUM_MS * this.#rate;
   }
 
@@ -52,8 +52,8 @@ export class Pacer {
     const maxCredit = Math.max(this.isBusy ? 0 : this.#burstBytes, MAX_CATCH_UP_MS * rate);
     this.#credit = Math.min(this.#credit + (now - this.#refilledAt) * rate, maxCredit);
     this.#refilledAt = now;
-    this.isSharing = now < this.#sentAt + this.gapMs && waitingBytes < FULL_DATAGRAM_BYTES;
-    if (this.isSharing) return 0;
+    this.isCoalescing = now < this.#sentAt + this.coalesceMs && waitingBytes < FULL_DATAGRAM_BYTES;
+    if (this.isCoalescing) return 0;
     // One byte of slack, because the clock may be too coarse to add it.
     return this.#credit + 1 >= this.#nextQuantum(waitingBytes) ? this.#credit + 1 : 0;
   }
@@ -70,11 +70,11 @@ export class Pacer {
     const readyAt = this.#refilledAt +
       Math.max(0, this.#nextQuantum(waitingBytes) - this.#credit) / this.#rate;
     return waitingBytes < FULL_DATAGRAM_BYTES
-      ? Math.max(readyAt, this.#sentAt + this.gapMs)
+      ? Math.max(readyAt, this.#sentAt + this.coalesceMs)
       : readyAt;
   }
 
   #nextQuantum(waitingBytes: number): number {
-    return Math.min(waitingBytes, this.portionBytes);
+    return Math.min(waitingBytes, this.quantumBytes);
   }
 }

@@ -14,11 +14,11 @@
 
 import type { PathLimit } from "../../../core/protocol/path_state.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
-import { LINK_LANDMARKS } from "../landmarks.ts";
+import { TRANSPORT_COVERAGE } from "../landmarks.ts";
 import { Cubic } from "./cubic.ts";
-import { SLOWEST, TOLD_MS } from "./intake.ts";
-import { LowestOf } from "./lowest_of.ts";
-import { RoundWaits, WAIT_MIN_MS } from "./round_waits.ts";
+import { MIN_RATE_LIMIT, RATE_LIMIT_TTL_MS } from "./intake.ts";
+import { WindowedMin } from "./lowest_of.ts";
+import { MIN_QUEUE_DELAY_MS, QueueDelaySamples } from "./round_waits.ts";
 
 /** A stream saturates a path if the path limits it for more consecutive rounds than this. */
 const SATURATED_ROUNDS = 8;
@@ -42,7 +42,7 @@ class RoundLimits {
   }
 
   /** The limiting factor of most rounds. */
-  get usual(): PathLimit {
+  get dominant(): PathLimit {
     const { sender, receiver, start } = this.#counts;
     const busy = this.rounds - sender;
     if (busy <= sender) return "sender";
@@ -50,7 +50,7 @@ class RoundLimits {
     return 2 * start > busy ? "start" : "path";
   }
 
-  get areBusy(): boolean {
+  get isSaturated(): boolean {
     return this.#consecutiveBusy > SATURATED_ROUNDS;
   }
 }
@@ -164,7 +164,7 @@ const MAX_BDP_MULTIPLE = 8;
 interface PendingSample {
   readonly at: Millis;
   readonly sentBytes: number;
-  readonly underWay: number;
+  readonly inFlightBytes: number;
 }
 
 /**
@@ -173,11 +173,11 @@ interface PendingSample {
  */
 type Phase = "slow-start" | "avoidance" | "competing";
 
-export class PathWindow {
+export class CongestionWindow {
   readonly #shareBytes: number;
   readonly #isNetworkPath: boolean;
-  readonly #minRtt = new LowestOf(FILTER_WINDOW_MS);
-  readonly #minOneWay = new LowestOf(FILTER_WINDOW_MS);
+  readonly #minRtt = new WindowedMin(FILTER_WINDOW_MS);
+  readonly #minOneWay = new WindowedMin(FILTER_WINDOW_MS);
   readonly #pendingSamples: PendingSample[] = [];
   #sampleAt: Millis = -Infinity;
   #sampledBytes = -Infinity;
@@ -198,12 +198,12 @@ export class PathWindow {
   /** The number of losses since competing flows were detected. */
   #losses = 0;
   /** The recent maximum of the queue-free capacity, as the minimum of its negation. */
-  readonly #negatedMaxCapacity = new LowestOf(FILTER_WINDOW_MS);
+  readonly #negatedMaxCapacity = new WindowedMin(FILTER_WINDOW_MS);
   /** The number of rounds until the window is adjusted again. */
   #recoveryRounds = 0;
   /** When to probe the queue-free round-trip time again, and the state before that probe. */
   #probeRttAt: Millis = Infinity;
-  #beforeProbeRtt: { windowBytes: number; waitMs: Millis; rate: number } | null = null;
+  #beforeProbeRtt: { windowBytes: number; queueDelayMs: Millis; rate: number } | null = null;
   /** The state to restore if the last round's losses turn out to be spurious. */
   #beforeLoss: { windowBytes: number; cubic: Cubic | null; lostBytes: number } | null = null;
   #hasTimedOut = false;
@@ -212,7 +212,7 @@ export class PathWindow {
   #roundEnd = 0;
   #roundStartedAt: Millis = 0;
   #arrivedBefore = 0;
-  readonly #delays = new RoundWaits();
+  readonly #delays = new QueueDelaySamples();
   #lostBytes = 0;
   #lostDatagrams = 0;
   #lossyRounds = 0;
@@ -259,10 +259,10 @@ export class PathWindow {
   }
 
   /** Applies the receiver's advertised rate limit. */
-  heed(rate: number, now: Millis): void {
+  applyRateLimit(rate: number, now: Millis): void {
     // With a lower limit, the receiver might get too little traffic to ever raise it.
-    this.#receiverRate = Math.max(rate, SLOWEST);
-    this.#receiverRateUntil = now + TOLD_MS;
+    this.#receiverRate = Math.max(rate, MIN_RATE_LIMIT);
+    this.#receiverRateUntil = now + RATE_LIMIT_TTL_MS;
   }
 
   /** Traffic within one machine isn't paced. */
@@ -282,7 +282,7 @@ export class PathWindow {
 
   /** The factor that has limited the stream most of the time, as far as this path can see. */
   get limitedBy(): PathLimit {
-    const { usual: dominant } = this.#limits;
+    const { dominant } = this.#limits;
     const isRemote = this.#isNetworkPath && this.shortestMs > LOCAL_RTT_MS;
     return dominant === "sender" || isRemote ? dominant : "receiver";
   }
@@ -300,15 +300,15 @@ export class PathWindow {
     return this.#isBusy || this.#wasBusy;
   }
 
-  get isFilled(): boolean {
-    return this.#limits.areBusy;
+  get isSaturated(): boolean {
+    return this.#limits.isSaturated;
   }
 
   /**
    * Records that the path limits the stream: by its window if `isFull`, otherwise by its pacing
    * rate.
    */
-  block(isFull: boolean): void {
+  markLimiting(isFull: boolean): void {
     this.#isBusy = true;
     if (isFull) this.#isFull = true;
   }
@@ -318,7 +318,7 @@ export class PathWindow {
    *
    * @param sentBytes The total bytes sent so far.
    */
-  takeSample(sentBytes: number, now: Millis): boolean {
+  startSample(sentBytes: number, now: Millis): boolean {
     // In slow start, a stream that fits into the window is sent before samples could help.
     const isInUse = this.#phase === "slow-start" ? this.#isFull : this.#isBusy;
     if (!isInUse || now < this.#sampleAt) return false;
@@ -335,7 +335,7 @@ export class PathWindow {
       ? MAX_SAMPLE_INTERVAL_MS
       : Math.min(ms, MAX_SAMPLE_INTERVAL_MS) / SAMPLES_PER_RTT;
     this.#sampleAt = now + Math.max(pauseMs, 1);
-    this.#pendingSamples.push({ at: now, sentBytes, underWay: sentBytes - this.arrivedBytes });
+    this.#pendingSamples.push({ at: now, sentBytes, inFlightBytes: sentBytes - this.arrivedBytes });
     return true;
   }
 
@@ -360,23 +360,23 @@ export class PathWindow {
       pending = this.#pendingSamples.shift()!;
     }
     if (pending === null || this.#mayBeLocal) return;
-    this.arrive(pending.sentBytes, sentBytes, now);
+    this.onAcked(pending.sentBytes, sentBytes, now);
     const shortestMs = this.#minRtt.value;
-    this.#delays.note(oneWayMs - this.#minOneWay.value, pending.underWay, shortestMs);
+    this.#delays.add(oneWayMs - this.#minOneWay.value, pending.inFlightBytes, shortestMs);
     // Slow start overshoots quickly, so react to the latest samples instead of waiting for the
     // round's minimum.
-    if (this.#phase !== "slow-start" || !this.#delays.areEnough) return;
+    if (this.#phase !== "slow-start" || !this.#delays.isBatchComplete) return;
     if (this.#isQueueing && this.#recoveryRounds === 0) this.#reactToQueue(now);
-    this.#delays.forget();
+    this.#delays.resetDelays();
   }
 
   /** Records repeated retransmission timeouts, after which the path's state is unknown. */
-  silence(): void {
+  onRepeatedTimeout(): void {
     this.#hasTimedOut = true;
   }
 
   /** Records a loss of `bytes`, in datagrams of `datagramBytes`. */
-  lose(bytes: number, datagramBytes: number): void {
+  onLoss(bytes: number, datagramBytes: number): void {
     this.#lostBytes += bytes;
     this.#lostDatagrams += Math.ceil(bytes / datagramBytes);
     const isTooMuch = this.#lostDatagrams > RANDOM_LOSSES &&
@@ -392,7 +392,7 @@ export class PathWindow {
   }
 
   /** Records that bytes counted as lost were only late. Undoes a reduction that they caused. */
-  find(bytes: number): void {
+  onSpuriousLoss(bytes: number): void {
     this.#lostBytes = Math.max(0, this.#lostBytes - bytes);
     const before = this.#beforeLoss;
     if (before === null || (before.lostBytes -= bytes) > 0) return;
@@ -405,12 +405,12 @@ export class PathWindow {
    * Records that the first `bytes` have arrived or are lost. On one machine a loss means that the
    * receiver's buffer is full, so the window stays closed until the repair arrives.
    */
-  pass(bytes: number, sentBytes: number, now: Millis): void {
-    if (!this.#mayBeLocal) this.arrive(bytes, sentBytes, now);
+  onAckedOrLost(bytes: number, sentBytes: number, now: Millis): void {
+    if (!this.#mayBeLocal) this.onAcked(bytes, sentBytes, now);
   }
 
   /** Records that the first `bytes` of `sentBytes` have arrived. */
-  arrive(bytes: number, sentBytes: number, now: Millis): void {
+  onAcked(bytes: number, sentBytes: number, now: Millis): void {
     if (now > this.#receiverRateUntil) this.#receiverRate = Infinity;
     const newBytes = bytes - this.arrivedBytes;
     if (newBytes <= 0) return;
@@ -424,7 +424,7 @@ export class PathWindow {
   /** Whether all samples of this round show queueing delay. */
   get #isQueueing(): boolean {
     const ms = this.#minRtt.value;
-    return this.#delays.showQueue(ms, this.#shareBytes * ms / this.#windowBytes, this.#rate);
+    return this.#delays.indicatesQueue(ms, this.#shareBytes * ms / this.#windowBytes, this.#rate);
   }
 
   #grow(arrived: number, now: Millis): void {
@@ -460,7 +460,7 @@ export class PathWindow {
     this.#roundEnd = sentBytes;
     this.#roundStartedAt = now;
     this.#arrivedBefore = this.arrivedBytes;
-    this.#delays.begin();
+    this.#delays.startRound();
     this.#lostBytes = this.#lostDatagrams = 0;
     this.#wasBusy = this.#isBusy;
     this.#isBusy = this.#isFull = false;
@@ -514,7 +514,7 @@ export class PathWindow {
     const queueDelayMs = this.#delays.shortestMs;
     this.#beforeProbeRtt = {
       windowBytes: this.#windowBytes,
-      waitMs: queueDelayMs,
+      queueDelayMs,
       rate: this.#roundRate,
     };
     this.#recoveryRounds = RECOVERY_ROUNDS;
@@ -523,7 +523,7 @@ export class PathWindow {
 
   #continueRecovery(now: Millis): void {
     if (--this.#recoveryRounds > 0 || this.#beforeProbeRtt === null) return;
-    const { windowBytes, waitMs: queueDelayMs, rate } = this.#beforeProbeRtt;
+    const { windowBytes, queueDelayMs, rate } = this.#beforeProbeRtt;
     this.#beforeProbeRtt = null;
     this.#probeRttAt = now + FILTER_WINDOW_MS;
     const isOwnQueue = this.#roundRate > OWN_QUEUE_RATE_FRACTION * rate &&
@@ -531,7 +531,7 @@ export class PathWindow {
     const isAlone = this.#phase === "competing" && (isOwnQueue || !this.#isQueueing);
     if (!isAlone) return this.#setWindow(windowBytes);
     this.#cubic = null;
-    if (this.#isQueueing) this.#shrink(this.#delays.fittingBytes);
+    if (this.#isQueueing) this.#shrink(this.#delays.capacityBytes);
     else this.#enterAvoidance();
   }
 
@@ -546,7 +546,7 @@ export class PathWindow {
     const shortestMs = this.#minRtt.value;
     const share = shortestMs / Math.max(1, shortestMs, now - this.#roundStartedAt);
     const arrived = share * (this.arrivedBytes - this.#arrivedBefore);
-    const { fittingBytes: sampledCapacityBytes } = this.#delays;
+    const { capacityBytes: sampledCapacityBytes } = this.#delays;
     const capacityBytes = Math.min(this.#windowBytes, Math.max(sampledCapacityBytes, arrived));
     this.#negatedMaxCapacity.add(-Math.min(sampledCapacityBytes, capacityBytes), now);
     const maxCapacityBytes = -this.#negatedMaxCapacity.value;
@@ -561,7 +561,9 @@ export class PathWindow {
   }
 
   #compete(now: Millis): void {
-    this.#queueFreeRounds = this.#delays.shortestMs < WAIT_MIN_MS ? this.#queueFreeRounds + 1 : 0;
+    this.#queueFreeRounds = this.#delays.shortestMs < MIN_QUEUE_DELAY_MS
+      ? this.#queueFreeRounds + 1
+      : 0;
     if (
       this.#queueFreeRounds >
         (this.#cubic === null ? QUEUE_FREE_ROUNDS : QUEUE_FREE_ROUNDS_AFTER_LOSS)
@@ -588,7 +590,7 @@ export class PathWindow {
   }
 
   #shrink(bytes: number): void {
-    if (this.#windowBytes > this.#shareBytes) LINK_LANDMARKS.windowShrunk.pass();
+    if (this.#windowBytes > this.#shareBytes) TRANSPORT_COVERAGE.windowShrunk.hit();
     this.#recoveryRounds = RECOVERY_ROUNDS;
     this.#enterAvoidance();
     this.#setWindow(bytes);
@@ -613,6 +615,6 @@ export class PathWindow {
         Math.min(bytes, maxBytes),
       );
     }
-    if (this.#windowBytes > this.#shareBytes) LINK_LANDMARKS.windowGrew.pass();
+    if (this.#windowBytes > this.#shareBytes) TRANSPORT_COVERAGE.windowGrew.hit();
   }
 }

@@ -6,7 +6,7 @@
  */
 
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
-import { Frame, FrameKind, type FrameOutbox, MAX_ROW } from "../frame.ts";
+import { Frame, FrameKind, type FrameOutbox, MAX_STRIPE_DATAGRAMS } from "../frame.ts";
 
 /** On shorter paths, retransmissions are good enough. */
 const MIN_RTT_MS: Millis = 20;
@@ -29,12 +29,12 @@ const REPORT_TTL_MS: Millis = 2000;
 const DECAY_FRACTION = 1 / 4;
 
 /** The part of an `IncomingStream` that the loss reporter reads. */
-export interface SegmentRecord {
-  lacks(seq: number): boolean;
+export interface ReceivedSegments {
+  isMissing(seq: number): boolean;
 }
 
 /** Estimates the loss rate from each sender, and reports it to that sender. */
-export class LossReport {
+export class LossReporter {
   readonly #outbox: FrameOutbox;
   readonly #frame = new Frame(0);
   readonly #received: Float64Array;
@@ -58,11 +58,11 @@ export class LossReport {
   }
 
   /** Counts a frame. Call it before the stream receives the frame's segments. */
-  add({ kind, from: q, firstSeq, times, datagrams }: Frame, incoming: SegmentRecord): void {
+  add({ kind, from: q, firstSeq, times, datagrams }: Frame, incoming: ReceivedSegments): void {
     this.#hasTraffic[q] = 1;
     if (this.#lost[q]! > 0 || this.#received[q]! < MAX_LOSSLESS_DATAGRAMS) this.#received[q]!++;
     if (kind === FrameKind.data && !this.#hasLosses(q)) return;
-    const missing = times.filter((_, i) => incoming.lacks(firstSeq + i)).length;
+    const missing = times.filter((_, i) => incoming.isMissing(firstSeq + i)).length;
     // A recovered datagram may only be late, so it counts as lost only after another report
     // interval.
     if (kind === FrameKind.parity) {
@@ -70,7 +70,7 @@ export class LossReport {
     } else if (missing === 0) this.#undoLoss(q);
   }
 
-  lose(q: ProcessId, datagrams: number): void {
+  onLoss(q: ProcessId, datagrams: number): void {
     this.#lost[q]! += datagrams;
   }
 
@@ -145,7 +145,7 @@ export function parityCount(datagrams: number, lostRate: number): number {
  * Schedules the parities of this process's stream. They are spread evenly among the next stripe's
  * datagrams, because a burst could overflow a receive buffer.
  */
-export class Protection {
+export class FecSender {
   readonly #outbox: FrameOutbox;
   readonly #frame = new Frame(0);
   /** Each receiver's reported loss rate, and when the report expires. */
@@ -180,7 +180,7 @@ export class Protection {
   }
 
   /** Records q's loss report. */
-  hear(q: ProcessId, lostRate: number, now: Millis): void {
+  receiveLossReport(q: ProcessId, lostRate: number, now: Millis): void {
     this.#lostRates[q] = lostRate;
     this.#until[q] = now + REPORT_TTL_MS;
     this.#isWanted = true;
@@ -195,7 +195,7 @@ export class Protection {
    * Adds datagrams that are about to be sent to the current stripe. Returns the stripe's number, or
    * 0 if no receiver needs parities.
    */
-  cover(datagrams: number, roundTripMs: Millis, now: Millis): number {
+  addToStripe(datagrams: number, roundTripMs: Millis, now: Millis): number {
     if (!this.#isWanted) return 0;
     this.#isWanted = this.#until.some((until) => now < until);
     if (!this.#isWanted) return 0;
@@ -211,7 +211,7 @@ export class Protection {
   }
 
   /** Drops the current stripe without parities, because the stream saturates a path. */
-  leaveOff(): void {
+  abandonStripe(): void {
     this.#endAt = Infinity;
   }
 
@@ -224,11 +224,11 @@ export class Protection {
     while (this.#unsentParities > 0 && (isStripeOver || now >= this.#dueAt)) this.#send(receivers);
     if (isStripeOver) {
       const lostRate = Math.max(0, ...receivers.map((q) => this.#lostRates[q]!));
-      this.#unsentParities = parityCount(Math.min(this.#datagrams, MAX_ROW), lostRate);
+      this.#unsentParities = parityCount(Math.min(this.#datagrams, MAX_STRIPE_DATAGRAMS), lostRate);
       this.#gapMs = Math.max(now - this.#since, MIN_STRIPE_MS) / this.#unsentParities;
       this.#dueAt = now;
       this.#endAt = Infinity;
-      this.#frame.row = this.#stripe;
+      this.#frame.stripe = this.#stripe;
       this.#frame.parity = 0;
       this.#send(receivers);
     }

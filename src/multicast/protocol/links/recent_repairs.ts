@@ -7,7 +7,7 @@
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
-import type { RoundTrip } from "./round_trip.ts";
+import type { RttEstimator } from "./round_trip.ts";
 
 /** The second copy follows this much later, because datagrams are often lost in bursts. */
 export const SECOND_COPY_DELAY_MS: Millis = 4;
@@ -19,7 +19,7 @@ const MIN_ROUND_TRIP_MS: Millis = 20;
 const MIN_BLOCKED_SEGMENTS = 8;
 
 /** Whether to send a request or a retransmission twice, given the segments that follow its gap. */
-export function isWorthSecondCopy(blockedSegments: number, roundTrip: RoundTrip): boolean {
+export function isWorthSecondCopy(blockedSegments: number, roundTrip: RttEstimator): boolean {
   return blockedSegments >= MIN_BLOCKED_SEGMENTS && roundTrip.shortestMs >= MIN_ROUND_TRIP_MS;
 }
 
@@ -31,12 +31,12 @@ export interface Repair {
 }
 
 export class RecentRepairs {
-  readonly #roundTrip: RoundTrip;
+  readonly #roundTrip: RttEstimator;
   #inFlight: Repair[] = [];
   /** The retransmissions that may get a second copy, oldest first. */
   readonly #sentOnce: Repair[] = [];
 
-  constructor(roundTrip: RoundTrip) {
+  constructor(roundTrip: RttEstimator) {
     this.#roundTrip = roundTrip;
   }
 

@@ -20,22 +20,22 @@
  * work that is due, and `deadline` says when to call it next.
  */
 
-import { DatagramSizes } from "./datagram_size.ts";
-import { Intake } from "./intake.ts";
+import { PathMtuDiscovery } from "./datagram_size.ts";
+import { ReceiveRateLimiter } from "./intake.ts";
 import { IncomingStream, type SegmentHandler } from "./incoming_stream.ts";
-import type { Knowledge } from "../knowledge.ts";
+import type { AckMatrix } from "../knowledge.ts";
 import { MemberLink } from "./member_link.ts";
-import { RoundTrip } from "./round_trip.ts";
-import { SegmentTimer } from "./segment_timer.ts";
+import { RttEstimator } from "./round_trip.ts";
+import { RttSampler } from "./segment_timer.ts";
 import { OutgoingStream } from "./outgoing_stream.ts";
-import { LossReport, Protection } from "./protection.ts";
-import { type RepairOutbox, Repairs } from "./repairs.ts";
+import { FecSender, LossReporter } from "./protection.ts";
+import { type RepairOutbox, Retransmitter } from "./repairs.ts";
 import type { RetainedSegments } from "./retained_segments.ts";
 import type { PathState } from "../../../core/protocol/path_state.ts";
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
-import { LINK_LANDMARKS } from "../landmarks.ts";
+import { TRANSPORT_COVERAGE } from "../landmarks.ts";
 import { GROUP_LIMITS, type PathOptions } from "../limits.ts";
-import { AcknowledgementSchedule, PromptRequests } from "./acknowledgement_schedule.ts";
+import { AckTimer, ImmediateAckPolicy } from "./acknowledgement_schedule.ts";
 import { Frame, FrameFlag, FrameKind, type FrameOutbox } from "../frame.ts";
 
 /**
@@ -57,21 +57,21 @@ const MANY_RESENDS = 4;
 export class ReliableMulticast {
   readonly #self: ProcessId;
   readonly #size: number;
-  readonly #ackMatrix: Knowledge;
+  readonly #ackMatrix: AckMatrix;
   readonly #outbox: FrameOutbox;
   readonly #frame: Frame;
-  readonly #pathMtus: DatagramSizes;
+  readonly #pathMtus: PathMtuDiscovery;
   /** These three are null if some member doesn't understand their datagrams. */
-  readonly #rateLimiter: Intake | null;
-  readonly #lossReporter: LossReport | null;
-  readonly #fec: Protection | null;
+  readonly #rateLimiter: ReceiveRateLimiter | null;
+  readonly #lossReporter: LossReporter | null;
+  readonly #fec: FecSender | null;
   readonly #datagramBytes: number;
-  readonly #rttSampler: SegmentTimer;
+  readonly #rttSampler: RttSampler;
   readonly #outgoing: OutgoingStream;
-  readonly #ackTimer: AcknowledgementSchedule;
-  readonly #immediateAcks: PromptRequests;
+  readonly #ackTimer: AckTimer;
+  readonly #immediateAcks: ImmediateAckPolicy;
   readonly #links: readonly MemberLink[];
-  readonly #retransmitter: Repairs;
+  readonly #retransmitter: Retransmitter;
   readonly #retained: RetainedSegments | null;
 
   /** The arguments of the current call. */
@@ -91,7 +91,7 @@ export class ReliableMulticast {
   constructor(
     self: ProcessId,
     size: number,
-    ackMatrix: Knowledge,
+    ackMatrix: AckMatrix,
     outbox: FrameOutbox,
     maxAckDelayMs: Millis = 0,
     limits = GROUP_LIMITS,
@@ -105,16 +105,16 @@ export class ReliableMulticast {
     this.#outbox = outbox;
     this.#frame = new Frame(size);
     this.#frame.kind = FrameKind.data;
-    this.#pathMtus = new DatagramSizes(self, size, outbox, largerDatagrams);
+    this.#pathMtus = new PathMtuDiscovery(self, size, outbox, largerDatagrams);
     this.#datagramBytes = datagramBytes;
     const supportsNotices = largerDatagrams.length > 0;
-    this.#rateLimiter = supportsNotices ? new Intake(self, size, outbox) : null;
-    this.#lossReporter = supportsNotices ? new LossReport(self, size, outbox) : null;
-    this.#fec = supportsNotices ? new Protection(self, size, outbox) : null;
+    this.#rateLimiter = supportsNotices ? new ReceiveRateLimiter(self, size, outbox) : null;
+    this.#lossReporter = supportsNotices ? new LossReporter(self, size, outbox) : null;
+    this.#fec = supportsNotices ? new FecSender(self, size, outbox) : null;
     this.#frame.from = self;
-    this.#ackTimer = new AcknowledgementSchedule(maxAckDelayMs);
-    this.#immediateAcks = new PromptRequests(maxAckDelayMs);
-    this.#rttSampler = new SegmentTimer(maxAckDelayMs > 0);
+    this.#ackTimer = new AckTimer(maxAckDelayMs);
+    this.#immediateAcks = new ImmediateAckPolicy(maxAckDelayMs);
+    this.#rttSampler = new RttSampler(maxAckDelayMs > 0);
     this.#retained = retained;
     this.#outgoing = new OutgoingStream(self, size, limits, fragmentBytes, isLocal);
     // With FEC, second copies would add little, and a loss report would count each one as a
@@ -125,7 +125,7 @@ export class ReliableMulticast {
       send: (q, frame) => this.#send(q, frame),
     };
     const delaysAcks = maxAckDelayMs > 0;
-    this.#retransmitter = new Repairs(
+    this.#retransmitter = new Retransmitter(
       this.#outgoing,
       this.#pathMtus,
       limits,
@@ -139,7 +139,7 @@ export class ReliableMulticast {
         take: (seq: number, time: number, kind: number, payload: Uint8Array) =>
           this.#accept(q, seq, time, kind, payload),
       };
-      const roundTrip = new RoundTrip();
+      const roundTrip = new RttEstimator();
       return new MemberLink(roundTrip, new IncomingStream(limits, roundTrip, consumer, sendsTwice));
     });
   }
@@ -174,27 +174,27 @@ export class ReliableMulticast {
     this.#links[q]!.sample(ms, now);
     this.#outgoing.sample(q, ms, oneWayMs, now);
     // The window may be open now, or the path has to be measured again.
-    if (this.#outgoing.isWaiting || this.#links[q]!.isDoubtful) this.#needsTick = true;
+    if (this.#outgoing.hasUnsent || this.#links[q]!.needsRemeasuring) this.#needsTick = true;
   }
 
   /** Whether another hello should measure the path to q now. */
-  takeMeasurement(q: ProcessId, now: Millis): boolean {
-    return this.#links[q]!.takeDoubt() || this.#outgoing.takeSample(q, now);
+  shouldMeasure(q: ProcessId, now: Millis): boolean {
+    return this.#links[q]!.takeRemeasureRequest() || this.#outgoing.startSample(q, now);
   }
 
   /**
    * Handles a frame of one of the `PATH_KINDS`, or a frame from this process itself. A process only
    * sends size probes to itself, so this returns false for its other frames.
    */
-  hearOfPath(frame: Frame, now: Millis): boolean {
+  receivePathFrame(frame: Frame, now: Millis): boolean {
     const { kind, from: q } = frame;
     if (q === this.#self) {
-      if (kind === FrameKind.size) this.#rateLimiter?.hear(now);
+      if (kind === FrameKind.size) this.#rateLimiter?.receiveProbe(now);
       return kind === FrameKind.size;
     }
-    if (kind === FrameKind.size) this.#pathMtus.to(q).hear(frame.probedBytes, now);
-    if (kind === FrameKind.pace) this.#outgoing.heed(q, frame.bytesPerSecond / 1000, now);
-    if (kind === FrameKind.lost) this.#fec?.hear(q, frame.lostRate, now);
+    if (kind === FrameKind.size) this.#pathMtus.to(q).confirm(frame.probedBytes, now);
+    if (kind === FrameKind.pace) this.#outgoing.applyRateLimit(q, frame.bytesPerSecond / 1000, now);
+    if (kind === FrameKind.lost) this.#fec?.receiveLossReport(q, frame.lostRate, now);
     return true;
   }
 
@@ -219,22 +219,22 @@ export class ReliableMulticast {
 
   /** The paths to all members, by number; null for this process itself. */
   get paths(): (PathState | null)[] {
-    return this.#links.map(({ roundTrip, repairs }, q) => {
+    return this.#links.map(({ roundTrip, repairCount }, q) => {
       if (q === this.#self) return null;
-      const repairRate = repairs / Math.max(1, this.#outgoing.transmitted);
+      const repairRate = repairCount / Math.max(1, this.#outgoing.transmitted);
       return {
         roundTripMs: roundTrip.isMeasured ? roundTrip.shortestMs : null,
         bytesPerSecond: this.#outgoing.bytesPerSecond(q, this.#now),
         lostRate: Math.max(repairRate, this.#fec?.lostRate(q) ?? 0),
         datagramBytes: this.#pathMtus.to(q).bytes,
-        limitedBy: this.#outgoing.pathTo(q).limitedBy,
+        limitedBy: this.#outgoing.windowTo(q).limitedBy,
       };
     });
   }
 
   /** Returns how many of a message's remaining bytes go into the next segment. */
-  cut(payloadBytes: number): number {
-    return this.#outgoing.cut(payloadBytes);
+  nextFragmentBytes(payloadBytes: number): number {
+    return this.#outgoing.nextFragmentBytes(payloadBytes);
   }
 
   /**
@@ -246,7 +246,7 @@ export class ReliableMulticast {
    */
   multicast(time: number, kind: number, payload: Uint8Array): number {
     const seq = this.#outgoing.push(time, kind, payload);
-    this.#retained?.keep(this.#self, seq, kind, payload);
+    this.#retained?.retain(this.#self, seq, kind, payload);
     this.#ackMatrix.multicasted(seq);
     this.#needsTick = true;
     return seq;
@@ -256,14 +256,14 @@ export class ReliableMulticast {
    * Acknowledges any new segments to all members, and discards the stable ones. Call it
    * periodically.
    */
-  settle(): void {
+  collectGarbage(): void {
     if (this.#hasNewAcks) this.acknowledge();
-    for (let p = 0; p < this.#size; p++) this.#retained?.forget(p, this.#ackMatrix.stable(p));
+    for (let p = 0; p < this.#size; p++) this.#retained?.discardUpTo(p, this.#ackMatrix.stable(p));
   }
 
   /** Makes the next tick send the current clock, acknowledgements and flags to all members. */
   acknowledge(): void {
-    this.#ackTimer.hurry();
+    this.#ackTimer.scheduleNow();
     this.#needsTick = true;
   }
 
@@ -278,13 +278,15 @@ export class ReliableMulticast {
     this.#now = now;
     const link = this.#links[q]!;
     const acknowledgedBefore = this.#ackMatrix.acknowledged(q, this.#self);
-    if (this.#ackMatrix.learn(q, frame.acks, frame.sent, frame.clock)) link.endProbing();
+    if (this.#ackMatrix.merge(q, frame.acks, frame.sent, frame.clock)) link.stopProbing();
     if (this.#ackMatrix.acknowledged(q, this.#self) > acknowledgedBefore) this.#handleAck(q);
     this.#receiveSegments(frame, link);
-    this.#ackMatrix.settle(q);
+    this.#ackMatrix.applyPendingClock(q);
     const acknowledged = this.#ackMatrix.acknowledged(q, this.#self);
-    if (frame.gaps.length > 0) this.#retransmitter.miss(q, link, acknowledged, frame.gaps, now);
-    if (frame.flags & FrameFlag.replyWanted) link.isReplyOwed = true;
+    if (frame.gaps.length > 0) {
+      this.#retransmitter.receiveNack(q, link, acknowledged, frame.gaps, now);
+    }
+    if (frame.flags & FrameFlag.replyRequested) link.isReplyOwed = true;
     this.#needsTick = true; // Any frame may enable a delivery or open the window.
     return true;
   }
@@ -294,7 +296,7 @@ export class ReliableMulticast {
     this.#handler = handler;
     this.#now = now;
     this.#receiveSegments(frame, this.#links[frame.from]!);
-    this.#ackMatrix.settle(frame.from);
+    this.#ackMatrix.applyPendingClock(frame.from);
     this.#needsTick = true;
   }
 
@@ -346,7 +348,7 @@ export class ReliableMulticast {
     this.#pathMtus.probe(now, (q, probes) => this.#links[q]!.roundTrip.timeoutMs(probes));
     for (const q of awaited) this.#probe(q);
     for (const link of this.#links) {
-      if (link.probeAt <= now) link.endProbing(); // No longer awaited.
+      if (link.probeAt <= now) link.stopProbing(); // No longer awaited.
     }
   }
 
@@ -362,16 +364,16 @@ export class ReliableMulticast {
       const isNew = incoming.receive(seq, times[i]!, kinds[i]!, payloads[i]!, this.#now);
       if (!isNew) link.isReplyOwed = true;
     }
-    incoming.hearOf(frame.sent, this.#now);
+    incoming.noteExists(frame.sent, this.#now);
   }
 
   #accept(q: ProcessId, seq: number, time: number, kind: number, payload: Uint8Array): void {
     this.#ackMatrix.accept(q, seq, time);
-    this.#retained?.keep(q, seq, kind, payload);
+    this.#retained?.retain(q, seq, kind, payload);
     this.#hasNewAcks = true;
     this.#handler.accept(q, seq, time, kind, payload);
-    this.#links[q]!.isUntold = true;
-    this.#ackTimer.accepted(this.#now, this.#slowestRoundTripMs);
+    this.#links[q]!.isAckPending = true;
+    this.#ackTimer.schedule(this.#now, this.#slowestRoundTripMs);
   }
 
   /** The slowest round trip; 0 until all are measured. */
@@ -388,7 +390,7 @@ export class ReliableMulticast {
   };
 
   get #delaysAcks(): boolean {
-    return this.#ackTimer.patienceMs > 0;
+    return this.#ackTimer.maxAckDelayMs > 0;
   }
 
   /** Handles an acknowledgement from q that has advanced. */
@@ -400,15 +402,15 @@ export class ReliableMulticast {
       // An acknowledgement this early is for the original transmission, which wasn't lost after
       // all.
       const isSpurious = link.roundTrip.isTooEarly(this.#now - link.repairedAt);
-      if (isSpurious) this.#outgoing.pathTo(q).find(link.repairedBytes);
+      if (isSpurious) this.#outgoing.windowTo(q).onSpuriousLoss(link.repairedBytes);
       link.repairedBytes = 0;
     }
-    if (link.resends >= MANY_RESENDS) LINK_LANDMARKS.recoveredPace.pass();
+    if (link.resends >= MANY_RESENDS) TRANSPORT_COVERAGE.backoffReset.hit();
     link.resends = 0;
     const isOwed = acknowledged < this.#outgoing.transmitted;
     link.owedSince = isOwed ? this.#now : Infinity;
     link.resendAt = isOwed ? this.#firstResendAt(q) : Infinity;
-    this.#outgoing.arrive(q, acknowledged, this.#now);
+    this.#outgoing.onAcked(q, acknowledged, this.#now);
     this.#release();
   }
 
@@ -420,38 +422,44 @@ export class ReliableMulticast {
 
   /** Multicasts the segments that the window allows, or else an acknowledgement if one is due. */
   #transmit(): void {
-    const count = this.#outgoing.openWindow(this.#now);
+    const count = this.#outgoing.takeSendable(this.#now);
     if (count === 0) {
       if (this.#now < this.#ackTimer.deadline) return;
-      if (this.#ackTimer.isForOrigins) return this.#ackToSenders();
+      if (this.#ackTimer.isForSendersOnly) return this.#ackToSenders();
     }
     const { transmitted: last, stable } = this.#outgoing;
     const first = last - count + 1;
     const isTimed = count > 0 && this.#rttSampler.start(first, stable, this.#links, this.#now);
     const requestsAck = count > 0 && this.#delaysAcks &&
-      this.#immediateAcks.ask(this.#now, last, stable, this.#outgoing.isTight, isTimed);
-    const frame = this.#header(requestsAck ? FrameFlag.replyWanted : 0);
+      this.#immediateAcks.shouldRequest(
+        this.#now,
+        last,
+        stable,
+        this.#outgoing.isNearlyFull,
+        isTimed,
+      );
+    const frame = this.#header(requestsAck ? FrameFlag.replyRequested : 0);
     const bytes = this.#outgoing.fill(frame, first, last, Infinity);
-    frame.datagramBytes = this.#pathMtus.toAll(bytes, this.#now);
+    frame.datagramBytes = this.#pathMtus.commonBytes(bytes, this.#now);
     const datagramBytes = Math.max(this.#datagramBytes, frame.datagramBytes);
-    this.#outgoing.moreBytes = datagramBytes - this.#datagramBytes;
-    if (this.#outgoing.fillsPath) this.#fec?.leaveOff();
+    this.#outgoing.extraDatagramBytes = datagramBytes - this.#datagramBytes;
+    if (this.#outgoing.saturatesPath) this.#fec?.abandonStripe();
     else if (count > 0 && this.#fec !== null) {
       const datagrams = bytes / datagramBytes;
-      frame.row = this.#fec.cover(datagrams, this.#slowestRoundTripMs(), this.#now);
+      frame.stripe = this.#fec.addToStripe(datagrams, this.#slowestRoundTripMs(), this.#now);
     }
     this.#outbox.multicast(frame);
     this.#hasNewAcks = false;
-    this.#ackTimer.told();
+    this.#ackTimer.markSent();
     for (let q = 0; q < this.#size; q++) {
       const link = this.#links[q]!;
-      link.isReplyOwed = link.isUntold = false;
+      link.isReplyOwed = link.isAckPending = false;
       if (count > 0 && link.resends === 0) this.#restartResendTimer(q, link);
     }
     this.#links[this.#self]!.resendAt = Infinity; // A process sends nothing to itself.
     if (this.#size > 1) return;
     this.#release();
-    this.#needsTick = this.#outgoing.isWaiting;
+    this.#needsTick = this.#outgoing.hasUnsent;
   }
 
   /**
@@ -471,22 +479,24 @@ export class ReliableMulticast {
    * Acknowledges only to the senders of new segments, since no delivery elsewhere depends on it.
    */
   #ackToSenders(): void {
-    this.#ackTimer.told();
+    this.#ackTimer.markSent();
     for (const link of this.#links) {
-      if (link.isUntold) link.isReplyOwed = true;
+      if (link.isAckPending) link.isReplyOwed = true;
     }
   }
 
   /** Returns the retransmission deadline for a segment that is sent now. */
   #firstResendAt(q: ProcessId): Millis {
     const timeoutMs = this.#links[q]!.roundTrip.firstTimeoutMs;
-    const isAckRequested = this.#immediateAcks.isOpen(this.#ackMatrix.acknowledged(q, this.#self));
-    return this.#now + timeoutMs + (isAckRequested ? 0 : this.#ackTimer.patienceMs);
+    const isAckRequested = this.#immediateAcks.isPending(
+      this.#ackMatrix.acknowledged(q, this.#self),
+    );
+    return this.#now + timeoutMs + (isAckRequested ? 0 : this.#ackTimer.maxAckDelayMs);
   }
 
   /** Sends a member the repairs, NACKs, acknowledgement and loss report that are due. */
   #tickLink(q: ProcessId, link: MemberLink): void {
-    this.#retransmitter.serve(q, link, this.#ackMatrix.acknowledged(q, this.#self), this.#now);
+    this.#retransmitter.tick(q, link, this.#ackMatrix.acknowledged(q, this.#self), this.#now);
     if (this.#now >= link.incoming.deadline) this.#sendNack(q, link);
     if (link.isReplyOwed) this.#send(q, this.#header());
     this.#lossReporter?.tick(q, link.roundTrip.shortestMs, this.#now);
@@ -497,17 +507,17 @@ export class ReliableMulticast {
     if (link.probeAt === Infinity) {
       link.probeAt = this.#now + link.roundTrip.timeoutMs();
     } else if (this.#now >= link.probeAt) {
-      LINK_LANDMARKS.probed.pass();
-      this.#send(q, this.#header(FrameFlag.replyWanted));
+      TRANSPORT_COVERAGE.probed.hit();
+      this.#send(q, this.#header(FrameFlag.replyRequested));
       link.probeAt = this.#now + link.roundTrip.timeoutMs(++link.probes);
     }
   }
 
   #sendNack(q: ProcessId, link: MemberLink): void {
-    const frame = this.#header(FrameFlag.replyWanted);
-    const lost = link.incoming.ask(this.#now, frame.gaps);
+    const frame = this.#header(FrameFlag.replyRequested);
+    const lost = link.incoming.collectNacks(this.#now, frame.gaps);
     if (frame.gaps.length === 0) return;
-    this.#lossReporter?.lose(q, lost);
+    this.#lossReporter?.onLoss(q, lost);
     this.#send(q, frame);
     link.postponeProbe(this.#now);
   }
@@ -518,7 +528,7 @@ export class ReliableMulticast {
     frame.clear();
     frame.flags = this.#flags | flags;
     frame.datagramBytes = 0;
-    frame.row = 0;
+    frame.stripe = 0;
     frame.sent = this.#outgoing.transmitted;
     frame.clock = this.#outgoing.announcedClock(this.#clock);
     frame.acks.set(this.#ackMatrix.own);
@@ -528,7 +538,7 @@ export class ReliableMulticast {
   #send(q: ProcessId, frame: Frame): void {
     const link = this.#links[q]!;
     this.#outbox.send(q, frame);
-    link.isReplyOwed = link.isUntold = false;
+    link.isReplyOwed = link.isAckPending = false;
   }
 }
 

@@ -5,9 +5,9 @@
 
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
 import { type Frame, FrameFlag } from "../frame.ts";
-import { LINK_LANDMARKS } from "../landmarks.ts";
+import { TRANSPORT_COVERAGE } from "../landmarks.ts";
 import type { GroupLimits } from "../limits.ts";
-import type { DatagramSizes } from "./datagram_size.ts";
+import type { PathMtuDiscovery } from "./datagram_size.ts";
 import type { MemberLink } from "./member_link.ts";
 import type { OutgoingStream } from "./outgoing_stream.ts";
 import { isWorthSecondCopy } from "./recent_repairs.ts";
@@ -30,9 +30,9 @@ export interface RepairOutbox {
   send(to: ProcessId, frame: Frame): void;
 }
 
-export class Repairs {
+export class Retransmitter {
   readonly #outgoing: OutgoingStream;
-  readonly #pathMtus: DatagramSizes;
+  readonly #pathMtus: PathMtuDiscovery;
   readonly #maxRequested: number;
   readonly #outbox: RepairOutbox;
   readonly #delaysAcks: boolean;
@@ -51,7 +51,7 @@ export class Repairs {
    */
   constructor(
     outgoing: OutgoingStream,
-    pathMtus: DatagramSizes,
+    pathMtus: PathMtuDiscovery,
     { gapLimit }: GroupLimits,
     outbox: RepairOutbox,
     delaysAcks: boolean,
@@ -69,7 +69,7 @@ export class Repairs {
    * Handles a NACK from q. `gaps` holds pairs of first and last; q has all segments up to
    * `acknowledged`.
    */
-  miss(
+  receiveNack(
     q: ProcessId,
     link: MemberLink,
     acknowledged: number,
@@ -81,17 +81,18 @@ export class Repairs {
       const last = Math.min(gaps[i + 1]!, this.#outgoing.transmitted);
       if (first > last) continue; // The range has since arrived.
       if (link.recentRepairs.isInFlight(first, last, now)) continue;
-      if (last > link.missed) this.#outgoing.lose(q, first, last, this.#pathMtus.to(q).bytes);
-      else this.#pathMtus.to(q).doubt(now);
-      link.missed = Math.max(link.missed, last);
-      this.#outgoing.pass(q, last, now);
-      if (link.wanted.length < this.#maxRequested) link.wanted.push(first, last);
+      if (last > link.highestRequested) {
+        this.#outgoing.onLoss(q, first, last, this.#pathMtus.to(q).bytes);
+      } else this.#pathMtus.to(q).revalidate(now);
+      link.highestRequested = Math.max(link.highestRequested, last);
+      this.#outgoing.onAckedOrLost(q, last, now);
+      if (link.requested.length < this.#maxRequested) link.requested.push(first, last);
     }
     link.repairAt = -Infinity;
   }
 
   /** Sends q the retransmissions that are due. It has all segments up to `acknowledged`. */
-  serve(q: ProcessId, link: MemberLink, acknowledged: number, now: Millis): void {
+  tick(q: ProcessId, link: MemberLink, acknowledged: number, now: Millis): void {
     this.#acknowledged = acknowledged;
     this.#now = now;
     if (now >= link.repairAt) this.#sendRepairs(q, link);
@@ -101,25 +102,28 @@ export class Repairs {
 
   /** Sends one paced batch of the segments that a member has requested. */
   #sendRepairs(q: ProcessId, link: MemberLink): void {
-    const { wanted } = link;
+    const { requested } = link;
     const before = link.repairedBytes;
     let budget = this.#outgoing.repairBytes;
     let i = 0;
-    for (; i + 1 < wanted.length && budget > 0; i += 2) {
-      const first = Math.max(wanted[i]!, this.#acknowledged + 1);
-      const last = wanted[i + 1]!;
+    for (; i + 1 < requested.length && budget > 0; i += 2) {
+      const first = Math.max(requested[i]!, this.#acknowledged + 1);
+      const last = requested[i + 1]!;
       if (first > last) continue; // The range has since arrived.
       // Closing a gap can acknowledge many segments, so request the acknowledgement immediately.
-      const flags = this.#delaysAcks ? FrameFlag.replyWanted : 0;
+      const flags = this.#delaysAcks ? FrameFlag.replyRequested : 0;
       budget -= this.#resend(q, link, first, last, budget, flags);
       link.recentRepairs.add({ first, last: link.repaired, at: this.#now }, this.#sendsTwice);
       if (link.repaired >= last) continue;
-      wanted[i] = link.repaired + 1;
+      requested[i] = link.repaired + 1;
       break;
     }
-    link.wanted = wanted.slice(i);
-    const pauseMs = Math.max(REPAIR_PAUSE_MS, this.#outgoing.repeat(link.repairedBytes - before));
-    link.repairAt = link.wanted.length > 0 ? this.#now + pauseMs : Infinity;
+    link.requested = requested.slice(i);
+    const pauseMs = Math.max(
+      REPAIR_PAUSE_MS,
+      this.#outgoing.chargeRepair(link.repairedBytes - before),
+    );
+    link.repairAt = link.requested.length > 0 ? this.#now + pauseMs : Infinity;
     if (link.resendAt !== Infinity) {
       link.resendAt = this.#now + link.roundTrip.timeoutMs(link.resends);
     }
@@ -129,14 +133,14 @@ export class Repairs {
   #sendSecondCopies(q: ProcessId, link: MemberLink): void {
     for (const repair of link.recentRepairs.takeDue(this.#now)) {
       const first = Math.max(repair.first, this.#acknowledged + 1);
-      if (first > repair.last || this.#outgoing.pathTo(q).isBusy) continue;
+      if (first > repair.last || this.#outgoing.windowTo(q).isBusy) continue;
       if (!isWorthSecondCopy(this.#outgoing.transmitted - repair.last, link.roundTrip)) {
         continue;
       }
-      LINK_LANDMARKS.repairedTwice.pass();
+      TRANSPORT_COVERAGE.repairedTwice.hit();
       const frame = this.#outbox.header();
       frame.datagramBytes = this.#pathMtus.to(q).bytes;
-      this.#outgoing.repeat(this.#outgoing.fill(frame, first, repair.last, Infinity));
+      this.#outgoing.chargeRepair(this.#outgoing.fill(frame, first, repair.last, Infinity));
       this.#outbox.send(q, frame);
     }
   }
@@ -144,10 +148,10 @@ export class Repairs {
   #resendUnacknowledged(q: ProcessId, link: MemberLink): void {
     const first = this.#acknowledged + 1;
     const { transmitted } = this.#outgoing;
-    this.#resend(q, link, first, transmitted, MAX_TIMEOUT_BYTES, FrameFlag.replyWanted);
-    LINK_LANDMARKS.resentUnasked.pass();
-    if (link.resends > 0) this.#outgoing.pathTo(q).silence();
-    link.roundTrip.expire();
+    this.#resend(q, link, first, transmitted, MAX_TIMEOUT_BYTES, FrameFlag.replyRequested);
+    TRANSPORT_COVERAGE.resentOnTimeout.hit();
+    if (link.resends > 0) this.#outgoing.windowTo(q).onRepeatedTimeout();
+    link.roundTrip.onTimeout();
     link.resendAt = this.#now + link.roundTrip.timeoutMs(++link.resends);
     link.postponeProbe(this.#now);
   }
@@ -160,7 +164,7 @@ export class Repairs {
     maxBytes: number,
     flags: number,
   ): number {
-    link.isRepaired ||= link.isTimed;
+    link.isSampleAmbiguous ||= link.isTimed;
     link.isTimed = false;
     const frame = this.#outbox.header(flags);
     // After a timeout, fall back to the base size: the datagrams may be too large for the path.

@@ -28,19 +28,19 @@ export class RetainedSegments {
   }
 
   /** Retains the next segment of `sender`. */
-  keep(sender: ProcessId, seq: number, kind: number, payload: Uint8Array): void {
+  retain(sender: ProcessId, seq: number, kind: number, payload: Uint8Array): void {
     // A member that falls this far behind will be excluded.
     while (seq - this.#first[sender]! >= MAX_RETAINED) this.#drop(sender);
     this.#segments[sender]!.put(this.#first[sender]!, seq, 0, kind, payload);
   }
 
   /** Discards `sender`'s segments up to `seq`, which are stable. */
-  forget(sender: ProcessId, seq: number): void {
+  discardUpTo(sender: ProcessId, seq: number): void {
     while (this.#first[sender]! <= seq) this.#drop(sender);
   }
 
   /** Yields `sender`'s retained segments from `first` to `last`. */
-  *of(sender: ProcessId, first: number, last: number): Generator<Segment> {
+  *range(sender: ProcessId, first: number, last: number): Generator<Segment> {
     const segments = this.#segments[sender]!;
     for (let seq = Math.max(first, this.#first[sender]!); seq <= last; seq++) {
       if (!segments.has(seq)) return;

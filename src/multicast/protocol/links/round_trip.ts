@@ -6,8 +6,8 @@
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
-import { LINK_LANDMARKS } from "../landmarks.ts";
-import { LowestOf } from "./lowest_of.ts";
+import { TRANSPORT_COVERAGE } from "../landmarks.ts";
+import { WindowedMin } from "./lowest_of.ts";
 
 /** Assumed before the first measurement. */
 const INITIAL_MS = 200;
@@ -43,7 +43,7 @@ const REORDERING_MEMORY_MS: Millis = 10_000;
 const MAX_DOUBLINGS = 10;
 
 /** Smoothed round-trip time to one process. */
-export class RoundTrip {
+export class RttEstimator {
   #smoothedMs = -1;
   #deviationMs = 0;
   /** The number of timeouts since the last sample. */
@@ -55,7 +55,7 @@ export class RoundTrip {
   #reorderingQuarters = 1;
   #spuriousAt: Millis = -Infinity;
   /** The longest recent delay of a reordered segment, as the minimum of its negation. */
-  readonly #negatedMaxDelay = new LowestOf(REORDERING_MEMORY_MS);
+  readonly #negatedMaxDelay = new WindowedMin(REORDERING_MEMORY_MS);
 
   /** The minimum round-trip time; Infinity before the first sample. */
   shortestMs: Millis = Infinity;
@@ -80,7 +80,7 @@ export class RoundTrip {
     // An estimate can be far too high, for example after a pause during the handshake, and the
     // average would take too long to adapt.
     if (this.#smoothedMs < 0 || ms < this.#smoothedMs / RESTART_FACTOR) {
-      if (this.#smoothedMs >= 0) LINK_LANDMARKS.estimateRestarted.pass();
+      if (this.#smoothedMs >= 0) TRANSPORT_COVERAGE.estimateRestarted.hit();
       this.#smoothedMs = ms;
       this.#deviationMs = ms / 2;
       return;
@@ -101,7 +101,7 @@ export class RoundTrip {
     const timeoutMs = Math.max(base, MIN_TIMEOUT_MS) * factor;
     const longestMs = Math.max(MAX_TIMEOUT_MS, 2 * base);
     if (timeoutMs <= longestMs) return timeoutMs;
-    LINK_LANDMARKS.slowestResend.pass();
+    TRANSPORT_COVERAGE.maxTimeoutReached.hit();
     return longestMs;
   }
 
@@ -115,7 +115,7 @@ export class RoundTrip {
     return this.timeoutMs(this.#timeouts);
   }
 
-  expire(): void {
+  onTimeout(): void {
     this.#timeouts++;
   }
 
@@ -124,7 +124,7 @@ export class RoundTrip {
    *
    * @param isSpurious Whether the reordered segment had already been requested.
    */
-  overtaken(lateMs: Millis, isSpurious: boolean, now: Millis): void {
+  onGapFilled(lateMs: Millis, isSpurious: boolean, now: Millis): void {
     if (this.#negatedMaxDelay.value === Infinity) {
       this.#negatedMaxDelay.add(-this.reorderingMs, now);
     }

@@ -7,7 +7,7 @@ import type { Millis } from "../../../core/protocol/process.ts";
  * 4.2).
  */
 const THRESHOLD_FRACTION = 1 / 8;
-export const WAIT_MIN_MS: Millis = 4;
+export const MIN_QUEUE_DELAY_MS: Millis = 4;
 const MAX_THRESHOLD_MS: Millis = 16;
 
 /**
@@ -22,7 +22,7 @@ const MIN_SAMPLES = 3;
 /** On a slow path, each datagram waits for the transmission of the one or two before it. */
 const SERIALIZATION_BYTES = 2500;
 
-export class RoundWaits {
+export class QueueDelaySamples {
   #longestMs: Millis = 0;
 
   count = 0;
@@ -32,20 +32,20 @@ export class RoundWaits {
    * The path's queue-free capacity: the bytes in flight at the minimum delay, less the queued
    * bytes. It is kept across rounds.
    */
-  fittingBytes = 0;
+  capacityBytes = 0;
 
   /** Whether another batch of samples is complete. */
-  get areEnough(): boolean {
+  get isBatchComplete(): boolean {
     return this.count % MIN_SAMPLES === 0;
   }
 
   /** Adds a queueing delay of `ms`, measured with `inFlightBytes` in flight. */
-  note(ms: Millis, inFlightBytes: number, roundTripMs: Millis): void {
+  add(ms: Millis, inFlightBytes: number, roundTripMs: Millis): void {
     this.count++;
     this.#longestMs = Math.max(this.#longestMs, ms);
     if (ms >= this.shortestMs) return;
     this.shortestMs = ms;
-    this.fittingBytes = inFlightBytes * roundTripMs / (roundTripMs + ms);
+    this.capacityBytes = inFlightBytes * roundTripMs / (roundTripMs + ms);
   }
 
   /**
@@ -54,10 +54,10 @@ export class RoundWaits {
    * @param bufferedMs The delay above which the receiver's own buffer overflows.
    * @param rate The delivery rate, in bytes per millisecond.
    */
-  showQueue(roundTripMs: Millis, bufferedMs: Millis, rate: number): boolean {
+  indicatesQueue(roundTripMs: Millis, bufferedMs: Millis, rate: number): boolean {
     if (this.count < MIN_SAMPLES || this.shortestMs === Infinity) return false;
     const thresholdMs = Math.max(
-      WAIT_MIN_MS,
+      MIN_QUEUE_DELAY_MS,
       Math.min(roundTripMs * THRESHOLD_FRACTION, MAX_THRESHOLD_MS, bufferedMs),
     ) +
       Math.min(SERIALIZATION_BYTES / rate, MAX_THRESHOLD_MS);
@@ -66,13 +66,13 @@ export class RoundWaits {
   }
 
   /** Discards the delays so far, but keeps counting. */
-  forget(): void {
+  resetDelays(): void {
     this.shortestMs = Infinity;
     this.#longestMs = 0;
   }
 
-  begin(): void {
-    this.forget();
+  startRound(): void {
+    this.resetDelays();
     this.count = 0;
   }
 }

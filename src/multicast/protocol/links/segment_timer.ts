@@ -4,7 +4,7 @@
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
-import { LINK_LANDMARKS } from "../landmarks.ts";
+import { TRANSPORT_COVERAGE } from "../landmarks.ts";
 import type { MemberLink } from "./member_link.ts";
 
 /**
@@ -19,7 +19,7 @@ const SAMPLE_INTERVAL_MS: Millis = 500;
  */
 const MAX_AMBIGUOUS_SAMPLES = 3;
 
-export class SegmentTimer {
+export class RttSampler {
   readonly #delaysAcks: boolean;
   #seq = 0;
   #sentAt: Millis = -Infinity;
@@ -40,21 +40,21 @@ export class SegmentTimer {
     this.#sentAt = now;
     for (const link of links) {
       link.isTimed = true;
-      link.isRepaired = false;
+      link.isSampleAmbiguous = false;
     }
     return true;
   }
 
   /** Call this when a member's acknowledgement advances. */
   stop(link: MemberLink, acknowledged: number, now: Millis): void {
-    const { isTimed, isRepaired, roundTrip } = link;
-    if (!(isTimed || isRepaired) || acknowledged < this.#seq) return;
-    link.isTimed = link.isRepaired = false;
+    const { isTimed, isSampleAmbiguous, roundTrip } = link;
+    if (!(isTimed || isSampleAmbiguous) || acknowledged < this.#seq) return;
+    link.isTimed = link.isSampleAmbiguous = false;
     const ms = now - this.#sentAt;
     const isLate = roundTrip.isMeasured && ms > roundTrip.timeoutMs();
-    link.untimed = isRepaired && isLate ? link.untimed + 1 : 0;
-    link.isDoubtful = isLate && (isTimed || link.untimed >= MAX_AMBIGUOUS_SAMPLES);
-    if (link.isDoubtful) LINK_LANDMARKS.estimateDoubted.pass();
+    link.ambiguousSamples = isSampleAmbiguous && isLate ? link.ambiguousSamples + 1 : 0;
+    link.needsRemeasuring = isLate && (isTimed || link.ambiguousSamples >= MAX_AMBIGUOUS_SAMPLES);
+    if (link.needsRemeasuring) TRANSPORT_COVERAGE.estimateRemeasured.hit();
     else if (isTimed) roundTrip.sample(ms);
   }
 }

@@ -17,7 +17,7 @@
  */
 
 import { SegmentKind } from "../frame.ts";
-import { ORDER_LANDMARKS } from "../landmarks.ts";
+import { ORDER_COVERAGE } from "../landmarks.ts";
 import { positionCount, processAt, seqAt, writePositions } from "../positions.ts";
 import type { ProcessId } from "../../../core/protocol/process.ts";
 import { SegmentQueue } from "../holdback_queue.ts";
@@ -45,7 +45,7 @@ export class CausalOrdering implements Ordering {
   }
 
   multicast(kind: number, payload: Uint8Array): void {
-    const { self, link: transport, sink } = this.#context;
+    const { self, transport, sink } = this.#context;
     this.#sendClock();
     this.#clock.advance(self, transport.multicast(0, kind, payload));
     sink.deliverSegment(self, kind, payload);
@@ -71,7 +71,7 @@ export class CausalOrdering implements Ordering {
   }
 
   /** Segments that remain held back depend on a message that no survivor has, and are dropped. */
-  conclude(): void {
+  flush(): void {
     this.advance();
   }
 
@@ -89,7 +89,7 @@ export class CausalOrdering implements Ordering {
 
   /** Sends the clock entries that have changed since they were last sent. */
   #sendClock(): void {
-    const { self, size, link: transport, positionLimit } = this.#context;
+    const { self, size, transport, positionLimit } = this.#context;
     const changed: [ProcessId, number][] = [];
     for (let q = 0; q < size; q++) {
       const seq = this.#clock.at(q);
@@ -97,7 +97,7 @@ export class CausalOrdering implements Ordering {
       changed.push([q, seq]);
       this.#sentClock.advance(q, seq);
     }
-    if (changed.length > positionLimit) ORDER_LANDMARKS.causal.clockSplit.pass();
+    if (changed.length > positionLimit) ORDER_COVERAGE.causal.clockSplit.hit();
     for (let i = 0; i < changed.length; i += positionLimit) {
       const payload = writePositions(changed.slice(i, i + positionLimit));
       this.#clock.advance(self, transport.multicast(0, SegmentKind.order, payload));
@@ -111,10 +111,10 @@ export class CausalOrdering implements Ordering {
   #deliverFrom(p: ProcessId): boolean {
     const queue = this.#holdback[p]!;
     const before = queue.count;
-    while (queue.count > 0 && !this.#context.sink.isSated) {
+    while (queue.count > 0 && !this.#context.sink.isBudgetSpent) {
       const { seq, kind, payload } = queue;
       if (kind === SegmentKind.order && !this.#coversAll(payload)) {
-        ORDER_LANDMARKS.causal.waitedForCause.pass();
+        ORDER_COVERAGE.causal.waitedForCause.hit();
         break;
       }
       queue.pop();

@@ -24,7 +24,7 @@ export class FifoOrdering implements Ordering {
   }
 
   multicast(kind: number, payload: Uint8Array): void {
-    const { self, link: transport, sink } = this.#context;
+    const { self, transport, sink } = this.#context;
     transport.multicast(0, kind, payload);
     sink.deliverSegment(self, kind, payload);
   }
@@ -41,7 +41,7 @@ export class FifoOrdering implements Ordering {
     // Segments are delivered as soon as they are accepted.
   }
 
-  conclude(): void {
+  flush(): void {
     // Nothing is held back, so nothing is left to flush.
   }
 

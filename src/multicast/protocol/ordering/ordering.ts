@@ -1,6 +1,6 @@
 /** The interface of a delivery order, which decides when a received segment may be delivered. */
 
-import type { Knowledge } from "../knowledge.ts";
+import type { AckMatrix } from "../knowledge.ts";
 import type { ProcessId } from "../../../core/protocol/process.ts";
 import type { SegmentHandler } from "../links/incoming_stream.ts";
 import type { ReliableMulticast } from "../links/reliable_multicast.ts";
@@ -11,7 +11,7 @@ export interface SegmentSink {
    * Whether this turn's delivery budget is used up. The remaining segments wait for the next
    * `advance`.
    */
-  readonly isSated: boolean;
+  readonly isBudgetSpent: boolean;
   deliverSegment(sender: ProcessId, kind: number, payload: Uint8Array): void;
 }
 
@@ -28,11 +28,11 @@ export interface OrderingContext {
   /** The maximum number of positions in one `order` segment. */
   readonly positionLimit: number;
   /** Whether the group may continue without some of its members. */
-  readonly isLasting: boolean;
+  readonly hasViewChanges: boolean;
   /** The initial logical time. */
   readonly time: number;
-  readonly knowledge: Knowledge;
-  readonly link: ReliableMulticast;
+  readonly ackMatrix: AckMatrix;
+  readonly transport: ReliableMulticast;
   readonly sink: SegmentSink;
 }
 
@@ -59,7 +59,7 @@ export interface Ordering extends SegmentHandler {
    * Ends a view: delivers each process's remaining segments up to `cut`, all of which have been
    * received. No method is called afterwards.
    */
-  conclude(cut: readonly number[]): void;
+  flush(cut: readonly number[]): void;
   /** Adds to `to` the processes that block the head of the hold-back queue. */
   collectAwaited(to: ProcessId[]): void;
 }

@@ -27,7 +27,7 @@
  */
 
 import { SegmentKind } from "../frame.ts";
-import { ORDER_LANDMARKS } from "../landmarks.ts";
+import { ORDER_COVERAGE } from "../landmarks.ts";
 import { positionCount, processAt, seqAt, writePositions } from "../positions.ts";
 import type { ProcessId } from "../../../core/protocol/process.ts";
 import { SegmentQueue } from "../holdback_queue.ts";
@@ -48,7 +48,7 @@ export class SequencerOrdering implements Ordering {
   readonly isUniform: boolean;
 
   constructor(context: OrderingContext) {
-    const { size, limit, isLasting: hasViewChanges } = context;
+    const { size, limit, hasViewChanges } = context;
     this.#context = context;
     this.#holdback = Array.from({ length: size }, () => new SegmentQueue(limit));
     this.#sequenced = new Array(size).fill(0);
@@ -66,7 +66,7 @@ export class SequencerOrdering implements Ordering {
   }
 
   multicast(kind: number, payload: Uint8Array): void {
-    const { self, link: transport } = this.#context;
+    const { self, transport } = this.#context;
     this.#holdback[self]!.push(transport.multicast(0, kind, payload), 0, kind, payload);
   }
 
@@ -104,7 +104,7 @@ export class SequencerOrdering implements Ordering {
    * All survivors have the same segments at this point, so they deliver the same sequence: the
    * sequenced segments up to the first that no survivor has, and then the rest, sender by sender.
    */
-  conclude(): void {
+  flush(): void {
     this.#safe.fill(Infinity);
     this.#deliverSequenced();
     for (const [p, queue] of this.#holdback.entries()) {
@@ -114,7 +114,7 @@ export class SequencerOrdering implements Ordering {
 
   /** At the sequencer: assigns positions to all received segments. */
   #assignPositions(): void {
-    const { link: transport, positionLimit } = this.#context;
+    const { transport, positionLimit } = this.#context;
     for (let positions = this.#unsequenced(); positions.length > 0;) {
       const batch = positions.slice(0, positionLimit);
       if (transport.room <= 0) return; // The send queue is full, because a member doesn't acknowledge.
@@ -135,11 +135,11 @@ export class SequencerOrdering implements Ordering {
   #deliverSequenced(): void {
     const stream = this.#holdback[SEQUENCER]!;
     const { sink } = this.#context;
-    while (!sink.isSated && stream.count > 0 && this.#isSafe(SEQUENCER, stream.seq)) {
+    while (!sink.isBudgetSpent && stream.count > 0 && this.#isSafe(SEQUENCER, stream.seq)) {
       const { kind, payload } = stream;
       if (kind === SegmentKind.order) {
         if (!this.#deliverPositions(payload)) {
-          ORDER_LANDMARKS.sequencer.waitedForMessage.pass();
+          ORDER_COVERAGE.sequencer.waitedForMessage.hit();
           return;
         }
         stream.pop();
@@ -167,7 +167,7 @@ export class SequencerOrdering implements Ordering {
   #deliverUpTo(p: ProcessId, seq: number): boolean {
     const queue = this.#holdback[p]!;
     while (queue.count > 0 && queue.seq <= seq) {
-      if (this.#context.sink.isSated || !this.#isSafe(p, queue.seq)) return false;
+      if (this.#context.sink.isBudgetSpent || !this.#isSafe(p, queue.seq)) return false;
       const { kind, payload } = queue;
       queue.pop();
       // An `order` segment from any process but the sequencer is forged.
@@ -178,14 +178,14 @@ export class SequencerOrdering implements Ordering {
 
   /** Whether the survivors of any failure will have this segment of p. */
   #isSafe(p: ProcessId, seq: number): boolean {
-    if (seq > this.#safe[p]!) this.#safe[p] = this.#context.knowledge.safe(p);
+    if (seq > this.#safe[p]!) this.#safe[p] = this.#context.ackMatrix.safe(p);
     return seq <= this.#safe[p]!;
   }
 
   /** If the segment isn't safe yet, adds to `to` the members that aren't known to have it. */
   #collectUnacknowledged(p: ProcessId, seq: number, to: ProcessId[]): void {
     if (this.#isSafe(p, seq)) return;
-    const { self, size, knowledge: ackMatrix } = this.#context;
+    const { self, size, ackMatrix } = this.#context;
     for (let q = 0; q < size; q++) if (q !== self && !ackMatrix.has(q, p, seq)) to.push(q);
   }
 }

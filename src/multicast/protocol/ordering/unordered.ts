@@ -10,8 +10,8 @@
  * This is what a program gets from plain UDP, and the baseline that the orders are compared with.
  */
 
-import { fragmentsOf, join } from "../fragmentation.ts";
-import { ORDER_LANDMARKS } from "../landmarks.ts";
+import { concatBytes, splitIntoFragments } from "../fragmentation.ts";
+import { ORDER_COVERAGE } from "../landmarks.ts";
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
 import { Frame, FrameKind, type GroupOutbox, MAX_MESSAGE_BYTES } from "../frame.ts";
 
@@ -40,17 +40,17 @@ export class UnorderedMulticast {
     this.#outbox = outbox;
     this.#fragmentBytes = fragmentBytes;
     this.#frame = new Frame(size);
-    this.#frame.kind = FrameKind.loose;
+    this.#frame.kind = FrameKind.bestEffort;
     this.#frame.from = self;
     this.#streams = Array.from({ length: size }, () => new BestEffortStream(dedupWindow));
   }
 
   multicast(seq: number, payload: Uint8Array): void {
     const frame = this.#frame;
-    frame.looseSeq = seq;
+    frame.bestEffortSeq = seq;
     frame.fragments = Math.max(1, Math.ceil(payload.length / this.#fragmentBytes));
     frame.fragment = 0;
-    for (const fragment of fragmentsOf(payload, this.#fragmentBytes)) {
+    for (const fragment of splitIntoFragments(payload, this.#fragmentBytes)) {
       frame.payloads[0] = fragment;
       this.#outbox.multicast(frame);
       frame.fragment++;
@@ -65,8 +65,8 @@ export class UnorderedMulticast {
     const payload = stream.add(frame);
     if (payload === null) return;
     stream.latestAt = now;
-    this.#outbox.received(frame.from, frame.looseSeq, NaN);
-    this.#outbox.deliver(frame.from, frame.looseSeq, NaN, payload);
+    this.#outbox.received(frame.from, frame.bestEffortSeq, NaN);
+    this.#outbox.deliver(frame.from, frame.bestEffortSeq, NaN, payload);
   }
 
   /** Returns the number of `sender`'s messages that have been delivered. */
@@ -97,7 +97,7 @@ class BestEffortStream {
 
   /** Returns the message that this frame completes, unless it was already delivered. */
   add(frame: Frame): Uint8Array | null {
-    const seq = frame.looseSeq;
+    const seq = frame.bestEffortSeq;
     if (this.#hasSeen(seq)) return null;
     const payload = frame.fragments === 1 ? frame.payloads[0]! : this.#assemble(frame);
     if (payload === null) return null;
@@ -107,12 +107,12 @@ class BestEffortStream {
   }
 
   #assemble(frame: Frame): Uint8Array | null {
-    let incomplete = this.#incomplete.get(frame.looseSeq);
+    let incomplete = this.#incomplete.get(frame.bestEffortSeq);
     if (incomplete === undefined) {
-      incomplete = { parts: [], fragments: frame.fragments, come: 0, sizeBytes: 0 };
-      this.#incomplete.set(frame.looseSeq, incomplete);
+      incomplete = { parts: [], fragments: frame.fragments, receivedCount: 0, sizeBytes: 0 };
+      this.#incomplete.set(frame.bestEffortSeq, incomplete);
       if (this.#incomplete.size > MAX_INCOMPLETE) {
-        ORDER_LANDMARKS.none.gaveWay.pass();
+        ORDER_COVERAGE.none.evicted.hit();
         for (const oldest of this.#incomplete.keys()) {
           this.#incomplete.delete(oldest);
           break;
@@ -126,15 +126,15 @@ class BestEffortStream {
     // Copy the fragment, because a view would keep the socket's whole receive block alive.
     incomplete.parts[frame.fragment] = fragment.slice();
     incomplete.sizeBytes += fragment.length;
-    if (++incomplete.come < frame.fragments) return null;
-    this.#incomplete.delete(frame.looseSeq);
-    return join(incomplete.parts, incomplete.sizeBytes);
+    if (++incomplete.receivedCount < frame.fragments) return null;
+    this.#incomplete.delete(frame.bestEffortSeq);
+    return concatBytes(incomplete.parts, incomplete.sizeBytes);
   }
 
   #hasSeen(seq: number): boolean {
     if (seq > this.#highest) return false;
     if (seq <= this.#highest - this.#dedupWindow) {
-      ORDER_LANDMARKS.none.forgotten.pass();
+      ORDER_COVERAGE.none.tooOld.hit();
       return true;
     }
     const bit = seq % this.#dedupWindow;
@@ -160,6 +160,6 @@ class BestEffortStream {
 interface IncompleteMessage {
   parts: Uint8Array[];
   fragments: number;
-  come: number;
+  receivedCount: number;
   sizeBytes: number;
 }

@@ -4,17 +4,17 @@
  */
 
 import type { Member } from "../views/view.ts";
-import type { StandingNews } from "./standing_news.ts";
+import type { NamedGroupEvent } from "./standing_news.ts";
 
 /**
  * The result of restoring the state of a group that has continued, or started, without this
  * process.
  */
-export interface Restored {
+export interface RestoreResult {
   /** The number of this process's messages that the state includes. */
-  readonly own: number;
+  readonly ownCount: number;
   /** This process's latest messages that its former group delivered and the new one is missing. */
-  readonly again: readonly Uint8Array[];
+  readonly toResend: readonly Uint8Array[];
   /**
    * A one-line description, set if the state contradicts what this process has delivered. The
    * process then leaves the group.
@@ -38,11 +38,11 @@ export interface Application {
    *
    * @param isMerge Whether this process comes from another group of the same name.
    */
-  restore(state: Uint8Array, isMerge: boolean): Restored | null;
+  restore(state: Uint8Array, isMerge: boolean): RestoreResult | null;
   /**
    * Describes in one line what may be lost if this process stops during a merge, before it has
    * compared its history with the winning group's. Only called if `hasHistory`.
    */
   describeUnmerged(): string;
-  news(event: StandingNews): void;
+  onEvent(event: NamedGroupEvent): void;
 }

@@ -5,17 +5,17 @@
 
 import type { Departed } from "../views/lasting_outbox.ts";
 import type { Member, MemberPath } from "../views/view.ts";
-import type { Contact, Leaver, Presence, StandingNews } from "./standing_news.ts";
+import type { Contact, FormerMember, NamedGroupEvent, Presence } from "./standing_news.ts";
 
 /** The difference between two consecutive views. */
 interface ViewChanges {
   readonly joined: readonly string[];
-  readonly departed: readonly Leaver[];
+  readonly departed: readonly FormerMember[];
 }
 
-export class Attendance {
+export class Roster {
   /** Why each former member left, by name. */
-  readonly #departed = new Map<string, Leaver["why"]>();
+  readonly #departed = new Map<string, FormerMember["why"]>();
   /** The IDs of the processes that have crashed, or are suspected to have. */
   readonly #crashed = new Set<number>();
   /** The names that have been reported as silent. */
@@ -24,20 +24,20 @@ export class Attendance {
   /** The members of the latest view. */
   members: readonly Member[] = [];
   /** The unreachable members while this process has no quorum; otherwise empty. */
-  cutOff: readonly Member[] = [];
+  unreachable: readonly Member[] = [];
 
   /** Whether this process has ever been in a view. */
-  get hasBegun(): boolean {
+  get hasJoined(): boolean {
     return this.members.length > 0;
   }
 
   /** Records that this member has crashed, or is suspected to have. */
-  end({ id }: Member): void {
+  markCrashed({ id }: Member): void {
     this.#crashed.add(id);
   }
 
   /** Records a new view and returns the changes. `left` has the known reasons for departures. */
-  follow(members: readonly Member[], left: readonly Departed[]): ViewChanges {
+  installView(members: readonly Member[], left: readonly Departed[]): ViewChanges {
     const before = this.members;
     this.members = members;
     const joined = before.length === 0 ? [] : without(members, before).map(({ name }) => name);
@@ -55,17 +55,17 @@ export class Attendance {
    * Returns an event for each member that has become silent, or reachable again, since the last
    * call.
    */
-  takeNews(): readonly StandingNews[] {
+  takeEvents(): readonly NamedGroupEvent[] {
     const left = [...this.#departed].flatMap(([name, why]) => why === "silent" ? [name] : []);
-    const silent = new Set([...left, ...this.cutOff.map(({ name }) => name)]);
+    const silent = new Set([...left, ...this.unreachable.map(({ name }) => name)]);
     const before = this.#silent;
     this.#silent = silent;
     const isHere = (name: string) => this.members.some((member) => member.name === name);
     const lost = [...silent].filter((name) => !before.has(name));
     const back = [...before].filter((name) => !silent.has(name) && isHere(name));
     return [
-      ...lost.map((name): StandingNews => ({ type: "silent", name })),
-      ...back.map((name): StandingNews => ({ type: "heard", name })),
+      ...lost.map((name): NamedGroupEvent => ({ type: "silent", name })),
+      ...back.map((name): NamedGroupEvent => ({ type: "heard", name })),
     ];
   }
 

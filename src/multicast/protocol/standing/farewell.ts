@@ -5,7 +5,7 @@ import type { Millis } from "../../../core/protocol/process.ts";
 /** How long a leave may be stuck on members that are possibly dead. */
 const LEAVE_TIMEOUT_MS: Millis = 5000;
 
-export interface Readiness {
+export interface LeaveConditions {
   /** Whether all of this member's messages have been delivered. */
   readonly isDone: boolean;
   /** Whether no other member can receive the leave request. */
@@ -14,17 +14,17 @@ export interface Readiness {
   readonly isProviding: boolean;
 }
 
-export class Farewell {
+export class GracefulLeave {
   #hasStarted = false;
   /** Whether the leave request has been sent. */
   #isRequested = false;
   #stuckSince: Millis = Infinity;
 
-  get hasBegun(): boolean {
+  get hasStarted(): boolean {
     return this.#hasStarted;
   }
 
-  begin(): void {
+  start(): void {
     this.#hasStarted = true;
   }
 
@@ -33,7 +33,7 @@ export class Farewell {
    * request or the messages don't get through, the member eventually abandons the group.
    */
   decide(
-    { isDone, isAlone, isProviding }: Readiness,
+    { isDone, isAlone, isProviding }: LeaveConditions,
     now: Millis,
   ): "wait" | "request-leave" | "abandon" {
     this.#isRequested ||= isDone;

@@ -48,7 +48,7 @@ const LIST_VALID_MS: Millis = 1500;
 const NONE_AWAITED: Awaited = { names: [] };
 
 /** What a process knows about the other candidates, while it looks for a group or has no quorum. */
-export class Gathering {
+export class Bootstrap {
   readonly #isStatic: boolean;
   readonly #isStrict: boolean;
   #contacts: readonly Contact[] = [];
@@ -79,7 +79,7 @@ export class Gathering {
    * created while a contact may be in another one.
    */
   constructor(
-    { isStatic, isCareful: isStrict }: { isStatic: boolean; isCareful: boolean },
+    { isStatic, isStrict }: { isStatic: boolean; isStrict: boolean },
     now: Millis,
   ) {
     this.#isStatic = isStatic;
@@ -93,13 +93,13 @@ export class Gathering {
   }
 
   /** Returns the contacts that aren't among `known`, with placeholder IDs. */
-  others(known: readonly Member[]): Member[] {
+  otherContacts(known: readonly Member[]): Member[] {
     return this.#contacts.filter((contact) => !known.some((each) => this.#isSame(each, contact)))
-      .map(({ name, host, port }, i) => ({ name, host, port, id: -1 - i, life: 0 }));
+      .map(({ name, host, port }, i) => ({ name, host, port, id: -1 - i, incarnation: 0 }));
   }
 
   /** Replaces the contacts, and returns whether they have changed. */
-  meet(contacts: readonly Contact[], isComplete: boolean): boolean {
+  setContacts(contacts: readonly Contact[], isComplete: boolean): boolean {
     this.#listedAt = null;
     const before = JSON.stringify(this.#contacts);
     this.#isListComplete = isComplete;
@@ -113,7 +113,7 @@ export class Gathering {
   }
 
   /** Restarts the timers when this process has left its group. */
-  begin(now: Millis): void {
+  restart(now: Millis): void {
     this.#since = now;
     this.#answeredAt = -Infinity;
   }
@@ -123,7 +123,7 @@ export class Gathering {
    *
    * @param isAnswer Whether it answers a request from this process.
    */
-  hear(from: Member, members: readonly Member[], isAnswer: boolean, now: Millis): void {
+  recordGroup(from: Member, members: readonly Member[], isAnswer: boolean, now: Millis): void {
     this.#revive(from);
     this.#groupMembers = members;
     this.#answeredAt = now;
@@ -134,7 +134,7 @@ export class Gathering {
   }
 
   /** Records that `member` is outside a group, and the number of its last view; 0 for none. */
-  note(member: Member, view: number): void {
+  recordLastView(member: Member, view: number): void {
     const { id } = member;
     this.#revive(member);
     this.#lastViews.delete(id);
@@ -173,7 +173,7 @@ export class Gathering {
   }
 
   /** Whether no process but these can be in a group. */
-  areAll(present: readonly Member[], dead: readonly Member[] = []): boolean {
+  isExhaustive(present: readonly Member[], dead: readonly Member[] = []): boolean {
     return !this.#isStrict || (this.#isListComplete && this.absent(present, dead).length === 0);
   }
 
@@ -203,7 +203,7 @@ export class Gathering {
   ): readonly Member[] | null {
     if (now - this.#answeredAt < ANSWER_TIMEOUT_MS) return null;
     if (this.#isStatic && isFirst) return this.#staticFounders(self, joiners, now);
-    if (!this.areAll([self, ...joiners])) return null;
+    if (!this.isExhaustive([self, ...joiners])) return null;
     if (this.#isStrict && !this.isListed(self, now)) return null;
     const isAlone = isFirst && this.#contacts.every(({ name }) => name === self.name);
     if (!isAlone && now - this.#since < ANSWER_TIMEOUT_MS) return null;
@@ -317,7 +317,7 @@ export class Gathering {
    * Whether the process may have a state. A later incarnation was in a group, but may not have
    * received the state there.
    */
-  #isFormerMember({ id, life: incarnation }: Member): boolean {
+  #isFormerMember({ id, incarnation }: Member): boolean {
     return this.#isStrict ? this.#lastView(id) > 0 : incarnation > 0;
   }
 

@@ -7,25 +7,25 @@
 import { RetryTimer } from "../../../core/protocol/backoff.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import {
-  figuresOf,
+  collectGroupStats,
+  EMPTY_GROUP_STATS,
   type GroupCounts,
-  type GroupFigures,
-  NO_FIGURES,
+  type GroupStats,
 } from "../views/group_figures.ts";
-import { type GroupNews, LastingGroup, type LastingOutbox } from "../views/lasting_group.ts";
-import { PATIENCE_MS } from "../views/member_watch.ts";
-import { hasSameAddress, isSame, type Member, positionOf, type View } from "../views/view.ts";
-import { isForwarded, type ViewMessage, type ViewNews } from "../views/view_messages.ts";
-import type { Attendance } from "./attendance.ts";
-import { Gathering } from "./gathering.ts";
+import { type ViewSyncEvent, ViewSyncGroup, type ViewSyncOutbox } from "../views/lasting_group.ts";
+import { FAILURE_TIMEOUT_MS } from "../views/member_watch.ts";
+import { hasSameAddress, isSameMember, type Member, positionOf, type View } from "../views/view.ts";
+import { isForwarded, type ViewMessage, type ViewMessageBody } from "../views/view_messages.ts";
+import type { Roster } from "./attendance.ts";
+import { Bootstrap } from "./gathering.ts";
 import { GroupNumbers } from "./group_numbers.ts";
 import type { Removal } from "./group_status.ts";
 import { NameConflicts } from "./name_conflicts.ts";
 import { Recovery } from "./recovery.ts";
-import { giveWayAfterMs, isSmaller, type Side } from "./split_brain.ts";
+import { isSmaller, type Side, yieldDelayMs } from "./split_brain.ts";
 import type { Awaited, Contact } from "./standing_news.ts";
-import type { StandingGroupOptions, StandingOutbox } from "./standing_options.ts";
-import type { StandingTeller } from "./standing_teller.ts";
+import type { NamedGroupOptions, NamedGroupOutbox } from "./standing_options.ts";
+import type { EventNotifier } from "./standing_teller.ts";
 import { Streaks } from "./streaks.ts";
 
 /** How often a group's first member announces the group, in order to find a second one. */
@@ -56,29 +56,29 @@ const ADOPT_TIMEOUT_MS: Millis = 1000;
 const ORPHAN_TIMEOUT_MS: Millis = 3000;
 
 /** What discovery needs from the `NamedGroup` that owns it. */
-export interface GroupFinderParts {
-  readonly outbox: StandingOutbox;
-  readonly teller: StandingTeller;
-  readonly attendance: Attendance;
+export interface DiscoveryContext {
+  readonly outbox: NamedGroupOutbox;
+  readonly notifier: EventNotifier;
+  readonly roster: Roster;
   /** Receives the output of whichever group the process is in. */
-  readonly inside: Pick<LastingOutbox, "deliver" | "save" | "restore" | "news">;
+  readonly upcalls: Pick<ViewSyncOutbox, "deliver" | "save" | "restore" | "onEvent">;
   /** Called when the process abandons a group, whose messages in flight have to be sent again. */
-  forgotten(): void;
+  onGroupDiscarded(): void;
   /** Whether the process wants to leave, and has nothing more to send. */
   isDone(): boolean;
   /** Whether the process has delivered messages that would be lost with its state. */
   hasHistory(): boolean;
   /** Called when the process has yielded to a second group that doesn't admit it. */
-  failMerge(): void;
+  onMergeFailed(): void;
 }
 
-export class GroupFinder {
-  readonly #options: StandingGroupOptions;
-  readonly #context: GroupFinderParts;
-  readonly #notifier: StandingTeller;
-  readonly #roster: Attendance;
-  readonly #groupOutbox: LastingOutbox;
-  readonly #bootstrap: Gathering;
+export class GroupDiscovery {
+  readonly #options: NamedGroupOptions;
+  readonly #context: DiscoveryContext;
+  readonly #notifier: EventNotifier;
+  readonly #roster: Roster;
+  readonly #groupOutbox: ViewSyncOutbox;
+  readonly #bootstrap: Bootstrap;
   readonly #recovery: Recovery;
   readonly #numbers: GroupNumbers;
   readonly #announceTimer: RetryTimer;
@@ -91,9 +91,9 @@ export class GroupFinder {
     FAST_ANNOUNCE_INTERVAL_MS / 2,
     FAST_ANNOUNCE_INTERVAL_MS / 2,
   );
-  #group: LastingGroup;
+  #group: ViewSyncGroup;
   /** This process's counts in earlier groups. */
-  #earlierCounts: GroupCounts = NO_FIGURES;
+  #earlierCounts: GroupCounts = EMPTY_GROUP_STATS;
   /** The number of the group that this process was last in; 0 if none. */
   #formerGroup = 0;
   /**
@@ -133,15 +133,15 @@ export class GroupFinder {
   /** Whether the others may be missing messages that this process sent before it was excluded. */
   hasUnconfirmed = false;
 
-  constructor(options: StandingGroupOptions, context: GroupFinderParts, now: Millis) {
-    const { self, kind, isCareful: isStrict } = options;
+  constructor(options: NamedGroupOptions, context: DiscoveryContext, now: Millis) {
+    const { self, kind, isStrict } = options;
     const { outbox } = context;
     this.#options = options;
     this.#context = context;
-    this.#notifier = context.teller;
-    this.#roster = context.attendance;
+    this.#notifier = context.notifier;
+    this.#roster = context.roster;
     this.#now = now;
-    this.#bootstrap = new Gathering({ isStatic: kind === "static", isCareful: isStrict }, now);
+    this.#bootstrap = new Bootstrap({ isStatic: kind === "static", isStrict }, now);
     const announceMs = isStrict && kind === "static"
       ? FAST_ANNOUNCE_INTERVAL_MS
       : ANNOUNCE_INTERVAL_MS;
@@ -150,7 +150,7 @@ export class GroupFinder {
     this.#recovery = new Recovery(this.#bootstrap);
     this.#numbers = new GroupNumbers(options.list);
     this.#groupOutbox = {
-      ...context.inside,
+      ...context.upcalls,
       open: (run, members, index) => {
         this.#isOutside = false;
         this.#runs.add(run);
@@ -160,16 +160,16 @@ export class GroupFinder {
         this.#runs.delete(run);
         outbox.close(run);
       },
-      tell: (to, message) => this.#send(to, message),
+      sendViewMessage: (to, message) => this.#send(to, message),
       multicasted: () => {},
       received: () => {},
-      news: (event) => this.#onEvent(event),
+      onEvent: (event) => this.#onEvent(event),
     };
     this.#group = this.#makeGroup(self);
   }
 
   /** The group that the process is in or is joining. Any input may replace it. */
-  get group(): LastingGroup {
+  get group(): ViewSyncGroup {
     return this.#group;
   }
 
@@ -189,13 +189,13 @@ export class GroupFinder {
 
   /** Whether this process is the first reachable member, which announces the group. */
   get isFirst(): boolean {
-    const first = this.#members.find((member) => !this.#roster.cutOff.includes(member));
-    return first !== undefined && isSame(first, this.#group.self);
+    const first = this.#members.find((member) => !this.#roster.unreachable.includes(member));
+    return first !== undefined && isSameMember(first, this.#group.self);
   }
 
   /** The current group's statistics, including the counts from earlier groups. */
-  get figures(): GroupFigures {
-    return figuresOf(this.#group, this.#earlierCounts);
+  get stats(): GroupStats {
+    return collectGroupStats(this.#group, this.#earlierCounts);
   }
 
   get contacts(): readonly Contact[] {
@@ -205,14 +205,14 @@ export class GroupFinder {
   /** Returns the processes that this one waits for, while it is outside or has no quorum. */
   awaited(now: Millis): Awaited {
     const { self, minority } = this.#group;
-    const joiners = this.#group.asking(now);
+    const joiners = this.#group.pendingJoiners(now);
     if (minority === null) {
       const awaited = this.#bootstrap.awaited(self, joiners, now);
       if (awaited.names.length > 0 || this.#bootstrap.isAnswered(now)) return awaited;
       return this.#recovery.awaitedOutside(joiners);
     }
-    const { cutOff: unreachable } = this.#roster;
-    if (this.#options.isCareful) {
+    const { unreachable } = this.#roster;
+    if (this.#options.isStrict) {
       return this.#recovery.awaitedInside(minority, unreachable, joiners);
     }
     return { names: unreachable.map(({ name }) => name), reason: "unreachable" };
@@ -223,15 +223,15 @@ export class GroupFinder {
    * that only that process has delivered are lost.
    */
   remove(name: string, now: Millis): Removal {
-    const { self, missed: suspected, minority, isOutside } = this.#group;
-    const joiners = this.#group.asking(now);
+    const { self, suspected, minority, isOutside } = this.#group;
+    const joiners = this.#group.pendingJoiners(now);
     const present = [self, ...minority?.survivors ?? this.#bootstrap.answering(now), ...joiners];
     const members = suspected.filter((member) => member.name === name);
     // If a process of this name was replaced, the request refers to the old one.
     const isReplaced = this.contacts.some((each) => each.name === name && each.isSuperseded);
     const contacts = this.#bootstrap.absent(present)
       .filter((contact) => contact.name === name && (contact.isSuperseded || !isReplaced));
-    for (const member of members) this.#group.end(member);
+    for (const member of members) this.#group.markDead(member);
     this.#bootstrap.markDead(contacts);
     const wasAwaited = this.#recovery.remove(name, members, present);
     if (members.length === 0 && contacts.length === 0 && !wasAwaited) {
@@ -247,19 +247,19 @@ export class GroupFinder {
       other.name === contact.name && hasSameAddress(other, contact) &&
       (other.id === undefined || contact.id === undefined || other.id === contact.id);
     // The proof may be late, and concern an earlier process at a live member's address.
-    for (const member of this.#group.missed.filter(matches)) this.#group.end(member);
+    for (const member of this.#group.suspected.filter(matches)) this.#group.markDead(member);
     this.#bootstrap.markDead(this.contacts.filter(matches));
   }
 
-  meet(contacts: readonly Contact[], isComplete: boolean): void {
-    if (!this.#bootstrap.meet(contacts, isComplete)) return;
+  setContacts(contacts: readonly Contact[], isComplete: boolean): void {
+    if (!this.#bootstrap.setContacts(contacts, isComplete)) return;
     if (this.#isOutside) this.#requestJoin([]);
     else if (this.isFirst) this.#announce();
   }
 
   /** Handles a membership message. Returns false if no process of this group can have sent it. */
   receive(message: ViewMessage, now: Millis): boolean {
-    const { group, from, news: body } = message;
+    const { group, from, body } = message;
     if (from.id === this.#group.self.id) return true;
     if (body.type === "terms") this.#receiveTerms(message, body, now);
     else if (!this.#numbers.includes(group)) this.#receiveForeign(message, now);
@@ -285,7 +285,7 @@ export class GroupFinder {
   tick(now: Millis): void {
     this.#group.tick(now);
     this.#formerGroup = this.#group.view?.group ?? this.#formerGroup;
-    if (this.#options.isCareful) this.#lastView = this.#group.view?.number ?? this.#lastView;
+    if (this.#options.isStrict) this.#lastView = this.#group.view?.number ?? this.#lastView;
     if (this.#mustAbandon(now)) this.#switchGroup(this.#laterJoiners(now), now);
     if (this.#wasExcluded) this.#rejoin();
     this.#checkMergeTimeout(now);
@@ -299,7 +299,7 @@ export class GroupFinder {
 
   /** Whether this process is in a program group that can't deliver. */
   get #lacksQuorum(): boolean {
-    return this.#options.isCareful && this.#roster.cutOff.length > 0;
+    return this.#options.isStrict && this.#roster.unreachable.length > 0;
   }
 
   /**
@@ -310,7 +310,7 @@ export class GroupFinder {
     return this.#lacksQuorum && this.#members.length > 0 ? [this.#group.self] : this.#members;
   }
 
-  #onEvent(event: GroupNews): void {
+  #onEvent(event: ViewSyncEvent): void {
     if (event.type === "view") {
       this.#mayCreate = this.isMerging = this.hasUnconfirmed = false;
       this.#recovery.reset();
@@ -318,34 +318,39 @@ export class GroupFinder {
     }
     if (event.type === "outside") {
       this.#isOutside = true;
-      this.#wasExcluded = this.#options.isCareful;
+      this.#wasExcluded = this.#options.isStrict;
       this.isMerging ||= this.isSplit;
       this.#noteSuccessors(this.#group.successors);
     }
-    this.#context.inside.news(event);
+    this.#context.upcalls.onEvent(event);
     if (event.type !== "view") return;
     // Two processes with the same name may have been admitted at the same time.
     const first = event.members.findIndex(({ name }) => name === this.#group.self.name);
     if (first < positionOf(this.#group.self, event.members)) this.#reportNameTaken();
   }
 
-  #makeGroup(self: Member): LastingGroup {
+  #makeGroup(self: Member): ViewSyncGroup {
     const {
       order,
       fragmentBytes,
-      patienceMs: failureTimeoutMs = PATIENCE_MS,
+      failureTimeoutMs = FAILURE_TIMEOUT_MS,
       paths,
       isAddressForwarded,
-      isCareful: isStrict,
+      isStrict,
     } = this.#options;
-    return new LastingGroup(self, {
+    return new ViewSyncGroup(self, {
       order,
       fragmentBytes,
-      patienceMs: failureTimeoutMs,
+      failureTimeoutMs,
       isAddressForwarded,
-      mayGoOn: (minority) =>
+      mayContinue: (minority) =>
         isStrict &&
-        this.#recovery.mayGoOn(minority, this.#lastView, this.#group.asking(this.#now), this.#now),
+        this.#recovery.mayContinue(
+          minority,
+          this.#lastView,
+          this.#group.pendingJoiners(this.#now),
+          this.#now,
+        ),
       ...paths,
     }, this.#groupOutbox);
   }
@@ -363,16 +368,16 @@ export class GroupFinder {
     for (const run of this.#runs) this.#groupOutbox.close(run);
     this.#isOutside = true;
     this.#formerGroup = 0;
-    this.#roster.cutOff = [];
+    this.#roster.unreachable = [];
     this.hasUnconfirmed ||= !this.#group.isSettled;
-    this.#context.forgotten();
-    this.#earlierCounts = figuresOf(this.#group, this.#earlierCounts);
+    this.#context.onGroupDiscarded();
+    this.#earlierCounts = collectGroupStats(this.#group, this.#earlierCounts);
     this.#group = this.#makeGroup(self);
   }
 
   /** Sends join requests to these members and to all known processes. */
   #requestJoin(members: readonly Member[]): void {
-    const others = this.#bootstrap.others([this.#group.self]);
+    const others = this.#bootstrap.otherContacts([this.#group.self]);
     this.#group.join([...members, ...this.#roster.members, ...others]);
   }
 
@@ -390,15 +395,15 @@ export class GroupFinder {
     this.#orphanedAt = this.#group.isOrphaned ? Math.min(this.#orphanedAt, now) : Infinity;
     if (this.#isOutside) return false;
     if (now - this.#orphanedAt >= ORPHAN_TIMEOUT_MS) return true;
-    if (now - this.#progressAt >= this.#options.toldWithinMs) return true;
-    if (!this.#options.isCareful) return this.#group.isForsaken;
-    return this.#roster.cutOff.length > 0 &&
-      this.#bootstrap.isOutdated(this.#lastView, this.#group.asking(now));
+    if (now - this.#progressAt >= this.#options.stateTimeoutMs) return true;
+    if (!this.#options.isStrict) return this.#group.hasLostQuorum;
+    return this.#roster.unreachable.length > 0 &&
+      this.#bootstrap.isOutdated(this.#lastView, this.#group.pendingJoiners(now));
   }
 
   /** Returns the joiners that were in a later view than this process. */
   #laterJoiners(now: Millis): Member[] {
-    return this.#group.asking(now).filter((other) =>
+    return this.#group.pendingJoiners(now).filter((other) =>
       this.#bootstrap.isOutdated(this.#lastView, [other])
     );
   }
@@ -417,9 +422,9 @@ export class GroupFinder {
   #switchGroup(members: readonly Member[], now: Millis): void {
     if (members.length > 0) this.#noteSuccessors(members);
     this.isMerging ||= this.isSplit;
-    this.#discardGroup({ ...this.#group.self, life: this.#group.self.life + 1 });
+    this.#discardGroup({ ...this.#group.self, incarnation: this.#group.self.incarnation + 1 });
     this.#mayCreate = true;
-    this.#bootstrap.begin(now);
+    this.#bootstrap.restart(now);
     this.#requestJoin(members);
   }
 
@@ -430,7 +435,7 @@ export class GroupFinder {
    */
   #announce(): void {
     const members = this.#announcedMembers;
-    for (const other of this.#bootstrap.others(this.#members)) {
+    for (const other of this.#bootstrap.otherContacts(this.#members)) {
       this.#sendBody(other, 0, { type: "inside", members });
     }
   }
@@ -439,34 +444,34 @@ export class GroupFinder {
     const isWaiting = this.isMerging && this.#isOutside && this.#bootstrap.isAnswered(now);
     this.#mergingAt = isWaiting ? Math.min(this.#mergingAt, now) : Infinity;
     if (now - this.#mergingAt >= MERGE_TIMEOUT_MS && this.#context.hasHistory()) {
-      this.#context.failMerge();
+      this.#context.onMergeFailed();
     }
   }
 
   /** Creates a group if the bootstrap rules select this process. */
   #tryBootstrap(now: Millis): void {
     const { self } = this.#group;
-    const isFirst = !this.#roster.hasBegun;
-    const joiners = this.#group.asking(now);
+    const isFirst = !this.#roster.hasJoined;
+    const joiners = this.#group.pendingJoiners(now);
     const isGivingUp = isFirst && this.#context.isDone();
     const mayCreate = !isGivingUp && (this.#mayCreate || joiners.length > 0) &&
       this.#recovery.awaitedOutside(joiners).names.length === 0;
     if (this.#lastView === 0) this.#numbers.expire(now);
-    this.#bootstrap.note(self, this.#lastView);
+    this.#bootstrap.recordLastView(self, this.#lastView);
     const founders = mayCreate ? this.#bootstrap.founders(self, joiners, isFirst, now) : null;
     if (founders !== null) {
       this.#createGroup(this.#numbers.draw(this.#options.random), founders, now);
       this.#sendMemberList(joiners);
       if (isFirst) this.#reportUnanswered([self, ...founders, ...joiners]);
-    } else if (isFirst || this.#options.isCareful) {
+    } else if (isFirst || this.#options.isStrict) {
       this.#notifier.waiting(this.awaited(now));
     }
   }
 
   #createGroup(number: number, members: readonly Member[], now: Millis): void {
     if (this.#formerGroup !== 0) this.#discardGroup(this.#group.self);
-    if (this.#options.isCareful && this.#lastView === 0) this.#notifier.tell({ type: "bootstrap" });
-    this.#group.found(number, members, now, this.#lastView + 1);
+    if (this.#options.isStrict && this.#lastView === 0) this.#notifier.emit({ type: "bootstrap" });
+    this.#group.create(number, members, now, this.#lastView + 1);
   }
 
   /**
@@ -474,15 +479,16 @@ export class GroupFinder {
    * reach.
    */
   #reportUnanswered(heard: readonly Member[]): void {
-    const names = this.#bootstrap.others(heard).map(({ name }) => name);
-    if (names.length > 0) this.#notifier.tell({ type: "unanswered", names });
+    const names = this.#bootstrap.otherContacts(heard).map(({ name }) => name);
+    if (names.length > 0) this.#notifier.emit({ type: "unanswered", names });
   }
 
   #receiveJoin(message: ViewMessage, isForwarded: boolean, now: Millis): boolean {
     const { from, group: wanted } = message;
     const group = this.#group;
-    this.#bootstrap.note(from, message.view);
-    const isNew = this.#isOutside && !group.asking(now).some((other) => isSame(other, from));
+    this.#bootstrap.recordLastView(from, message.view);
+    const isNew = this.#isOutside &&
+      !group.pendingJoiners(now).some((other) => isSameMember(other, from));
     const isAny = wanted === this.#numbers.any;
     if (!isAny && group.view !== null && group.view.group !== wanted) {
       this.#sendMemberList([from]); // The group that the joiner wants may no longer exist.
@@ -502,8 +508,8 @@ export class GroupFinder {
    * two chats can merge. A program group needs proof that the member is dead.
    */
   #releaseName(holder: Member): boolean {
-    if (this.#options.isCareful) return this.#group.minority!.dead.includes(holder);
-    const isCutOff = this.#roster.cutOff.includes(holder);
+    if (this.#options.isStrict) return this.#group.minority!.dead.includes(holder);
+    const isCutOff = this.#roster.unreachable.includes(holder);
     if (isCutOff) this.#group.suspect(holder);
     return isCutOff;
   }
@@ -511,15 +517,15 @@ export class GroupFinder {
   /** Rejects a joiner whose name is taken. */
   #rejectJoin(from: Member, holder: Member, now: Millis): boolean {
     this.#sendMemberList([{ ...from, name: "" }]); // Without the name, the reply isn't routed to the holder's listed address.
-    if (this.#nameConflicts.refuse(from, holder, this.#group.self, now)) {
+    if (this.#nameConflicts.recordRejection(from, holder, this.#group.self, now)) {
       this.#notifier.warn(`another process called ${from.name} tried to join, and was refused`);
     }
     return true;
   }
 
   /** Handles a message from a process with a different list of members. */
-  #receiveForeign({ from, view, news: body }: ViewMessage, now: Millis): void {
-    const { isCareful: isStrict } = this.#options;
+  #receiveForeign({ from, view, body }: ViewMessage, now: Millis): void {
+    const { isStrict } = this.#options;
     const isMismatch = !isStrict || this.#mismatches.observe(from.id, now) >= ADOPT_TIMEOUT_MS;
     if (isMismatch && this.contacts.some(({ name }) => name === from.name)) {
       this.#notifier.warn(`${from.name} ${this.#mismatchDescription}`);
@@ -537,7 +543,11 @@ export class GroupFinder {
    * Handles the member list of a group with another members file. If the terms agree, it counts as
    * this process's group.
    */
-  #receiveTerms(message: ViewMessage, body: ViewNews & { type: "terms" }, now: Millis): void {
+  #receiveTerms(
+    message: ViewMessage,
+    body: ViewMessageBody & { type: "terms" },
+    now: Millis,
+  ): void {
     const { group, view, from } = message;
     const { terms, members } = body;
     if (terms !== this.#options.terms || this.#numbers.includes(group)) return;
@@ -558,7 +568,7 @@ export class GroupFinder {
     } else if (this.#isOutside && !this.#bootstrap.isAnswered(now)) {
       this.isMerging ||= this.#lastView > 0;
       this.#numbers.adopt(group, now);
-      this.#bootstrap.hear(from, members, false, now);
+      this.#bootstrap.recordGroup(from, members, false, now);
       this.#noteSuccessors(members);
       this.#discardGroup(this.#group.self);
       this.#requestJoin(members);
@@ -588,12 +598,12 @@ export class GroupFinder {
     // Only announcements are answered, or two groups would answer each other forever.
     const mayAnswer = !isSameGroup || !this.#lacksQuorum;
     if (view === 0 && mayAnswer) {
-      for (const other of this.#options.isCareful ? members : [from]) {
+      for (const other of this.#options.isStrict ? members : [from]) {
         this.#sendBody(other, current.number, { type: "inside", members: this.#announcedMembers });
       }
     }
     if (isSameGroup && view < current.number && !this.#lacksQuorum) return true;
-    if (this.#options.isCareful && !isSameGroup) this.#relay(message, now);
+    if (this.#options.isStrict && !isSameGroup) this.#relay(message, now);
     this.#resolveSplitBrain(current, { group, members }, now);
     return false;
   }
@@ -605,20 +615,20 @@ export class GroupFinder {
     now: Millis,
   ): boolean {
     const { self } = this.#group;
-    const { isCareful: isStrict, isAddressForwarded = false } = this.#options;
+    const { isStrict, isAddressForwarded = false } = this.#options;
     // The announcement of a group without a quorum lists fewer members than its answers do.
     const isAnswering = this.#bootstrap.answering(now).some(({ id }) => id === from.id);
     if (isStrict && view === 0 && isAnswering) return true;
-    this.#bootstrap.hear(from, members, view > 0, now);
+    this.#bootstrap.recordGroup(from, members, view > 0, now);
     if (view >= this.#lastView) this.#noteSuccessors(members);
     const holder = this.#nameConflicts.holder(self, isAddressForwarded, members);
-    if (holder === undefined) this.#nameConflicts.end(self);
+    if (holder === undefined) this.#nameConflicts.clear(self);
     else {
-      if (this.#nameConflicts.refuse(self, holder, from, now)) this.#reportNameTaken();
+      if (this.#nameConflicts.recordRejection(self, holder, from, now)) this.#reportNameTaken();
       // A rejection is sent to this process's own address, so it doesn't show that frames would
       // arrive.
       if (isStrict) {
-        this.#group.receive({ group, view: 0, from, news: { type: "inside", members } }, now);
+        this.#group.receive({ group, view: 0, from, body: { type: "inside", members } }, now);
       }
       return false;
     }
@@ -640,19 +650,19 @@ export class GroupFinder {
    * this one: the others' host names can resolve to members of that group. All members must yield
    * together, or the rest would lose their quorum, or readmit this process.
    */
-  #relay({ group, from, news: body }: ViewMessage, now: Millis): void {
+  #relay({ group, from, body }: ViewMessage, now: Millis): void {
     const { self, view } = this.#group;
     if (this.#members.some(({ id }) => id === from.id) || !this.#relayTimer.due(now)) return;
     for (const member of this.#members) {
       if (member.id !== self.id) {
-        this.#send(member, { group, view: view!.number, from: self, news: body });
+        this.#send(member, { group, view: view!.number, from: self, body });
       }
     }
   }
 
   /** Handles a second group with this name, and yields to it if this side loses. */
   #resolveSplitBrain(own: View, other: Side, now: Millis): void {
-    if (!this.#options.isCareful) {
+    if (!this.#options.isStrict) {
       if (isSmaller(own, other)) this.#switchGroup(other.members, now);
       return;
     }
@@ -662,7 +672,7 @@ export class GroupFinder {
     );
     const hasHistory = this.#context.hasHistory();
     const rank = this.#lacksQuorum ? "no quorum" : isSmaller(own, other) ? "smaller" : "larger";
-    const afterMs = giveWayAfterMs(rank, hasHistory);
+    const afterMs = yieldDelayMs(rank, hasHistory);
     // The sizes change as members yield. The winner must not follow the first of them immediately.
     if (afterMs === Infinity) this.#rivals.end(other.group);
     if (this.#rivals.observe(other.group, now) < afterMs) return;
@@ -670,12 +680,12 @@ export class GroupFinder {
     this.isMerging = true;
     this.#numbers.adopt(other.group, now);
     this.#switchGroup(other.members, now);
-    this.#bootstrap.hear(other.members[0]!, other.members, false, now);
+    this.#bootstrap.recordGroup(other.members[0]!, other.members, false, now);
   }
 
   /** Describes the settings that differ in a process with the same group name. */
   get #mismatchDescription(): string {
-    const { isCareful: isStrict, kind } = this.#options;
+    const { isStrict, kind } = this.#options;
     if (!isStrict) return "has a different list of members, or a different manager";
     const list = kind === "static" ? "a different list of members, " : "a different ";
     return `has ${list}--order or --from-now-on: they must be the same for all`;
@@ -718,12 +728,12 @@ export class GroupFinder {
     this.#sendBody(to, 0, { type: "join", heard });
   }
 
-  #sendBody(to: Member, view: number, body: ViewNews): void {
+  #sendBody(to: Member, view: number, body: ViewMessageBody): void {
     this.#send(to, {
       group: this.#group.view?.group ?? 0,
       view,
       from: this.#group.self,
-      news: body,
+      body,
     });
   }
 
@@ -732,10 +742,10 @@ export class GroupFinder {
    * request.
    */
   #send(to: Member, message: ViewMessage): void {
-    this.#context.outbox.tell(to, {
+    this.#context.outbox.sendViewMessage(to, {
       ...message,
       group: message.group || this.#numbers.any,
-      view: message.news.type === "join" ? this.#lastView : message.view,
+      view: message.body.type === "join" ? this.#lastView : message.view,
     });
   }
 }

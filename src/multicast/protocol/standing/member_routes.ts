@@ -52,7 +52,11 @@ export class MemberRoutes {
   }
 
   /** Records the source address of a message. */
-  note({ from, view: number, news: body }: ViewMessage, address: Address, view: View | null): void {
+  recordSource(
+    { from, view: number, body }: ViewMessage,
+    address: Address,
+    view: View | null,
+  ): void {
     const isJoiner = body.type === "join";
     const isFound = body.type === "inside" && hasSameAddress(address, from) &&
       (this.#unanswered.get(from.id) ?? 0) > UNANSWERED_JOINS;
@@ -70,16 +74,16 @@ export class MemberRoutes {
    * Returns a copy of the message to send to a second address of its receiver, or null if none is
    * needed.
    */
-  copyOf(
+  extraCopy(
     message: ViewMessage,
     to: Member,
     view: View | null,
   ): { readonly message: ViewMessage; readonly address: Address } | null {
-    if (message.news.type === "join") {
-      return this.#isSilentAtListed(to, message.news.heard) ? { message, address: to } : null;
+    if (message.body.type === "join") {
+      return this.#isSilentAtListed(to, message.body.heard) ? { message, address: to } : null;
     }
     const source = this.#sources.get(to.id);
-    if (message.news.type !== "inside" || source === undefined) return null;
+    if (message.body.type !== "inside" || source === undefined) return null;
     if (isIpAddress(this.addressOf(to).host) || isInView(to.id, view)) return null;
     // View 0 doesn't count as an answer, so a joiner isn't admitted while frames wouldn't reach it.
     return {

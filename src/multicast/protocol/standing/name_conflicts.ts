@@ -42,13 +42,13 @@ export class NameConflicts {
    * In a program group only the holder's own rejection counts, because a dead member stays in a
    * view that has no quorum.
    */
-  refuse(joiner: Member, holder: Member, by: Member, now: Millis): boolean {
+  recordRejection(joiner: Member, holder: Member, by: Member, now: Millis): boolean {
     if (this.#isStrict && by.id !== holder.id) return false;
     return this.#streaks.observe(joiner.id, now) >= TAKEN_AFTER_MS;
   }
 
   /** Records that the joiner's name is free. */
-  end(joiner: Member): void {
+  clear(joiner: Member): void {
     this.#streaks.end(joiner.id);
   }
 }

@@ -10,7 +10,7 @@
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Member } from "../views/view.ts";
 import type { Minority } from "../views/view_parts.ts";
-import type { Gathering } from "./gathering.ts";
+import type { Bootstrap } from "./gathering.ts";
 import type { Awaited } from "./standing_news.ts";
 
 /**
@@ -18,13 +18,13 @@ import type { Awaited } from "./standing_news.ts";
  * removed.
  */
 export class Recovery {
-  readonly #bootstrap: Gathering;
+  readonly #bootstrap: Bootstrap;
   /** The members of the latest view that is known to have followed this process's last one. */
   #successors: readonly Member[] = [];
   /** The IDs of the processes that an operator has removed. */
   readonly #removed = new Set<number>();
 
-  constructor(bootstrap: Gathering) {
+  constructor(bootstrap: Bootstrap) {
     this.#bootstrap = bootstrap;
   }
 
@@ -55,7 +55,7 @@ export class Recovery {
   /** Whether the survivors of a view may decide the next one, all others being dead.
    *
    * @param view The number of the view. */
-  mayGoOn(minority: Minority, view: number, joiners: readonly Member[], now: Millis): boolean {
+  mayContinue(minority: Minority, view: number, joiners: readonly Member[], now: Millis): boolean {
     const { survivors, dead, deadAfterGap } = minority;
     if (this.#bootstrap.isOutdated(view, joiners)) return false;
     if (survivors.length >= dead.length) return true; // The dead were no majority, so they can't have decided a view.
@@ -64,7 +64,7 @@ export class Recovery {
     const isInformed = deadAfterGap.length === 0 ||
       survivors.some((survivor) => this.#bootstrap.isListed(survivor, now));
     return isInformed && this.#possiblyAhead(minority, joiners).length === 0 &&
-      this.#bootstrap.areAll([...survivors, ...joiners], dead);
+      this.#bootstrap.isExhaustive([...survivors, ...joiners], dead);
   }
 
   /** Returns the processes that a member without a quorum waits for. */

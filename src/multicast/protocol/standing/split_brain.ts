@@ -32,7 +32,7 @@ export function isSmaller(own: Side, other: Side): boolean {
 }
 
 /** Returns how long a program group must have seen the other one before it yields. */
-export function giveWayAfterMs(
+export function yieldDelayMs(
   rank: "no quorum" | "smaller" | "larger",
   hasDelivered: boolean,
 ): Millis {

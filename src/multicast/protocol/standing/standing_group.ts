@@ -18,18 +18,18 @@
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Frame } from "../frame.ts";
 import { SendQueue } from "../send_queue.ts";
-import { type GroupFigures, NO_FIGURES } from "../views/group_figures.ts";
-import type { GroupNews, LastingGroup } from "../views/lasting_group.ts";
+import { EMPTY_GROUP_STATS, type GroupStats } from "../views/group_figures.ts";
+import type { ViewSyncEvent, ViewSyncGroup } from "../views/lasting_group.ts";
 import type { Member, View } from "../views/view.ts";
 import type { ViewMessage } from "../views/view_messages.ts";
 import type { Application } from "./application.ts";
-import { Attendance } from "./attendance.ts";
-import { describeLosses, Farewell } from "./farewell.ts";
-import { GroupFinder } from "./group_finder.ts";
+import { Roster } from "./attendance.ts";
+import { describeLosses, GracefulLeave } from "./farewell.ts";
+import { GroupDiscovery } from "./group_finder.ts";
 import type { GroupStatus, Removal } from "./group_status.ts";
 import type { Contact, Presence } from "./standing_news.ts";
-import type { StandingGroupOptions, StandingOutbox } from "./standing_options.ts";
-import { StandingTeller } from "./standing_teller.ts";
+import type { NamedGroupOptions, NamedGroupOutbox } from "./standing_options.ts";
+import { EventNotifier } from "./standing_teller.ts";
 
 /** How often to check the timeouts of discovery and leaving, while any of them is running. */
 const POLL_INTERVAL_MS: Millis = 100;
@@ -40,19 +40,19 @@ const POLL_INTERVAL_MS: Millis = 100;
  */
 const DISCOVERY_TIMEOUT_MS: Millis = 5000;
 
-export class StandingGroup {
-  readonly #options: StandingGroupOptions;
+export class NamedGroup {
+  readonly #options: NamedGroupOptions;
   readonly #application: Application;
-  readonly #discovery: GroupFinder;
-  readonly #notifier: StandingTeller;
+  readonly #discovery: GroupDiscovery;
+  readonly #notifier: EventNotifier;
   readonly #queue = new SendQueue();
   /** The number of own messages that another member is known to have. */
   #sharedCount = 0;
-  readonly #roster = new Attendance();
+  readonly #roster = new Roster();
   #pollAt: Millis = -Infinity;
   readonly #startedAt: Millis;
   #tickedAt: Millis = -Infinity;
-  readonly #gracefulLeave = new Farewell();
+  readonly #gracefulLeave = new GracefulLeave();
   #isAbandoned = false;
   /**
    * Describes how this process's history conflicts with its group's. If set, the process is
@@ -66,29 +66,29 @@ export class StandingGroup {
   #stateReceivers: readonly string[] = [];
 
   constructor(
-    options: StandingGroupOptions,
+    options: NamedGroupOptions,
     application: Application,
-    outbox: StandingOutbox,
+    outbox: NamedGroupOutbox,
     now: Millis,
   ) {
     this.#options = options;
     this.#application = application;
-    this.#notifier = new StandingTeller(application);
+    this.#notifier = new EventNotifier(application);
     this.#startedAt = now;
-    this.#discovery = new GroupFinder(options, {
+    this.#discovery = new GroupDiscovery(options, {
       outbox,
-      teller: this.#notifier,
-      attendance: this.#roster,
-      inside: {
+      notifier: this.#notifier,
+      roster: this.#roster,
+      upcalls: {
         deliver: (sender, _seq, _time, payload) => this.#deliver(sender, payload),
         save: () => application.save(),
         restore: (state) => this.#restore(state),
-        news: (event) => this.#onEvent(event),
+        onEvent: (event) => this.#onEvent(event),
       },
-      forgotten: () => this.#queue.rewind(),
-      isDone: () => this.#gracefulLeave.hasBegun && this.underWay === 0,
+      onGroupDiscarded: () => this.#queue.rewind(),
+      isDone: () => this.#gracefulLeave.hasStarted && this.inFlight === 0,
       hasHistory: () => application.hasHistory,
-      failMerge: () => this.#leaveWithConflict(application.describeUnmerged()),
+      onMergeFailed: () => this.#leaveWithConflict(application.describeUnmerged()),
     }, now);
   }
 
@@ -99,7 +99,7 @@ export class StandingGroup {
 
   /** Whether the process is leaving, but has to stay until a joiner has the state. */
   get isHandingOver(): boolean {
-    return this.#gracefulLeave.hasBegun && !this.left && this.#group.isProviding;
+    return this.#gracefulLeave.hasStarted && !this.left && this.#group.isProviding;
   }
 
   /**
@@ -111,7 +111,7 @@ export class StandingGroup {
     const { self, view, left } = this.#group;
     const isHolder = view !== null && this.#application.hasHistory;
     const others = this.members.filter(({ id }) => id !== self.id).map(({ name }) => name);
-    const pendingJoiners = this.#group.asking(this.#tickedAt).map(({ name }) => name);
+    const pendingJoiners = this.#group.pendingJoiners(this.#tickedAt).map(({ name }) => name);
     const isLast = others.every((name) => this.#stateReceivers.includes(name));
     return describeLosses({
       undelivered: this.undelivered,
@@ -148,13 +148,13 @@ export class StandingGroup {
   }
 
   /** The number of own messages that haven't been delivered yet, including unsent ones. */
-  get underWay(): number {
+  get inFlight(): number {
     return this.#queue.unsettledCount;
   }
 
   /** Like `inFlight`, but a subclass may exclude its control messages. */
   get undelivered(): number {
-    return this.underWay;
+    return this.inFlight;
   }
 
   /** The number of own messages that no other member is known to have. */
@@ -162,16 +162,16 @@ export class StandingGroup {
     return this.#queue.count - this.#sharedCount;
   }
 
-  get figures(): GroupFigures {
-    const { figures: stats } = this.#discovery;
+  get stats(): GroupStats {
+    const { stats } = this.#discovery;
     const { multicast, delivered, resent } = stats;
-    if (this.left) return { ...NO_FIGURES, multicast, delivered, resent };
+    if (this.left) return { ...EMPTY_GROUP_STATS, multicast, delivered, resent };
     return { ...stats, waiting: stats.waiting + this.#queue.waitingCount };
   }
 
   /** Whether this process must look for others. Otherwise joiners will find it. */
   get isSeeking(): boolean {
-    return this.members.length <= 1 || this.#roster.cutOff.length > 0;
+    return this.members.length <= 1 || this.#roster.unreachable.length > 0;
   }
 
   /** When to call `tick` next; -Infinity for "at the end of this turn". */
@@ -181,29 +181,30 @@ export class StandingGroup {
       return -Infinity;
     }
     const needsPolling = this.isSeeking || this.#discovery.isFirst ||
-      this.#gracefulLeave.hasBegun ||
-      this.#notifier.isWatchful;
+      this.#gracefulLeave.hasStarted ||
+      this.#notifier.needsPolling;
     return Math.min(this.#group.deadline, needsPolling ? this.#pollAt : Infinity);
   }
 
   /** Returns the members in view order, followed by the known processes that aren't members. */
-  who(now: Millis): Presence[] {
+  presences(now: Millis): Presence[] {
     const isComplete = this.members.length > 1 && this.#options.kind === "open";
     const contacts = isComplete ? [] : this.#discovery.contacts;
     const { paths } = this.#group;
-    return this.#roster.presences(this.self, contacts, this.#group.asking(now), paths);
+    return this.#roster.presences(this.self, contacts, this.#group.pendingJoiners(now), paths);
   }
 
   status(now: Millis): GroupStatus {
     const { view } = this.#group;
-    const isWaiting = !this.left && (this.#discovery.isOutside || this.#roster.cutOff.length > 0);
+    const isWaiting = !this.left &&
+      (this.#discovery.isOutside || this.#roster.unreachable.length > 0);
     const { names = [], reason = null } = isWaiting ? this.#discovery.awaited(now) : {};
     return {
       state: this.#state,
       view: view && { group: view.group, number: view.number, members: view.members },
       waitingFor: names,
       reason: names.length > 0 ? reason : null,
-      joiners: this.#group.asking(now).map(({ name }) => name),
+      joiners: this.#group.pendingJoiners(now).map(({ name }) => name),
     };
   }
 
@@ -232,8 +233,8 @@ export class StandingGroup {
    *
    * @param isComplete Whether no other process can be in the group.
    */
-  meet(contacts: readonly Contact[], isComplete = true): void {
-    this.#discovery.meet(contacts, isComplete);
+  setContacts(contacts: readonly Contact[], isComplete = true): void {
+    this.#discovery.setContacts(contacts, isComplete);
   }
 
   /**
@@ -244,10 +245,10 @@ export class StandingGroup {
    * @throws {Error} This process is leaving.
    */
   multicast(payload: Uint8Array): number {
-    if (this.#gracefulLeave.hasBegun) {
+    if (this.#gracefulLeave.hasStarted) {
       throw new Error("A member that is leaving can't send anything");
     }
-    const { waitingMax: maxQueued } = this.#options;
+    const { maxQueued } = this.#options;
     if (this.#queue.waitingCount >= maxQueued) {
       throw new RangeError(`${maxQueued} messages are already waiting`);
     }
@@ -259,7 +260,7 @@ export class StandingGroup {
    * true when the others can continue without this process.
    */
   leave(): void {
-    this.#gracefulLeave.begin();
+    this.#gracefulLeave.start();
     this.#pollAt = -Infinity;
   }
 
@@ -274,14 +275,14 @@ export class StandingGroup {
    * member sooner.
    */
   suspect(member: Member): void {
-    this.#roster.end(member);
+    this.#roster.markCrashed(member);
     this.#group.suspect(member);
   }
 
   /** Reports that a member is proven dead. */
-  end(member: Member): void {
-    this.#roster.end(member);
-    this.#group.end(member);
+  markDead(member: Member): void {
+    this.#roster.markCrashed(member);
+    this.#group.markDead(member);
   }
 
   /** Handles a membership message. Returns false if no process of this group can have sent it. */
@@ -303,30 +304,30 @@ export class StandingGroup {
     if (this.#conflict === null) this.#sendWaiting(now);
     this.#discovery.tick(now);
     // The reason can change while the same members are missing.
-    if (this.#roster.cutOff.length > 0 && !this.#discovery.isOutside) {
+    if (this.#roster.unreachable.length > 0 && !this.#discovery.isOutside) {
       this.#notifier.blocked(this.#discovery.awaited(now));
     }
     this.#notifier.tick(now, this.#discovery.isOutside);
     if (this.members.length > 1) {
       this.#sharedCount = Math.max(this.#sharedCount, this.#queue.settledCount);
     }
-    if (this.#gracefulLeave.hasBegun) this.#continueLeave(now);
+    if (this.#gracefulLeave.hasStarted) this.#continueLeave(now);
     if (this.left && this.#conflict !== null) {
-      this.#application.news({ type: "failed", reason: this.#conflict });
+      this.#application.onEvent({ type: "failed", reason: this.#conflict });
     }
     if (now >= this.#pollAt) this.#pollAt = now + POLL_INTERVAL_MS;
   }
 
-  get #group(): LastingGroup {
+  get #group(): ViewSyncGroup {
     return this.#discovery.group;
   }
 
   get #state(): GroupStatus["state"] {
     if (this.left) return "left";
-    if (this.#gracefulLeave.hasBegun) return "leaving";
+    if (this.#gracefulLeave.hasStarted) return "leaving";
     if (this.#discovery.isOutside) return "joining";
     if (this.view === null) return "receiving-state";
-    return this.#roster.cutOff.length > 0 ? "cut-off" : "member";
+    return this.#roster.unreachable.length > 0 ? "cut-off" : "member";
   }
 
   #sendWaiting(now: Millis): void {
@@ -343,11 +344,11 @@ export class StandingGroup {
     this.#trackStateReceivers();
     // The last member admits a joiner that is already waiting, so that the state survives.
     const isWanted = this.members.length === 1 && this.#application.hasHistory &&
-      this.#group.asking(now).length > 0;
-    const isAlone = this.#roster.cutOff.length > 0 || this.#discovery.isOutside || isWanted;
+      this.#group.pendingJoiners(now).length > 0;
+    const isAlone = this.#roster.unreachable.length > 0 || this.#discovery.isOutside || isWanted;
     const mayFindReader = this.unseen > 0 && (this.view === null || this.#mayBeFound(now));
     const isDone = this.#discovery.isRefused || this.#conflict !== null ||
-      this.underWay === 0 && !mayFindReader && !isWanted && !this.#mustConfirmMessages;
+      this.inFlight === 0 && !mayFindReader && !isWanted && !this.#mustConfirmMessages;
     const decision = this.#gracefulLeave.decide({ isDone, isAlone, isProviding }, now);
     if (decision === "abandon") this.abandon();
     if (decision !== "request-leave") return;
@@ -359,7 +360,7 @@ export class StandingGroup {
   #trackStateReceivers(): void {
     const { view, isProviding, hasProvided } = this.#group;
     if (view === null) return;
-    const joiners = view.newcomers.map((p) => view.members[p]!)
+    const joiners = view.joiners.map((p) => view.members[p]!)
       .filter(({ id }) => id !== this.self.id).map(({ name }) => name);
     const hasState = ({ name }: Member) =>
       this.#stateReceivers.includes(name) && !joiners.includes(name);
@@ -373,12 +374,12 @@ export class StandingGroup {
 
   /** Whether this process has to rejoin to find out if the others have its messages. */
   get #mustConfirmMessages(): boolean {
-    return this.#options.isCareful && this.#discovery.hasUnconfirmed;
+    return this.#options.isStrict && this.#discovery.hasUnconfirmed;
   }
 
   /** Whether this process is alone only because the others haven't been found yet. */
   #mayBeFound(now: Millis): boolean {
-    const { kind, isCareful: isStrict } = this.#options;
+    const { kind, isStrict } = this.#options;
     return kind === "open" && !isStrict && this.members.length === 1 &&
       now - this.#startedAt < DISCOVERY_TIMEOUT_MS;
   }
@@ -396,36 +397,36 @@ export class StandingGroup {
     if (restored === null) return;
     if (restored.conflict !== undefined) return this.#leaveWithConflict(restored.conflict);
     // After a merge, each member resends its own messages that the winning group is missing.
-    this.#queue.requeue(restored.again);
-    this.#settle(restored.own);
+    this.#queue.requeue(restored.toResend);
+    this.#settle(restored.ownCount);
   }
 
   /** Leaves the group, and then reports the conflict between the two histories. */
   #leaveWithConflict(conflict: string): void {
     this.#conflict ??= conflict;
     this.#notifier.isMuted = true;
-    this.#gracefulLeave.begin();
+    this.#gracefulLeave.start();
   }
 
-  #onEvent(event: GroupNews): void {
+  #onEvent(event: ViewSyncEvent): void {
     switch (event.type) {
       case "view":
         return this.#installView(event);
       case "halted":
-        this.#roster.cutOff = event.from;
+        this.#roster.unreachable = event.from;
         // The next view will show whether the unreachable members are back.
-        if (event.from.length > 0) this.#notifier.tell(...this.#roster.takeNews());
+        if (event.from.length > 0) this.#notifier.emit(...this.#roster.takeEvents());
         else this.#notifier.blocked({ names: [] });
         return;
       case "outside":
-        this.#notifier.tell(event);
+        this.#notifier.emit(event);
     }
   }
 
-  #installView({ number, members, left }: GroupNews & { type: "view" }): void {
+  #installView({ number, members, left }: ViewSyncEvent & { type: "view" }): void {
     const lost = left.filter(({ why }) => why !== "left").map(({ member }) => member.name);
     // Only in Lamport's order does a delivery wait for more than half of the members.
-    const { isCareful: isStrict, order } = this.#options;
+    const { isStrict, order } = this.#options;
     const size = this.#roster.members.length;
     const isHalfEnough = order === "lamport" || size === 2;
     if (
@@ -434,20 +435,20 @@ export class StandingGroup {
     ) {
       const reason = `the group goes on without a majority: if ${lost.join(", ")} delivered ` +
         "messages while out of contact, those are lost";
-      this.#notifier.tell({ type: "warning", reason, isMinority: true });
+      this.#notifier.emit({ type: "warning", reason, isMinority: true });
     }
-    this.#roster.cutOff = [];
+    this.#roster.unreachable = [];
     // A joiner that has left no longer needs the state.
     this.#stateReceivers = this.#stateReceivers.filter((name) =>
       !left.some(({ member, why }) => member.name === name && why === "left")
     );
-    const changes = this.#roster.follow(members, left);
+    const changes = this.#roster.installView(members, left);
     const names = members.map(({ name }) => name);
     this.#notifier.waiting({ names: [] });
     this.#notifier.unblocked();
-    this.#notifier.tell(
+    this.#notifier.emit(
       { type: "view", number, members: names, ...changes },
-      ...this.#roster.takeNews(),
+      ...this.#roster.takeEvents(),
     );
   }
 }

@@ -27,12 +27,12 @@ export interface Contact {
 }
 
 /** A process that is no longer a member. */
-export interface Leaver {
+export interface FormerMember {
   readonly name: string;
   readonly why: Departure;
 }
 
-export type StandingNews =
+export type NamedGroupEvent =
   /**
    * This process is outside, and waits for these processes. The list is empty when the wait is
    * over.
@@ -51,7 +51,7 @@ export type StandingNews =
     readonly number: number;
     readonly members: readonly string[];
     readonly joined: readonly string[];
-    readonly departed: readonly Leaver[];
+    readonly departed: readonly FormerMember[];
   }
   /** This member has become unreachable, or reachable again. */
   | { readonly type: "silent"; readonly name: string }

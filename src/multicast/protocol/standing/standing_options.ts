@@ -2,17 +2,17 @@
 
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Random } from "../../../core/protocol/random.ts";
-import type { LastingOutbox } from "../views/lasting_group.ts";
+import type { ViewSyncOutbox } from "../views/lasting_group.ts";
 import type { ViewOptions } from "../views/view_parts.ts";
 import type { Member } from "../views/view.ts";
 
 /** The properties of the network that a host may know. */
-export type PathKnowledge = Pick<
+export type PathHints = Pick<
   ViewOptions,
   "limits" | "datagramBytes" | "largerDatagrams" | "isLocal"
 >;
 
-export interface StandingGroupOptions
+export interface NamedGroupOptions
   extends Pick<ViewOptions, "order" | "fragmentBytes" | "isAddressForwarded"> {
   readonly self: Member;
   /** The word for the group in messages to the user. */
@@ -36,21 +36,21 @@ export interface StandingGroupOptions
    * Whether to prevent split brain, by not creating a group while any process may be in an existing
    * one. Program groups are strict, and chats are not.
    */
-  readonly isCareful: boolean;
+  readonly isStrict: boolean;
   /**
    * How long a member may be silent before it is suspected.
    *
    * @default {FAILURE_TIMEOUT_MS}
    */
-  readonly patienceMs?: Millis;
-  readonly paths?: PathKnowledge;
+  readonly failureTimeoutMs?: Millis;
+  readonly paths?: PathHints;
   /** A joiner that receives no part of the state for this long looks for another group. */
-  readonly toldWithinMs: Millis;
+  readonly stateTimeoutMs: Millis;
   /** The maximum number of messages that may wait to be multicast. */
-  readonly waitingMax: number;
+  readonly maxQueued: number;
   /** Draws group numbers. */
   readonly random: Random;
 }
 
 /** The network below. Datagrams may be lost, duplicated and reordered. */
-export type StandingOutbox = Pick<LastingOutbox, "open" | "close" | "tell">;
+export type NamedGroupOutbox = Pick<ViewSyncOutbox, "open" | "close" | "sendViewMessage">;

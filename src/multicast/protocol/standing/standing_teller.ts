@@ -5,7 +5,7 @@
 
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Application } from "./application.ts";
-import type { Awaited, StandingNews } from "./standing_news.ts";
+import type { Awaited, NamedGroupEvent } from "./standing_news.ts";
 
 /**
  * A process that reaches the others again learns within this time whether they have excluded it.
@@ -14,8 +14,8 @@ const EXCLUSION_NOTICE_MS: Millis = 1000;
 
 const MAX_REMEMBERED_WARNINGS = 1000;
 
-export class StandingTeller {
-  readonly #application: Pick<Application, "news">;
+export class EventNotifier {
+  readonly #application: Pick<Application, "onEvent">;
   readonly #warned = new Set<string>();
   #waiting = "";
   #blocked = "";
@@ -27,18 +27,18 @@ export class StandingTeller {
   /** Suppresses all events, because the process is only in the group to leave it. */
   isMuted = false;
 
-  constructor(application: Pick<Application, "news">) {
+  constructor(application: Pick<Application, "onEvent">) {
     this.#application = application;
   }
 
   /** Whether `tick` has to be called regularly. */
-  get isWatchful(): boolean {
+  get needsPolling(): boolean {
     return this.#isHealing;
   }
 
-  tell(...events: readonly StandingNews[]): void {
+  emit(...events: readonly NamedGroupEvent[]): void {
     if (this.isMuted) return;
-    for (const event of events) this.#application.news(event);
+    for (const event of events) this.#application.onEvent(event);
   }
 
   /** Reports that this process is outside, and whom it waits for. */
@@ -46,7 +46,7 @@ export class StandingTeller {
     const text = awaited.names.length === 0 ? "" : JSON.stringify(awaited);
     if (text === this.#waiting) return;
     this.#waiting = text;
-    this.tell({ type: "waiting", ...awaited });
+    this.emit({ type: "waiting", ...awaited });
   }
 
   /**
@@ -61,14 +61,14 @@ export class StandingTeller {
     this.#healedAt = Infinity;
     if (this.#isHealing) return;
     this.#isCutOff = true;
-    this.tell({ type: "blocked", names, reason });
+    this.emit({ type: "blocked", names, reason });
   }
 
   /** Reports that this process is in a view with a quorum. */
   unblocked(): void {
     this.#blocked = "";
     this.#isHealing = false;
-    if (this.#isCutOff) this.tell({ type: "blocked", names: [] });
+    if (this.#isCutOff) this.emit({ type: "blocked", names: [] });
     this.#isCutOff = false;
   }
 
@@ -83,6 +83,6 @@ export class StandingTeller {
   warn(reason: string, isTaken = false): void {
     if (this.#warned.size >= MAX_REMEMBERED_WARNINGS || this.#warned.has(reason)) return;
     this.#warned.add(reason);
-    this.tell({ type: "warning", reason, isTaken });
+    this.emit({ type: "warning", reason, isTaken });
   }
 }

@@ -5,13 +5,13 @@
 
 import { RetryTimer } from "../../../core/protocol/backoff.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
-import { isSame, type Member, positionOf } from "./view.ts";
-import type { ViewNews } from "./view_messages.ts";
+import { isSameMember, type Member, positionOf } from "./view.ts";
+import type { ViewMessageBody } from "./view_messages.ts";
 
 const FIRST_RETRY_MS: Millis = 20;
 const MAX_RETRY_MS: Millis = 500;
 
-export class Admission {
+export class JoinClient {
   readonly #answered = new Set<number>();
   readonly #retryTimer = new RetryTimer(FIRST_RETRY_MS, MAX_RETRY_MS);
 
@@ -33,26 +33,26 @@ export class Admission {
   }
 
   /** Starts sending requests to these contacts, which must not include this process. */
-  begin(contacts: readonly Member[]): void {
+  start(contacts: readonly Member[]): void {
     this.#answered.clear();
     this.#setContacts(contacts);
   }
 
-  hear({ id }: Member): void {
+  recordAnswer({ id }: Member): void {
     this.#answered.add(id);
   }
 
   /** Adds a group's members to the contacts. */
-  meet(members: readonly Member[]): void {
-    const isKnown = (member: Member) => this.contacts.some((other) => isSame(other, member));
+  addContacts(members: readonly Member[]): void {
+    const isKnown = (member: Member) => this.contacts.some((other) => isSameMember(other, member));
     const unknown = members.filter((member) => !isKnown(member));
     if (unknown.length > 0) this.#setContacts([...this.contacts, ...unknown]);
   }
 
   /** Sends the requests if they are due. */
-  ask(now: Millis, send: (to: Member, body: ViewNews) => void): void {
+  tick(now: Millis, send: (to: Member, body: ViewMessageBody) => void): void {
     if (this.contacts.length === 0 || !this.#retryTimer.due(now)) return;
-    const body: ViewNews = { type: "join", heard: [...this.#flags, ...this.#answered] };
+    const body: ViewMessageBody = { type: "join", heard: [...this.#flags, ...this.#answered] };
     for (const member of this.contacts) send(member, body);
   }
 

@@ -10,9 +10,9 @@
 import { RetryTimer } from "../../../core/protocol/backoff.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import { type Frame, MAX_GROUP_SIZE } from "../frame.ts";
-import type { Remainder } from "./remainder.ts";
+import type { Flush } from "./remainder.ts";
 import { type Member, positionOf, type Successor, type View } from "./view.ts";
-import type { ViewNews } from "./view_messages.ts";
+import type { ViewMessageBody } from "./view_messages.ts";
 
 /** The backoff for repeating a decision to members that haven't installed the new view. */
 const FIRST_REMINDER_MS: Millis = 50;
@@ -21,12 +21,12 @@ const MAX_REMINDER_MS: Millis = 500;
 const MAX_DECISIONS = 16;
 
 /** Sends a process a message about the view with this number. */
-export type Tell = (to: Member, number: number, body: ViewNews) => void;
+export type SendViewMessage = (to: Member, number: number, body: ViewMessageBody) => void;
 
 export class EndedViews {
   readonly #successors = new Map<number, Successor>();
   /** The flushes that other members may still have to complete, by view number. */
-  readonly #flushes = new Map<number, Remainder>();
+  readonly #flushes = new Map<number, Flush>();
   readonly #reminders = new RetryTimer(FIRST_REMINDER_MS, MAX_REMINDER_MS);
   readonly #searches = new RetryTimer(FIRST_REMINDER_MS, MAX_REMINDER_MS);
   /**
@@ -34,14 +34,14 @@ export class EndedViews {
    * processes may have taken over the addresses of older ones.
    */
   readonly #members = new Map<number, Member>();
-  readonly #send: Tell;
+  readonly #send: SendViewMessage;
 
-  constructor(send: Tell) {
+  constructor(send: SendViewMessage) {
     this.#send = send;
   }
 
   /** Records the decision that ended the view with this number. */
-  note(number: number, successor: Successor): void {
+  recordDecision(number: number, successor: Successor): void {
     this.#successors.set(number, successor);
     this.#successors.delete(number - MAX_DECISIONS);
   }
@@ -51,11 +51,11 @@ export class EndedViews {
     for (const member of successor.members) {
       this.#send(member, view.number, { type: "decided", successor });
     }
-    this.release(view, successor);
+    this.notifyExcluded(view, successor);
   }
 
   /** Sends the decision to the members that aren't in the next view. */
-  release({ number, members }: View, successor: Successor): void {
+  notifyExcluded({ number, members }: View, successor: Successor): void {
     for (const member of members) {
       if (positionOf(member, successor.members) !== -1) continue;
       this.#send(member, number, { type: "decided", successor });
@@ -63,7 +63,7 @@ export class EndedViews {
   }
 
   /** Keeps an ended view, of which other members may still be missing segments. */
-  keep({ number, members }: View, flush: Remainder | null): void {
+  keep({ number, members }: View, flush: Flush | null): void {
     for (const member of members) {
       this.#members.delete(member.id);
       this.#members.set(member.id, member);
@@ -73,7 +73,7 @@ export class EndedViews {
   }
 
   /** Restarts the reminders when a new view is installed. */
-  restart(now: Millis): void {
+  restartReminders(now: Millis): void {
     this.#reminders.restart();
     this.#reminders.due(now);
   }
@@ -108,7 +108,7 @@ export class EndedViews {
    * Ends the flushes, because all members have installed the current view or this process has left
    * it.
    */
-  complete(): void {
+  closeFlushes(): void {
     if (this.#flushes.size === 0) return;
     for (const flush of this.#flushes.values()) flush.close();
     this.#flushes.clear();
@@ -124,11 +124,11 @@ export class EndedViews {
   }
 
   /** Answers a process that is in a different view than this one. */
-  correct(from: Member, number: number, body: ViewNews, view: View): void {
+  answerOtherView(from: Member, number: number, body: ViewMessageBody, view: View): void {
     const flush = this.#flushes.get(number);
     // A member that needs a flush that has already been closed can only rejoin.
     const successor = body.type === "want" ? undefined : this.#successors.get(number);
-    if (body.type === "want" && flush !== undefined) flush.give(from, body.run, body.held);
+    if (body.type === "want" && flush !== undefined) flush.serve(from, body.run, body.held);
     else if (number > view.number) this.#send(from, view.number, { type: "alive" });
     else if (successor !== undefined) this.#send(from, number, { type: "decided", successor });
     else this.#send(from, view.number, { type: "inside", members: view.members });

@@ -1,6 +1,6 @@
 /** Statistics of a process in its group, for metrics and reports. */
 
-import type { LastingGroup } from "./lasting_group.ts";
+import type { ViewSyncGroup } from "./lasting_group.ts";
 import type { MemberPath } from "./view.ts";
 
 /** Cumulative counters. */
@@ -13,7 +13,7 @@ export interface GroupCounts {
 }
 
 /** The counters and the current gauges. */
-export interface GroupFigures extends GroupCounts {
+export interface GroupStats extends GroupCounts {
   /** The number and the size of the current view; 0 without one. */
   readonly view: number;
   readonly members: number;
@@ -25,7 +25,7 @@ export interface GroupFigures extends GroupCounts {
   readonly paths: readonly MemberPath[];
 }
 
-export const NO_FIGURES: GroupFigures = {
+export const EMPTY_GROUP_STATS: GroupStats = {
   multicast: 0,
   delivered: 0,
   resent: 0,
@@ -37,9 +37,9 @@ export const NO_FIGURES: GroupFigures = {
 };
 
 /** Returns a group's statistics, with the counts from the process's earlier groups added. */
-export function figuresOf(
+export function collectGroupStats(
   group: Pick<
-    LastingGroup,
+    ViewSyncGroup,
     | "view"
     | "isCutOff"
     | "multicastCount"
@@ -48,8 +48,8 @@ export function figuresOf(
     | "undeliveredCount"
     | "paths"
   >,
-  before: GroupCounts = NO_FIGURES,
-): GroupFigures {
+  before: GroupCounts = EMPTY_GROUP_STATS,
+): GroupStats {
   const { view, isCutOff, paths } = group;
   return {
     view: view?.number ?? 0,

@@ -20,42 +20,42 @@
 
 import { assert } from "../../../core/protocol/assert.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
-import type { Frame, GroupState as Phase } from "../frame.ts";
-import { Admission } from "./admission.ts";
+import type { Frame, ProcessPhase as Phase } from "../frame.ts";
+import { JoinClient } from "./admission.ts";
 import { EndedViews } from "./ended_views.ts";
-import { type Departed, departuresOf, type LastingOutbox } from "./lasting_outbox.ts";
-import { LastingMessages } from "./lasting_messages.ts";
-import { Newcomers } from "./newcomers.ts";
+import { type Departed, listDepartures, type ViewSyncOutbox } from "./lasting_outbox.ts";
+import { CrossViewMessages } from "./lasting_messages.ts";
+import { JoinRequests } from "./newcomers.ts";
 import type { GroupState } from "./transfer_parts.ts";
 import {
-  isSame,
+  isSameMember,
   type Member,
   type MemberPath,
+  memberPaths,
   nextView,
-  pathsOf,
   positionOf,
   type Successor,
   type View,
 } from "./view.ts";
-import type { ViewMessage, ViewNews } from "./view_messages.ts";
+import type { ViewMessage, ViewMessageBody } from "./view_messages.ts";
 import { type ViewOutbox, ViewProcess } from "./view_process.ts";
 import { type Minority, VIEW_PARTS, type ViewOptions } from "./view_parts.ts";
 
-export type { GroupNews, LastingOutbox } from "./lasting_outbox.ts";
+export type { ViewSyncEvent, ViewSyncOutbox } from "./lasting_outbox.ts";
 
 /** One process's part in a view-synchronous group. */
-export class LastingGroup {
+export class ViewSyncGroup {
   readonly #options: ViewOptions;
-  readonly #outbox: LastingOutbox;
+  readonly #outbox: ViewSyncOutbox;
   readonly #parts: typeof VIEW_PARTS;
-  readonly #joinRequests = new Newcomers();
+  readonly #joinRequests = new JoinRequests();
   readonly #endedViews = new EndedViews((to, number, body) => this.#send(to, number, body));
   #self: Member;
   #current: ViewProcess | null = null;
-  readonly #messages: LastingMessages;
+  readonly #messages: CrossViewMessages;
   #isLeaving = false;
 
-  readonly #joinClient: Admission;
+  readonly #joinClient: JoinClient;
   /** The number of the group that this process was in or wants to join; 0 for any. */
   #group = 0;
   #outsideSince: Millis = -Infinity;
@@ -71,12 +71,12 @@ export class LastingGroup {
   /** The members of the view that last excluded this process. */
   successors: readonly Member[] = [];
 
-  constructor(self: Member, options: ViewOptions, outbox: LastingOutbox, parts = VIEW_PARTS) {
+  constructor(self: Member, options: ViewOptions, outbox: ViewSyncOutbox, parts = VIEW_PARTS) {
     this.#self = self;
     this.#options = options;
     this.#outbox = outbox;
-    this.#joinClient = new Admission(self, options.isAddressForwarded ?? false);
-    this.#messages = new LastingMessages(outbox);
+    this.#joinClient = new JoinClient(self, options.isAddressForwarded ?? false);
+    this.#messages = new CrossViewMessages(outbox);
     this.#parts = parts;
   }
 
@@ -102,19 +102,19 @@ export class LastingGroup {
 
   /** Whether this process is in no view, or in one without a quorum. */
   get isCutOff(): boolean {
-    return this.view === null || this.#current!.isHalted(this.#now);
+    return this.view === null || this.#current!.lacksQuorum(this.#now);
   }
 
   /** Whether the quorum is lost permanently, because all unreachable members have crashed. */
-  get isForsaken(): boolean {
+  get hasLostQuorum(): boolean {
     const current = this.#current;
-    return current !== null && current.isHalted(this.#now) &&
-      current.unheard.every((p) => current.hasEnded(p));
+    return current !== null && current.lacksQuorum(this.#now) &&
+      current.unreachable.every((p) => current.hasCrashed(p));
   }
 
   /** The members that this process or another member can't reach. */
-  get missed(): readonly Member[] {
-    return this.#current?.missed ?? [];
+  get suspected(): readonly Member[] {
+    return this.#current?.suspected ?? [];
   }
 
   /**
@@ -123,7 +123,7 @@ export class LastingGroup {
    */
   get isOrphaned(): boolean {
     if (this.#current === null || this.#current.hasState) return false;
-    const { view: { members, newcomers: joiners }, missed: suspected } = this.#current;
+    const { view: { members, joiners }, suspected } = this.#current;
     return members.every((member, p) => joiners.includes(p) || suspected.includes(member));
   }
 
@@ -150,8 +150,8 @@ export class LastingGroup {
   }
 
   /** Returns the other processes that are requesting to join. */
-  asking(now: Millis): Member[] {
-    return this.#joinRequests.asking(now);
+  pendingJoiners(now: Millis): Member[] {
+    return this.#joinRequests.pending(now);
   }
 
   /** Whether every member has heard from every other. */
@@ -161,7 +161,7 @@ export class LastingGroup {
 
   /** Whether the application may multicast now. If not, a later tick frees capacity. */
   get writable(): boolean {
-    return !this.#isLeaving && this.#current !== null && this.#messages.haveRoom(this.#current);
+    return !this.#isLeaving && this.#current !== null && this.#messages.hasRoom(this.#current);
   }
 
   /** Whether this process has delivered everything up to the last stop marker. */
@@ -188,7 +188,7 @@ export class LastingGroup {
 
   get deliveredCount(): number {
     const { hasState = false, process } = this.#current ?? {};
-    return this.#messages.counts.deliveredInAll + (hasState ? process!.deliveredCount : 0);
+    return this.#messages.counts.deliveredTotal + (hasState ? process!.deliveredCount : 0);
   }
 
   /** The number of messages that are held back, including this process's own. */
@@ -213,7 +213,9 @@ export class LastingGroup {
 
   /** The paths to the other members, in the current view. */
   get paths(): MemberPath[] {
-    return this.#current === null ? [] : pathsOf(this.#current.view, this.#current.process.paths);
+    return this.#current === null
+      ? []
+      : memberPaths(this.#current.view, this.#current.process.paths);
   }
 
   /** The IDs of the members that this process is waiting for. */
@@ -228,7 +230,7 @@ export class LastingGroup {
     if (this.left) return Infinity;
     const current = this.#current;
     if (current === null) return this.#joinClient.deadline;
-    if (this.#messages.areBehind(current) || current.successor !== null) return -Infinity;
+    if (this.#messages.canSendPending(current) || current.successor !== null) return -Infinity;
     const { process, view, deadline } = current;
     return process.ready ? deadline : Math.min(deadline, this.#endedViews.deadlineFor(view));
   }
@@ -239,9 +241,9 @@ export class LastingGroup {
    *
    * @param number The number of the first view.
    */
-  found(group: number, members: readonly Member[], now: Millis, number = 1): void {
+  create(group: number, members: readonly Member[], now: Millis, number = 1): void {
     this.#group = group;
-    const view: View = { group, number, members, newcomers: [] };
+    const view: View = { group, number, members, joiners: [] };
     this.#installView(view, 0, this.#messages.state(false), now);
     this.#reportedMembers = members; // Founders are not reported as having joined.
     this.#reportView(view, [], now);
@@ -255,7 +257,7 @@ export class LastingGroup {
   join(contacts: readonly Member[], group = this.#group): void {
     assert(this.#current === null, "a member can't join again");
     this.#group = group;
-    this.#joinClient.begin(this.#others(contacts));
+    this.#joinClient.start(this.#others(contacts));
   }
 
   /**
@@ -271,7 +273,7 @@ export class LastingGroup {
   /** Multicasts the stop marker, after all pending messages. */
   stop(now: Millis): void {
     this.#messages.isStopping = true;
-    if (this.#current !== null) this.#messages.catchUp(this.#current, now);
+    if (this.#current !== null) this.#messages.sendPending(this.#current, now);
   }
 
   /**
@@ -281,11 +283,11 @@ export class LastingGroup {
   leave(): void {
     this.#isLeaving = true;
     if (this.#current === null) this.left = this.#mayLeave;
-    else this.#current.look();
+    else this.#current.wake();
   }
 
-  measure(now: Millis): void {
-    this.#current?.process.measure(now);
+  measureRoundTrips(now: Millis): void {
+    this.#current?.process.measureRoundTrips(now);
   }
 
   /** Drops the join request of a process that has turned to another group. */
@@ -301,12 +303,12 @@ export class LastingGroup {
   }
 
   /** Reports that a member is proven dead, by evidence that no network device can produce. */
-  end(member: Member): void {
-    this.#joinRequests.end(member, this.#current);
+  markDead(member: Member): void {
+    this.#joinRequests.markDead(member, this.#current);
   }
 
   /** Handles a membership message. Returns false if no process of this group can have sent it. */
-  receive({ group, view: number, from, news: body }: ViewMessage, now: Millis): boolean {
+  receive({ group, view: number, from, body }: ViewMessage, now: Millis): boolean {
     if (this.left || from.id === this.#self.id) return true;
     const current = this.#current;
     if (body.type === "join") {
@@ -316,7 +318,7 @@ export class LastingGroup {
       return true;
     }
     if (current === null) {
-      this.#receiveOutside({ group, view: number, from, news: body }, now);
+      this.#receiveOutside({ group, view: number, from, body }, now);
       return true;
     }
     if (group !== current.view.group) return true; // The message concerns a former group.
@@ -331,11 +333,11 @@ export class LastingGroup {
     if (number !== current.view.number) {
       // The answer to an old decision would be another decision, and so on forever.
       const isOld = body.type === "decided" && number < current.view.number;
-      if (!isOld) this.#endedViews.correct(from, number, body, current.view);
+      if (!isOld) this.#endedViews.answerOtherView(from, number, body, current.view);
       return true;
     }
     const p = positionOf(from, current.view.members);
-    if (body.type === "decided") current.follow(body.successor, from); // A joiner may learn of the decision first.
+    if (body.type === "decided") current.learnDecision(body.successor, from); // A joiner may learn of the decision first.
     else if (p === -1) return false;
     else current.receive(p, body, now);
     return true;
@@ -364,9 +366,9 @@ export class LastingGroup {
     if (this.left) return;
     const current = this.#current;
     if (current === null) {
-      return this.#joinClient.ask(now, (to, body) => this.#send(to, 0, body));
+      return this.#joinClient.tick(now, (to, body) => this.#send(to, 0, body));
     }
-    this.#messages.catchUp(current, now);
+    this.#messages.sendPending(current, now);
     current.tick(now);
     if (current.hasState) this.#messages.settle(current.settledCount);
     const state = current.takeState();
@@ -375,7 +377,7 @@ export class LastingGroup {
     if (!current.process.ready) {
       const missing = current.process.waitingFor.map((p) => current.view.members[p]!);
       this.#endedViews.tick(current.view, missing, now);
-    } else this.#endedViews.complete();
+    } else this.#endedViews.closeFlushes();
     if (this.#checkQuorum(current, now)) this.#endedViews.search(current.view, now);
     const decision = current.takeDecision();
     if (decision !== null) this.#endedViews.announce(current.view, decision);
@@ -389,39 +391,39 @@ export class LastingGroup {
       ...this.#messages.outbox,
       open: (...channel) => this.#outbox.open(...channel),
       close: (run) => this.#outbox.close(run),
-      tell: (to, body) => this.#send(view.members[to]!, view.number, body),
+      sendViewMessage: (to, body) => this.#send(view.members[to]!, view.number, body),
     };
     this.#group = view.group;
-    this.#endedViews.restart(now);
+    this.#endedViews.restartReminders(now);
     this.#current = new ViewProcess(
       view,
       positionOf(this.#self, view.members),
       this.#options,
-      this.#messages.begin(view, time, state),
+      this.#messages.startView(view, time, state),
       this.#joinRequests,
       outbox,
       this.#parts,
       now,
     );
-    this.#joinRequests.admit(this.#current);
+    this.#joinRequests.onViewInstalled(this.#current);
   }
 
   /** Ends the current view, and installs the next one if this process is a member of it. */
   #changeView(current: ViewProcess, successor: Successor, now: Millis): void {
     const { view } = current;
-    this.#endedViews.note(view.number, successor);
+    this.#endedViews.recordDecision(view.number, successor);
     const self = positionOf(this.#self, successor.members);
-    if (self !== -1) this.#endedViews.release(view, successor);
-    const isJoiner = successor.newcomers.includes(self);
+    if (self !== -1) this.#endedViews.notifyExcluded(view, successor);
+    const isJoiner = successor.joiners.includes(self);
     if (self !== -1 && !isJoiner) {
-      current.conclude(now);
+      current.flush(now);
       this.#messages.settle(current.deliveredCounts[current.self]!);
     }
     this.#close(current);
-    const departures = departuresOf(view, successor, current, this.asking(now));
+    const departures = listDepartures(view, successor, current, this.pendingJoiners(now));
     if (self === -1) return this.#handleExclusion(successor.members, view.members);
     const next = nextView(view, successor);
-    const isProvider = self === 0 && successor.newcomers.length > 0;
+    const isProvider = self === 0 && successor.joiners.length > 0;
     const state = isJoiner ? null : this.#messages.state(isProvider);
     this.#installView(next, successor.time, state, now);
     if (!isJoiner) this.#reportView(next, departures, current.frozenAt);
@@ -430,7 +432,7 @@ export class LastingGroup {
   /** Closes the current view, and keeps the state that outlives it. */
   #close(current: ViewProcess): void {
     this.#endedViews.keep(current.view, current.close());
-    this.#messages.keep(current);
+    this.#messages.endView(current);
   }
 
   /** Applies the transferred state, which covers all messages delivered before the current view. */
@@ -453,29 +455,29 @@ export class LastingGroup {
     this.left = true;
   }
 
-  #send(to: Member, view: number, body: ViewNews): void {
-    if (isSame(to, this.#self)) return;
-    this.#outbox.tell(to, { group: this.#group, view, from: this.#self, news: body });
+  #send(to: Member, view: number, body: ViewMessageBody): void {
+    if (isSameMember(to, this.#self)) return;
+    this.#outbox.sendViewMessage(to, { group: this.#group, view, from: this.#self, body });
   }
 
   // --- events for the application
 
   #reportView({ members, number }: View, left: readonly Departed[], since: Millis): void {
     const before = this.#reportedMembers;
-    const joined = members.filter((member) => !before.some((other) => isSame(other, member)));
+    const joined = members.filter((member) => !before.some((other) => isSameMember(other, member)));
     this.#reportedMembers = members;
-    this.#outbox.news({ type: "view", number, members, joined, left, since });
+    this.#outbox.onEvent({ type: "view", number, members, joined, left, since });
   }
 
   /** Reports the loss or the return of the quorum. Returns true while there is no quorum. */
   #checkQuorum(current: ViewProcess, now: Millis): boolean {
-    const lacksQuorum = current.isHalted(now);
+    const lacksQuorum = current.lacksQuorum(now);
     if (!lacksQuorum && this.#reportedUnreachable === "") return false;
-    const from = lacksQuorum ? current.unheard.map((p) => current.view.members[p]!) : [];
+    const from = lacksQuorum ? current.unreachable.map((p) => current.view.members[p]!) : [];
     const ids = from.map(({ id }) => id).join();
     if (ids === this.#reportedUnreachable) return lacksQuorum;
     this.#reportedUnreachable = ids;
-    this.#outbox.news({ type: "halted", from });
+    this.#outbox.onEvent({ type: "halted", from });
     return lacksQuorum;
   }
 
@@ -489,25 +491,25 @@ export class LastingGroup {
   #handleExclusion(successors: readonly Member[], former: readonly Member[]): void {
     this.successors = successors;
     this.#current = null;
-    this.#endedViews.complete();
+    this.#endedViews.closeFlushes();
     this.left = this.#mayLeave;
     if (this.left) return;
-    this.#messages.counts.leave();
-    this.#self = { ...this.#self, life: this.#self.life + 1 };
+    this.#messages.counts.onExcluded();
+    this.#self = { ...this.#self, incarnation: this.#self.incarnation + 1 };
     this.#outsideSince = this.#now;
     this.join([...successors, ...former]);
-    this.#outbox.news({ type: "outside" });
+    this.#outbox.onEvent({ type: "outside" });
   }
 
-  #receiveOutside({ group, view: number, from, news: body }: ViewMessage, now: Millis): void {
+  #receiveOutside({ group, view: number, from, body }: ViewMessage, now: Millis): void {
     if (body.type === "inside") {
-      if (number > 0) this.#joinClient.hear(from);
-      this.#joinClient.meet(this.#others(body.members));
+      if (number > 0) this.#joinClient.recordAnswer(from);
+      this.#joinClient.addContacts(this.#others(body.members));
     } else if (body.type === "decided") {
       const { successor } = body;
       const self = positionOf(this.#self, successor.members);
-      if (!successor.newcomers.includes(self)) return;
-      this.#endedViews.note(number, successor);
+      if (!successor.joiners.includes(self)) return;
+      this.#endedViews.recordDecision(number, successor);
       this.#installView(nextView({ group, number }, successor), successor.time, null, now);
     }
   }

@@ -9,7 +9,7 @@
 import { sum } from "../../../core/protocol/sum.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import { SendQueue } from "../send_queue.ts";
-import type { LastingOutbox } from "./lasting_outbox.ts";
+import type { ViewSyncOutbox } from "./lasting_outbox.ts";
 import type { GroupState } from "./transfer_parts.ts";
 import type { View } from "./view.ts";
 import type { ViewOutbox, ViewProcess, ViewStart } from "./view_process.ts";
@@ -26,18 +26,18 @@ class MessageCounts {
   readonly #ahead = new Map<number, number>();
 
   /** The sum of `delivered`. */
-  deliveredInAll = 0;
+  deliveredTotal = 0;
   /** The totals of the earlier views' `GroupProcess` counters. */
   retransmitted = 0;
   inconsistencies = 0;
 
   /** Returns the number of messages received from each member of the view, by position. */
-  receivedOf({ members }: View): number[] {
+  receivedByPosition({ members }: View): number[] {
     return members.map(({ id }) => this.#received.get(id) ?? 0);
   }
 
   /** Whether this process delivered the message before the group did. */
-  isRepeated(sender: number, seq: number): boolean {
+  isDuplicate(sender: number, seq: number): boolean {
     return this.#ahead.size > 0 && seq <= (this.#ahead.get(sender) ?? 0);
   }
 
@@ -52,11 +52,11 @@ class MessageCounts {
       if (hasState) delivered.set(id, deliveredCounts[p]!);
       this.#received.set(id, receivedCounts[p]!);
     }
-    this.take({ delivered });
+    this.setDelivered({ delivered });
   }
 
   /** Records that this process has been excluded. */
-  leave(): void {
+  onExcluded(): void {
     this.skip(this.delivered);
   }
 
@@ -72,16 +72,16 @@ class MessageCounts {
     }
   }
 
-  take({ delivered }: Pick<GroupState, "delivered">): void {
+  setDelivered({ delivered }: Pick<GroupState, "delivered">): void {
     this.delivered = delivered;
-    this.deliveredInAll = sum(delivered.values());
+    this.deliveredTotal = sum(delivered.values());
   }
 }
 
 const EMPTY = new Uint8Array(0);
 
-export class LastingMessages {
-  readonly #application: LastingOutbox;
+export class CrossViewMessages {
+  readonly #application: ViewSyncOutbox;
   readonly #queue = new SendQueue();
   /** The latest own message that was reported to the application as multicast. */
   #reportedSeq = 0;
@@ -96,7 +96,7 @@ export class LastingMessages {
   /** Whether `stop` has been called. */
   isStopping = false;
 
-  constructor(application: LastingOutbox) {
+  constructor(application: ViewSyncOutbox) {
     this.#application = application;
     this.outbox = {
       multicasted: (seq, time, sizeBytes) => {
@@ -106,7 +106,7 @@ export class LastingMessages {
       },
       received: (sender, seq, time) => application.received(sender, seq, time),
       deliver: (sender, seq, time, payload) => {
-        if (!this.counts.isRepeated(sender, seq)) application.deliver(sender, seq, time, payload);
+        if (!this.counts.isDuplicate(sender, seq)) application.deliver(sender, seq, time, payload);
       },
     };
   }
@@ -121,22 +121,22 @@ export class LastingMessages {
   }
 
   /** Whether a new message can be multicast in this view. Messages from earlier views go first. */
-  haveRoom({ isOpen, process }: ViewProcess): boolean {
+  hasRoom({ isOpen, process }: ViewProcess): boolean {
     return !this.isStopping && isOpen && this.#queue.waitingCount === 0 && process.writable;
   }
 
   /**
    * Whether a message or the stop marker is waiting to be multicast, and the view has room for it.
    */
-  areBehind({ isOpen, process }: ViewProcess): boolean {
+  canSendPending({ isOpen, process }: ViewProcess): boolean {
     if (!isOpen) return false;
     if (this.#queue.waitingCount > 0) return process.writable;
     return this.isStopping && process.state === "running" && process.room > 0;
   }
 
   /** Multicasts the messages that the last view didn't deliver, and then the stop marker. */
-  catchUp(current: ViewProcess, now: Millis): void {
-    while (this.areBehind(current)) {
+  sendPending(current: ViewProcess, now: Millis): void {
+    while (this.canSendPending(current)) {
       if (this.#queue.waitingCount > 0) current.process.multicast(this.#queue.take(), now);
       else current.process.stop(now);
     }
@@ -177,12 +177,12 @@ export class LastingMessages {
    * Returns the initial state of a new view, in which all unsettled messages have to be multicast
    * again.
    */
-  begin(view: View, time: number, state: GroupState | null): ViewStart {
+  startView(view: View, time: number, state: GroupState | null): ViewStart {
     this.#queue.rewind();
     return {
       time: Math.max(time, this.#time),
       state,
-      received: this.counts.receivedOf(view),
+      received: this.counts.receivedByPosition(view),
       roundTripMs: this.#roundTripMs,
       contactAt: this.#contactAt,
     };
@@ -193,14 +193,14 @@ export class LastingMessages {
    * including its own.
    */
   restore(state: GroupState, self: number): void {
-    this.counts.take(state);
+    this.counts.setDelivered(state);
     if (state.ahead !== undefined) this.counts.skip(state.ahead);
     this.#queue.settle(state.delivered.get(self) ?? 0);
     this.#application.restore(state.application);
   }
 
   /** Keeps the counts, the clock and the measurements of a view that has ended. */
-  keep(ended: ViewProcess): void {
+  endView(ended: ViewProcess): void {
     this.counts.add(ended);
     this.#time = Math.max(this.#time, ended.process.time);
     this.#roundTripMs = ended.roundTripMs || this.#roundTripMs;

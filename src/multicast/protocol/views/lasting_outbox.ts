@@ -12,7 +12,7 @@ export interface Departed {
   readonly why: Departure;
 }
 
-export type GroupNews =
+export type ViewSyncEvent =
   /**
    * A new view. `joined` and `left` are the changes since this process's last view, and are empty
    * in its first.
@@ -35,13 +35,13 @@ export type GroupNews =
   | { readonly type: "outside" };
 
 /** The network below and the application above. The methods must not call back into the group. */
-export interface LastingOutbox {
+export interface ViewSyncOutbox {
   /** Opens a channel for frames with this run number, between these members. */
   open(run: number, members: readonly Member[], self: number): FrameOutbox;
   /** Closes the channel with this run number. */
   close(run: number): void;
   /** Sends a membership message, which may be lost. */
-  tell(to: Member, message: ViewMessage): void;
+  sendViewMessage(to: Member, message: ViewMessage): void;
   /** This process has multicast its message `seq`, counted from 1. */
   multicasted(seq: number, time: number, sizeBytes: number): void;
   /** A message from the process with this ID has been received from the network. */
@@ -56,23 +56,23 @@ export interface LastingOutbox {
    * this process doesn't deliver them again.
    */
   restore(state: Uint8Array): void;
-  news(event: GroupNews): void;
+  onEvent(event: ViewSyncEvent): void;
 }
 
 /**
  * Returns the members that aren't in the next view, with the reasons. A member that is rejoining
  * doesn't count as crashed, although its former incarnation has ended.
  */
-export function departuresOf(
+export function listDepartures(
   { members }: View,
   successor: Successor,
-  detector: { hasEnded(p: ProcessId): boolean },
+  detector: { hasCrashed(p: ProcessId): boolean },
   joiners: readonly Member[],
 ): Departed[] {
   const present = new Set([...successor.members, ...joiners].map(({ id }) => id));
   return members.flatMap((member, p) => {
     if (positionOf(member, successor.members) !== -1) return [];
-    const hasCrashed = detector.hasEnded(p) && !present.has(member.id);
+    const hasCrashed = detector.hasCrashed(p) && !present.has(member.id);
     const why = successor.left.includes(p) ? "left" : hasCrashed ? "ended" : "silent";
     return [{ member, why }];
   });

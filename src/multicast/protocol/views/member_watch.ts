@@ -11,7 +11,7 @@
  */
 
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
-import type { ViewNews } from "./view_messages.ts";
+import type { ViewMessageBody } from "./view_messages.ts";
 
 /**
  * By default, a member is suspected after this much silence.
@@ -19,12 +19,12 @@ import type { ViewNews } from "./view_messages.ts";
  * Trade-off: with less, a machine that is merely busy blocks the group briefly or is excluded; with
  * more, all members wait longer for a machine that has vanished.
  */
-export const PATIENCE_MS: Millis = 1000;
+export const FAILURE_TIMEOUT_MS: Millis = 1000;
 
 const HEARTBEATS_PER_TIMEOUT = 10;
 
 /** Extra time for a new member's first heartbeat, since its round-trip time is unknown. */
-export const FIRST_SIGN_MS: Millis = 1000;
+export const FIRST_HEARTBEAT_MS: Millis = 1000;
 
 /** The number of members that monitor each member. */
 const MONITORS_PER_MEMBER = 3;
@@ -62,10 +62,10 @@ const REFUTING_DATAGRAMS = 5;
 const RECENT_FRACTION = 0.8;
 const RECENT_MS: Millis = 1000;
 
-export class MemberWatch {
+export class FailureDetector {
   readonly #self: ProcessId;
   readonly #failureTimeoutMs: Millis;
-  readonly #send: (to: ProcessId, report: ViewNews) => void;
+  readonly #send: (to: ProcessId, report: ViewMessageBody) => void;
   readonly #peers: readonly PeerState[];
   /** The members that this one monitors, and those that monitor it. */
   readonly #monitored: readonly ProcessId[];
@@ -93,7 +93,7 @@ export class MemberWatch {
     self: ProcessId,
     firstMs: readonly Millis[],
     failureTimeoutMs: Millis,
-    send: (to: ProcessId, report: ViewNews) => void,
+    send: (to: ProcessId, report: ViewMessageBody) => void,
     now: Millis,
   ) {
     const size = firstMs.length;
@@ -111,7 +111,7 @@ export class MemberWatch {
   }
 
   /** The heartbeat interval. */
-  get signMs(): Millis {
+  get heartbeatMs(): Millis {
     return this.#failureTimeoutMs / HEARTBEATS_PER_TIMEOUT;
   }
 
@@ -121,28 +121,28 @@ export class MemberWatch {
   }
 
   /** Whether this member or another one suspects any member. */
-  get isSomebodyMissed(): boolean {
-    return this.#peers.some((peer) => peer.isMissed);
+  get isAnySuspected(): boolean {
+    return this.#peers.some((peer) => peer.isSuspected);
   }
 
   /** The members that this one can't reach, or that are isolated. */
-  get unheard(): ProcessId[] {
-    return this.#select(({ isUnheard: isUnreachable }) => isUnreachable);
+  get unreachable(): ProcessId[] {
+    return this.#select(({ isUnreachable }) => isUnreachable);
   }
 
   /** Whether this member or another one suspects p. */
-  isMissed(p: ProcessId): boolean {
-    return this.#peers[p]!.isMissed;
+  isSuspected(p: ProcessId): boolean {
+    return this.#peers[p]!.isSuspected;
   }
 
   /** Whether this member and p can't reach each other. */
-  isUnheard(p: ProcessId): boolean {
-    return this.#peers[p]!.isUnheard;
+  isUnreachable(p: ProcessId): boolean {
+    return this.#peers[p]!.isUnreachable;
   }
 
   /** Whether p seems to have crashed, or is proven dead. */
-  hasEnded(p: ProcessId): boolean {
-    return this.#peers[p]!.hasEnded;
+  hasCrashed(p: ProcessId): boolean {
+    return this.#peers[p]!.hasCrashed;
   }
 
   /** Whether p is proven dead. */
@@ -157,8 +157,8 @@ export class MemberWatch {
   }
 
   /** Records a datagram from p, which counts as a heartbeat. */
-  hear(p: ProcessId, now: Millis): void {
-    this.#peers[p]!.hear(this.#failureTimeoutMs, now);
+  recordHeartbeat(p: ProcessId, now: Millis): void {
+    this.#peers[p]!.recordHeartbeat(this.#failureTimeoutMs, now);
   }
 
   /**
@@ -166,8 +166,8 @@ export class MemberWatch {
    */
   suspect(p: ProcessId, now: Millis): void {
     const peer = this.#peers[p]!;
-    if (peer.hasEnded || p === this.#self) return;
-    peer.suspectedAt = now;
+    if (peer.hasCrashed || p === this.#self) return;
+    peer.crashSuspectedAt = now;
     this.#isReportSent = false;
   }
 
@@ -177,7 +177,7 @@ export class MemberWatch {
   }
 
   /** Records that p is proven dead. */
-  end(p: ProcessId): void {
+  markDead(p: ProcessId): void {
     const peer = this.#peers[p]!;
     if (peer.isDead || p === this.#self) return;
     peer.isDead = true;
@@ -189,7 +189,7 @@ export class MemberWatch {
    * a majority is treated as unreachable: it would coordinate without ever getting a quorum. A
    * member in both lists is suspected to have crashed; one that is only in `ended` is proven dead.
    */
-  learn(
+  receiveReport(
     from: ProcessId,
     silent: readonly ProcessId[],
     ended: readonly ProcessId[],
@@ -198,21 +198,21 @@ export class MemberWatch {
     const heard = this.#peers.filter((_, p) => !silent.includes(p) && !ended.includes(p)).length;
     const sender = this.#peers[from]!;
     const lacksQuorum = silent.includes(this.#self) && 2 * heard <= this.#peers.length;
-    if (!lacksQuorum || now >= sender.deafUntil) sender.lacksQuorumSince = Infinity;
+    if (!lacksQuorum || now >= sender.isolatedUntil) sender.lacksQuorumSince = Infinity;
     if (lacksQuorum) {
       sender.lacksQuorumSince = Math.min(sender.lacksQuorumSince, now);
-      sender.deafUntil = now + ISOLATED_HEARTBEATS * this.signMs;
+      sender.isolatedUntil = now + ISOLATED_HEARTBEATS * this.heartbeatMs;
     }
     // Just after a partition heals, both sides briefly report the same.
-    const hasLasted = now - sender.lacksQuorumSince >= ISOLATED_HEARTBEATS * this.signMs;
-    sender.isDeaf = lacksQuorum && (heard === 1 || hasLasted);
+    const hasLasted = now - sender.lacksQuorumSince >= ISOLATED_HEARTBEATS * this.heartbeatMs;
+    sender.isIsolated = lacksQuorum && (heard === 1 || hasLasted);
     for (const p of silent) if (p !== this.#self) this.#peers[p]!.isReported = true;
     for (const p of ended) {
       if (p === this.#self) continue;
       const peer = this.#peers[p]!;
       // Two members could otherwise keep a false report alive by repeating it to each other.
       if (peer.wasRefuted && now - peer.receivedAt < this.#failureTimeoutMs) continue;
-      if (silent.includes(p)) peer.suspectedAt = Math.min(peer.suspectedAt, now);
+      if (silent.includes(p)) peer.crashSuspectedAt = Math.min(peer.crashSuspectedAt, now);
       else peer.isDead = true;
     }
   }
@@ -232,11 +232,11 @@ export class MemberWatch {
    * Starts pinging the silent members that this one waits for and doesn't monitor. The ticks repeat
    * the pings until they are answered.
    */
-  ask(needed: readonly ProcessId[], now: Millis): void {
+  ping(needed: readonly ProcessId[], now: Millis): void {
     for (const [p, peer] of this.#peers.entries()) {
       const isNeeded = needed.includes(p) && !this.#monitored.includes(p) && !peer.isDead;
-      if (isNeeded) peer.ask(PING_AFTER_FRACTION * this.#failureTimeoutMs, now);
-      else if (!peer.isSilent) peer.isAsked = false;
+      if (isNeeded) peer.ping(PING_AFTER_FRACTION * this.#failureTimeoutMs, now);
+      else if (!peer.isSilent) peer.isPinged = false;
     }
   }
 
@@ -244,7 +244,7 @@ export class MemberWatch {
    * Goes back to expecting heartbeats only from the monitored members. The others now reply to
    * another coordinator.
    */
-  expectNone(): void {
+  expectMonitoredOnly(): void {
     for (const [p, peer] of this.#peers.entries()) {
       if (!peer.isExpected) continue;
       peer.isExpected = false;
@@ -258,22 +258,24 @@ export class MemberWatch {
     const lateMs = now - this.#checkAt;
     // After a pause, don't count the paused time as the others' silence: their heartbeats may be
     // waiting to be read.
-    if (lateMs > PAUSE_THRESHOLD_MS) { for (const peer of this.#peers) peer.excuse(lateMs, now); }
+    if (lateMs > PAUSE_THRESHOLD_MS) {
+      for (const peer of this.#peers) peer.discountPause(lateMs, now);
+    }
     if (lateMs > this.#recentMs / 2) this.#staleUntil = now + this.#recentMs / 2;
     const isHeartbeatDue = now >= this.#heartbeatAt;
     if (isHeartbeatDue) {
-      this.#heartbeatAt = now + this.signMs;
+      this.#heartbeatAt = now + this.heartbeatMs;
       // Repeat the report: some members may hear this one, and have to continue without it.
       if (this.#isIsolated) this.#isReportSent = false;
       for (const p of this.#monitors) this.#send(p, { type: "alive" });
-      for (const [p, { isAsked: isPinged }] of this.#peers.entries()) {
+      for (const [p, { isPinged }] of this.#peers.entries()) {
         if (isPinged) this.#send(p, { type: "ask" });
       }
     }
     for (const [p, peer] of this.#peers.entries()) {
-      if (now >= peer.deafUntil) peer.isDeaf = false;
+      if (now >= peer.isolatedUntil) peer.isIsolated = false;
       if (p === this.#self || peer.isSilent || !this.#isExpected(p)) continue;
-      if (now < peer.missedAt(this.#failureTimeoutMs)) continue;
+      if (now < peer.timeoutAt(this.#failureTimeoutMs)) continue;
       peer.isSilent = true;
       this.#isReportSent = false;
     }
@@ -289,7 +291,7 @@ export class MemberWatch {
    * @param isOpen Whether no view change is in progress.
    */
   trackContact(isOpen: boolean, now: Millis): void {
-    if (isOpen && now >= this.#staleUntil && !this.isSomebodyMissed) {
+    if (isOpen && now >= this.#staleUntil && !this.isAnySuspected) {
       const heardAt = Math.min(now, ...this.#monitored.map((p) => this.#peers[p]!.receivedAt));
       this.contactAt = Math.max(this.contactAt, heardAt);
     }
@@ -298,12 +300,12 @@ export class MemberWatch {
   }
 
   get #recentMs(): Millis {
-    return Math.min(RECENT_FRACTION * this.#failureTimeoutMs, this.signMs + RECENT_MS);
+    return Math.min(RECENT_FRACTION * this.#failureTimeoutMs, this.heartbeatMs + RECENT_MS);
   }
 
   /** Whether this member can't reach a majority, although more members may be alive. */
   get #isIsolated(): boolean {
-    const heard = this.#peers.filter(({ isUnheard: isUnreachable }) => !isUnreachable).length;
+    const heard = this.#peers.filter(({ isUnreachable }) => !isUnreachable).length;
     return this.#peers.some(({ isSilent }) => isSilent) && 2 * heard <= this.#peers.length;
   }
 
@@ -312,10 +314,10 @@ export class MemberWatch {
     // An isolated member may never be able to refute its suspicions. It reports them as silence,
     // and to the suspects too: they may hear it, and would wait for its replies.
     const isIsolated = this.#isIsolated;
-    const isGone = (peer: PeerState) => isIsolated ? peer.isDead : peer.hasEnded;
-    const report: ViewNews = {
+    const isGone = (peer: PeerState) => isIsolated ? peer.isDead : peer.hasCrashed;
+    const report: ViewMessageBody = {
       type: "missed",
-      silent: this.#select(({ isSilent, hasEnded: hasCrashed, isDead }) =>
+      silent: this.#select(({ isSilent, hasCrashed, isDead }) =>
         (isSilent || hasCrashed) && !isDead
       ),
       ended: this.#select(isGone),
@@ -326,7 +328,7 @@ export class MemberWatch {
   }
 
   #isExpected(p: ProcessId): boolean {
-    const { isExpected, isAsked: isPinged } = this.#peers[p]!;
+    const { isExpected, isPinged } = this.#peers[p]!;
     return this.#monitored.includes(p) || isExpected || isPinged;
   }
 
@@ -334,7 +336,7 @@ export class MemberWatch {
     let at = this.#peers.length > 1 ? this.#heartbeatAt : Infinity;
     for (const [p, peer] of this.#peers.entries()) {
       if (p === this.#self || peer.isSilent || !this.#isExpected(p)) continue;
-      at = Math.min(at, peer.missedAt(this.#failureTimeoutMs));
+      at = Math.min(at, peer.timeoutAt(this.#failureTimeoutMs));
     }
     return at;
   }
@@ -365,7 +367,7 @@ class PeerState {
   /** Whether another member has reported it as silent. */
   isReported = false;
   /** Since when the member seems to have crashed; Infinity if it doesn't. */
-  suspectedAt: Millis = Infinity;
+  crashSuspectedAt: Millis = Infinity;
   isDead = false;
   /** Whether the member has turned out to be alive after a report of its crash. */
   wasRefuted = false;
@@ -374,32 +376,32 @@ class PeerState {
   /** When the member's last datagram arrived. */
   receivedAt: Millis = -Infinity;
   /** Whether the member has reported that it can't reach a majority. */
-  isDeaf = false;
-  deafUntil: Millis = Infinity;
+  isIsolated = false;
+  isolatedUntil: Millis = Infinity;
   /** Since when the member has kept reporting that. */
   lacksQuorumSince: Millis = Infinity;
   /** Whether the member owes a reply in a view change. */
   isExpected = false;
   /** Whether the member has been pinged and hasn't replied. */
-  isAsked = false;
+  isPinged = false;
 
   constructor(firstAt: Millis) {
     this.#heardAt = firstAt;
   }
 
-  get hasEnded(): boolean {
-    return this.isDead || this.suspectedAt < Infinity;
+  get hasCrashed(): boolean {
+    return this.isDead || this.crashSuspectedAt < Infinity;
   }
 
-  get isUnheard(): boolean {
-    return this.isSilent || this.isDeaf || this.hasEnded;
+  get isUnreachable(): boolean {
+    return this.isSilent || this.isIsolated || this.hasCrashed;
   }
 
-  get isMissed(): boolean {
-    return this.isUnheard || this.isReported;
+  get isSuspected(): boolean {
+    return this.isUnreachable || this.isReported;
   }
 
-  hear(failureTimeoutMs: Millis, now: Millis): void {
+  recordHeartbeat(failureTimeoutMs: Millis, now: Millis): void {
     if (this.#isNew) this.#heardAt = now;
     this.#isNew = false;
     // Cap the sample. A longer gap was a timeout or a local pause, and would distort the estimate.
@@ -407,16 +409,16 @@ class PeerState {
     this.#deviationMs += (Math.abs(ms - this.#meanIntervalMs) - this.#deviationMs) / 4;
     this.#meanIntervalMs += (ms - this.#meanIntervalMs) / 8;
     this.#heardAt = Math.max(now, this.#heardAt);
-    this.isSilent = this.isReported = this.isAsked = false;
+    this.isSilent = this.isReported = this.isPinged = false;
     this.receivedAt = now;
     this.refute(failureTimeoutMs, now);
   }
 
   refute(failureTimeoutMs: Millis, now: Millis): void {
-    if (!this.hasEnded) return;
+    if (!this.hasCrashed) return;
     // A crashed process's last datagrams may arrive after the report, but not this late.
     const graceMs = Math.min(failureTimeoutMs, REFUTED_AFTER_MS);
-    if (now - this.suspectedAt >= graceMs) this.suspectedAt = Infinity;
+    if (now - this.crashSuspectedAt >= graceMs) this.crashSuspectedAt = Infinity;
     if (this.isDead) {
       this.#heardDeadAt = Math.min(this.#heardDeadAt, now);
       if (now - this.#heardDeadAt >= graceMs) this.#heardDeadCount++;
@@ -425,13 +427,13 @@ class PeerState {
       this.#heardDeadAt = Infinity;
       this.#heardDeadCount = 0;
     }
-    this.wasRefuted ||= !this.hasEnded;
+    this.wasRefuted ||= !this.hasCrashed;
   }
 
   /** Starts pinging the member if it has been silent for `silentMs`. */
-  ask(silentMs: Millis, now: Millis): void {
-    if (this.isAsked || now - this.#heardAt < silentMs) return;
-    this.isAsked = true;
+  ping(silentMs: Millis, now: Millis): void {
+    if (this.isPinged || now - this.#heardAt < silentMs) return;
+    this.isPinged = true;
     this.#heardAt = now; // The timeout starts now, since no heartbeat was expected before.
   }
 
@@ -442,12 +444,12 @@ class PeerState {
     this.#heardAt = Math.max(this.#heardAt, from - reductionMs);
   }
 
-  excuse(lateMs: Millis, now: Millis): void {
+  discountPause(lateMs: Millis, now: Millis): void {
     this.#heardAt = Math.max(this.#heardAt, Math.min(this.#heardAt + lateMs, now));
   }
 
   /** Returns when the member times out. */
-  missedAt(failureTimeoutMs: Millis): Millis {
+  timeoutAt(failureTimeoutMs: Millis): Millis {
     return this.#heardAt + failureTimeoutMs + 4 * this.#deviationMs;
   }
 }

@@ -7,12 +7,12 @@ import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
 import {
   hasSameAddress,
   hasTakenPort,
-  isSame,
+  isSameMember,
   type Member,
   positionOf,
   type View,
 } from "./view.ts";
-import { isForwarded, type ViewNews } from "./view_messages.ts";
+import { isForwarded, type ViewMessageBody } from "./view_messages.ts";
 
 /** A request expires after this long. Joiners repeat theirs twice a second. */
 const REQUEST_TTL_MS: Millis = 1500;
@@ -22,18 +22,18 @@ const MAX_REQUESTS = 1000;
 /** The part of a `ViewProcess` that receives evidence about its members. */
 interface CurrentView {
   readonly view: View;
-  end(p: ProcessId): void;
+  markDead(p: ProcessId): void;
   suspect(p: ProcessId): void;
-  look(): void;
+  wake(): void;
 }
 
 interface JoinRequest {
   readonly member: Member;
   readonly heard: ReadonlySet<number>;
-  readonly askedAt: Millis;
+  readonly requestedAt: Millis;
 }
 
-export class Newcomers {
+export class JoinRequests {
   readonly #requests = new Map<number, JoinRequest>();
   /** The IDs of the processes that are proven dead, and haven't requested to join since. */
   readonly #dead = new Set<number>();
@@ -49,10 +49,10 @@ export class Newcomers {
     heard: readonly number[],
     current: CurrentView | null,
     now: Millis,
-  ): ViewNews | null {
+  ): ViewMessageBody | null {
     const members = current?.view.members ?? [];
     // A request from an earlier incarnation may arrive late.
-    if (members.some(({ id, life: incarnation }) => id === from.id && incarnation > from.life)) {
+    if (members.some(({ id, incarnation }) => id === from.id && incarnation > from.incarnation)) {
       return null;
     }
     this.#dead.delete(from.id);
@@ -62,26 +62,26 @@ export class Newcomers {
     if (positionOf(from, members) === -1) this.#record(from, heard, now);
     if (current === null) return null;
     for (const [p, member] of members.entries()) {
-      if (isSame(member, from)) continue;
+      if (isSameMember(member, from)) continue;
       // A process has one incarnation at a time.
       if (member.id === from.id || hasTakenPort(from, isForwarded(from, heard), member)) {
-        current.end(p);
+        current.markDead(p);
       } else if (member.name === from.name && hasSameAddress(member, from)) current.suspect(p);
     }
-    current.look();
+    current.wake();
     return { type: "inside", members };
   }
 
   #record(member: Member, heard: readonly number[], now: Millis): void {
     const before = this.#requests.get(member.id);
     if (before === undefined && this.#requests.size >= MAX_REQUESTS) return;
-    if (before !== undefined && before.member.life > member.life) return;
+    if (before !== undefined && before.member.incarnation > member.incarnation) return;
     for (const { member: other } of this.#requests.values()) {
       const isFormer = other.id !== member.id && hasSameAddress(other, member) &&
         (other.name === member.name || !isForwarded(member, heard));
       if (isFormer) this.#requests.delete(other.id); // Replies no longer reach the earlier process.
     }
-    this.#requests.set(member.id, { member, heard: new Set(heard), askedAt: now });
+    this.#requests.set(member.id, { member, heard: new Set(heard), requestedAt: now });
   }
 
   withdraw({ id }: Member): void {
@@ -96,7 +96,7 @@ export class Newcomers {
   }
 
   /** Records that this member is proven dead. */
-  end({ id }: Member, current: CurrentView | null): void {
+  markDead({ id }: Member, current: CurrentView | null): void {
     this.#dead.add(id);
     if (current !== null) this.#reportDead(current);
   }
@@ -105,7 +105,7 @@ export class Newcomers {
    * Call this when a view is installed. Drops its members' requests, and passes known crashes on to
    * it.
    */
-  admit(current: CurrentView): void {
+  onViewInstalled(current: CurrentView): void {
     for (const { id } of current.view.members) this.#requests.delete(id);
     // The view may have been decided before some of its members were known to be dead.
     this.#reportDead(current);
@@ -117,13 +117,13 @@ export class Newcomers {
 
   #reportDead(current: CurrentView): void {
     for (const [p, { id }] of current.view.members.entries()) {
-      if (this.#dead.has(id)) current.end(p);
+      if (this.#dead.has(id)) current.markDead(p);
     }
   }
 
   /** Returns the processes whose requests haven't expired. */
-  asking(now: Millis): Member[] {
-    for (const [id, { askedAt: requestedAt }] of this.#requests) {
+  pending(now: Millis): Member[] {
+    for (const [id, { requestedAt }] of this.#requests) {
       if (now - requestedAt > REQUEST_TTL_MS) this.#requests.delete(id);
     }
     return [...this.#requests.values()].map(({ member }) => member);
@@ -133,10 +133,11 @@ export class Newcomers {
    * Returns the joiners that all these members have answered. A joiner that only some members can
    * reach would be excluded again immediately.
    */
-  ready(by: readonly Member[], now: Millis): Member[] {
-    return this.asking(now).filter((member) => {
+  admissible(by: readonly Member[], now: Millis): Member[] {
+    return this.pending(now).filter((member) => {
       const { heard } = this.#requests.get(member.id)!;
-      return by.every(({ id }) => heard.has(id)) && !by.some((other) => isSame(other, member));
+      return by.every(({ id }) => heard.has(id)) &&
+        !by.some((other) => isSameMember(other, member));
     });
   }
 }

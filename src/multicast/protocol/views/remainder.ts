@@ -11,9 +11,9 @@ import type { Frame, FrameOutbox } from "../frame.ts";
 import type { GroupProcess } from "../group_process.ts";
 import type { Segment } from "../links/retained_segments.ts";
 import { Transfer } from "./transfer.ts";
-import { partsOfSegments, readSegment } from "./transfer_parts.ts";
-import { type Member, positionOf, transferRunOf, type View } from "./view.ts";
-import type { ViewNews } from "./view_messages.ts";
+import { decodeSegmentPart, encodeSegmentParts } from "./transfer_parts.ts";
+import { type Member, positionOf, transferRunNumber, type View } from "./view.ts";
+import type { ViewMessageBody } from "./view_messages.ts";
 
 const FIRST_RETRY_MS: Millis = 20;
 const MAX_RETRY_MS: Millis = 250;
@@ -24,10 +24,10 @@ const MAX_RETRY_MS: Millis = 250;
  */
 const SOURCE_TIMEOUT_MS: Millis = 1000;
 
-export interface RemainderOutbox {
+export interface FlushOutbox {
   open(run: number, members: readonly Member[], self: ProcessId): FrameOutbox;
   close(run: number): void;
-  tell(to: ProcessId, body: ViewNews): void;
+  sendViewMessage(to: ProcessId, body: ViewMessageBody): void;
 }
 
 /** This member's outstanding request for segments. */
@@ -36,16 +36,16 @@ interface Request {
   readonly transfer: Transfer;
   /** When the source last sent a frame. */
   heardAt: Millis;
-  readonly repeat: RetryTimer;
+  readonly retryTimer: RetryTimer;
 }
 
 /** One member's part in the flush of a view. Its `GroupProcess` must be frozen. */
-export class Remainder {
+export class Flush {
   readonly #view: View;
   readonly #self: ProcessId;
   readonly #process: GroupProcess;
   readonly #fragmentBytes: number;
-  readonly #outbox: RemainderOutbox;
+  readonly #outbox: FlushOutbox;
   /** For each member, the last segment received in sequence. */
   readonly #held: number[];
   readonly #outgoing = new Map<number, Transfer>();
@@ -62,7 +62,7 @@ export class Remainder {
     self: ProcessId,
     process: GroupProcess,
     fragmentBytes: number,
-    outbox: RemainderOutbox,
+    outbox: FlushOutbox,
   ) {
     this.#view = view;
     this.#self = self;
@@ -100,21 +100,21 @@ export class Remainder {
     const from = others.find((p) => !this.#triedSources.has(p))!;
     this.#triedSources.add(from);
     this.#attempts++;
-    const run = transferRunOf(this.#view, this.#self, this.#attempts);
+    const run = transferRunNumber(this.#view, this.#self, this.#attempts);
     this.#request = {
       from,
       transfer: this.#openTransfer(run, from, this.#self, null),
       heardAt: now,
-      repeat: new RetryTimer(FIRST_RETRY_MS, MAX_RETRY_MS),
+      retryTimer: new RetryTimer(FIRST_RETRY_MS, MAX_RETRY_MS),
     };
     return false;
   }
 
   /** Handles another member's request for the segments after `held`. */
-  give(member: Member, run: number, held: readonly number[]): void {
+  serve(member: Member, run: number, held: readonly number[]): void {
     const to = positionOf(member, this.#view.members);
     if (to === -1 || this.#outgoing.has(run)) return;
-    const parts = partsOfSegments(this.#segmentsAfter(held));
+    const parts = encodeSegmentParts(this.#segmentsAfter(held));
     this.#outgoing.set(run, this.#openTransfer(run, this.#self, to, parts));
   }
 
@@ -122,7 +122,7 @@ export class Remainder {
    * Handles a frame of the view that was in flight when this member froze. Such frames nearly
    * always complete the cut.
    */
-  catch({ from, firstSeq, kinds, payloads }: Frame): void {
+  receiveLateFrame({ from, firstSeq, kinds, payloads }: Frame): void {
     for (const [i, payload] of payloads.entries()) {
       this.#accept({ sender: from, seq: firstSeq + i, kind: kinds[i]!, payload });
     }
@@ -138,22 +138,22 @@ export class Remainder {
   /** When to call `tick` next. */
   get deadline(): Millis {
     const transfers = this.#transfers().map(({ deadline }) => deadline);
-    return Math.min(this.#request?.repeat.at ?? Infinity, ...transfers);
+    return Math.min(this.#request?.retryTimer.at ?? Infinity, ...transfers);
   }
 
   /** Drives the transfers, and repeats the outstanding request. */
   tick(now: Millis): void {
     for (const transfer of this.#transfers()) if (transfer.deadline <= now) transfer.tick(now);
     if (this.#request === null) return;
-    const { from, transfer, repeat: retryTimer } = this.#request;
+    const { from, transfer, retryTimer } = this.#request;
     if (transfer.received !== null) {
       for (const part of transfer.received) {
-        const segment = readSegment(part, this.#view.members.length);
+        const segment = decodeSegmentPart(part, this.#view.members.length);
         if (segment !== null) this.#accept(segment); // If a segment is still missing, another member is asked.
       }
       this.#endRequest();
     } else if (retryTimer.due(now)) {
-      this.#outbox.tell(from, { type: "want", run: transfer.run, held: this.#held });
+      this.#outbox.sendViewMessage(from, { type: "want", run: transfer.run, held: this.#held });
     }
   }
 

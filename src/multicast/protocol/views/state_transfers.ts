@@ -3,8 +3,8 @@
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
 import type { Frame, FrameOutbox } from "../frame.ts";
 import { Transfer } from "./transfer.ts";
-import { type GroupState, partsOfState, readState } from "./transfer_parts.ts";
-import { type Member, transferRunOf, type View } from "./view.ts";
+import { decodeStateParts, encodeStateParts, type GroupState } from "./transfer_parts.ts";
+import { type Member, transferRunNumber, type View } from "./view.ts";
 
 /** The part of a view's outbox that opens and closes channels. */
 interface Channels {
@@ -32,10 +32,10 @@ export class StateTransfers {
     this.#self = self;
     this.#fragmentBytes = fragmentBytes;
     this.#channels = channels;
-    if (this.isGiver === (state !== null)) this.#open(state);
+    if (this.isProvider === (state !== null)) this.#open(state);
   }
 
-  get isGiver(): boolean {
+  get isProvider(): boolean {
     return this.#self === this.#provider;
   }
 
@@ -47,7 +47,7 @@ export class StateTransfers {
   /** The state, once a joiner has received all of it; otherwise null. */
   get received(): GroupState | null {
     const parts = this.#transfers[0]?.received ?? null;
-    return parts === null ? null : readState(parts);
+    return parts === null ? null : decodeStateParts(parts);
   }
 
   /** The number of parts received so far. */
@@ -75,18 +75,18 @@ export class StateTransfers {
   }
 
   get #provider(): ProcessId {
-    const { members, newcomers: joiners } = this.#view;
+    const { members, joiners } = this.#view;
     return members.findIndex((_, p) => !joiners.includes(p));
   }
 
   #open(state: GroupState | null): void {
-    const { members, newcomers: joiners } = this.#view;
+    const { members, joiners } = this.#view;
     const receivers = state === null ? [this.#self] : joiners;
     this.#transfers = receivers.map((p) => {
-      const run = transferRunOf(this.#view, p);
+      const run = transferRunNumber(this.#view, p);
       const pair = [members[this.#provider]!, members[p]!];
       const frames = this.#channels.open(run, pair, state === null ? 1 : 0);
-      return new Transfer(run, frames, this.#fragmentBytes, state && partsOfState(state));
+      return new Transfer(run, frames, this.#fragmentBytes, state && encodeStateParts(state));
     });
   }
 }

@@ -22,19 +22,19 @@ import { RetryTimer } from "../../../core/protocol/backoff.ts";
 import { assert } from "../../../core/protocol/assert.ts";
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
 import { MAX_GROUP_SIZE } from "../frame.ts";
-import { hasGap } from "./successor_plan.ts";
+import { hasBrokenLink } from "./successor_plan.ts";
 import { isQuorum, positionOf, type Successor, type View } from "./view.ts";
-import type { Accepted, Frozen, ViewNews } from "./view_messages.ts";
+import type { Accepted, Frozen, ViewMessageBody } from "./view_messages.ts";
 
 /** The state that a member reports when it freezes. */
-export type Holdings = Pick<Frozen, "held" | "time" | "unheard" | "hasState">;
+export type FrozenState = Pick<Frozen, "held" | "time" | "unheard" | "hasState">;
 
 /** What a view change needs from its member. The methods must not call back into it. */
-export interface SuccessionContext {
+export interface ViewChangeContext {
   /** Freezes the member in this view, if it isn't yet, and returns its state. */
-  freeze(): Holdings;
+  freeze(): FrozenState;
   /** Sends a message to another member of the view. */
-  tell(to: ProcessId, body: ViewNews): void;
+  sendViewMessage(to: ProcessId, body: ViewMessageBody): void;
   /**
    * Returns a new proposal, given the promises of the reachable members; null if none is possible.
    */
@@ -45,18 +45,18 @@ export interface SuccessionContext {
    */
   obtain(successor: Successor, sources: readonly ProcessId[], now: Millis): boolean;
   /** Whether these survivors may continue as a minority, all other members being dead. */
-  mayGoOn(survivors: readonly ProcessId[]): boolean;
+  mayContinue(survivors: readonly ProcessId[]): boolean;
 }
 
 /** The part of the failure detector that a coordinator consults. */
-export interface Absences {
+export interface Suspicions {
   /** Whether p seems to have crashed, or is proven dead. */
-  hasEnded(p: ProcessId): boolean;
+  hasCrashed(p: ProcessId): boolean;
   /** Whether p is proven dead. */
   isDead(p: ProcessId): boolean;
   /** Whether p has crashed, or has been silent for too long. */
-  isUnheard(p: ProcessId): boolean;
-  readonly signMs: Millis;
+  isUnreachable(p: ProcessId): boolean;
+  readonly heartbeatMs: Millis;
 }
 
 const FIRST_RETRY_MS: Millis = 20;
@@ -68,11 +68,11 @@ const FIRST_RETRY_MS: Millis = 20;
 const MAX_RETRY_MS: Millis = 250;
 
 /** One member's part in a view change, as both acceptor and coordinator. */
-export class Succession {
+export class ViewChange {
   readonly #view: View;
   readonly #self: ProcessId;
-  readonly #context: SuccessionContext;
-  readonly #detector: Absences;
+  readonly #context: ViewChangeContext;
+  readonly #detector: Suspicions;
   /** The highest ballot seen. Lower ones are ignored. */
   #promised = 0;
   #accepted: Accepted | null = null;
@@ -101,7 +101,7 @@ export class Succession {
   /** Whether this member made the decision, and so has to announce it. */
   isDecider = false;
 
-  constructor(view: View, self: ProcessId, context: SuccessionContext, detector: Absences) {
+  constructor(view: View, self: ProcessId, context: ViewChangeContext, detector: Suspicions) {
     this.#view = view;
     this.#self = self;
     this.#context = context;
@@ -130,7 +130,7 @@ export class Succession {
   }
 
   /** Starts coordinating, with a ballot above all that this member has seen. */
-  begin(): void {
+  start(): void {
     if (this.decided !== null) return;
     const round = Math.floor(this.#promised / BALLOTS_PER_ROUND) + 1;
     this.#ballot = round * BALLOTS_PER_ROUND + this.#self;
@@ -142,16 +142,18 @@ export class Succession {
   }
 
   /** Handles a message from another member of this view. */
-  receive(from: ProcessId, body: ViewNews): void {
+  receive(from: ProcessId, body: ViewMessageBody): void {
     if (this.decided !== null) {
       const isRequest = body.type === "freeze" || body.type === "propose";
-      if (isRequest) this.#context.tell(from, { type: "decided", successor: this.decided });
+      if (isRequest) {
+        this.#context.sendViewMessage(from, { type: "decided", successor: this.decided });
+      }
       return;
     }
     switch (body.type) {
       case "freeze":
         if (this.#rejectIfOutbid(from, body.ballot)) return;
-        return this.#context.tell(from, this.#freeze(body.ballot));
+        return this.#context.sendViewMessage(from, this.#freeze(body.ballot));
       case "propose":
         return this.#receiveProposal({ ...body, from });
       case "frozen":
@@ -167,7 +169,7 @@ export class Succession {
   }
 
   /** Records a decision that another process has announced. */
-  follow(successor: Successor): void {
+  learn(successor: Successor): void {
     this.decided ??= successor;
   }
 
@@ -184,10 +186,10 @@ export class Succession {
       this.isDecider = true;
       return;
     }
-    if (this.#isProposalOutdated) this.begin();
+    if (this.#isProposalOutdated) this.start();
     if (!this.#retryTimer.due(now)) return;
     const body = this.#currentRequest();
-    for (const p of this.#members()) if (p !== this.#self) this.#context.tell(p, body);
+    for (const p of this.#members()) if (p !== this.#self) this.#context.sendViewMessage(p, body);
   }
 
   /**
@@ -196,10 +198,10 @@ export class Succession {
    */
   get #isProposalOutdated(): boolean {
     return this.#proposal !== null && this.#freeBallot === this.#ballot &&
-      this.#staying(this.#proposal).some((p) => this.#detector.isUnheard(p));
+      this.#staying(this.#proposal).some((p) => this.#detector.isUnreachable(p));
   }
 
-  #currentRequest(): ViewNews {
+  #currentRequest(): ViewMessageBody {
     const ballot = this.#ballot;
     if (this.#proposal === null) return { type: "freeze", ballot };
     return { type: "propose", ballot, successor: this.#proposal };
@@ -208,7 +210,7 @@ export class Succession {
   /** If a higher ballot is known, sends it to the coordinator and returns true. */
   #rejectIfOutbid(from: ProcessId, ballot: number): boolean {
     if (ballot >= this.#promised) return false;
-    this.#context.tell(from, { type: "outbid", ballot: this.#promised });
+    this.#context.sendViewMessage(from, { type: "outbid", ballot: this.#promised });
     return true;
   }
 
@@ -236,7 +238,7 @@ export class Succession {
     else if (this.#context.obtain(successor, [from], now)) {
       this.#accepted = { ballot, successor };
       this.#pending = null;
-      this.#context.tell(from, { type: "accept", ballot });
+      this.#context.sendViewMessage(from, { type: "accept", ballot });
     }
   }
 
@@ -246,18 +248,20 @@ export class Succession {
     this.#promises.set(this.#self, this.#freeze(this.#ballot));
     // A member that has failed since its promise can't supply the segments that only it has.
     for (const p of this.#promises.keys()) {
-      if (this.#detector.isUnheard(p)) this.#promises.delete(p);
+      if (this.#detector.isUnreachable(p)) this.#promises.delete(p);
     }
     if (this.#promises.size !== this.#promiseCount) {
       this.#promiseCount = this.#promises.size;
       this.#promiseCountAt = now;
-      if (hasGap(this.#promises)) this.#retryTimer.restart();
+      if (hasBrokenLink(this.#promises)) this.#retryTimer.restart();
     }
     if (!this.hasQuorum(this.#promises)) return;
-    if (this.awaited.some((p) => !this.#detector.isUnheard(p))) return;
+    if (this.awaited.some((p) => !this.#detector.isUnreachable(p))) return;
     // Just after a partition heals, some members haven't heard each other yet. They will send
     // updated promises.
-    if (now < this.#promiseCountAt + 3 * this.#detector.signMs && hasGap(this.#promises)) return;
+    if (
+      now < this.#promiseCountAt + 3 * this.#detector.heartbeatMs && hasBrokenLink(this.#promises)
+    ) return;
     const successor = this.choose(this.#promises);
     if (successor === null) return;
     // Prefer the members that have accepted the proposal, then those with the most segments.
@@ -296,12 +300,12 @@ export class Succession {
     const staying = this.#staying(successor);
     const accepted = staying.filter((p) => this.#acceptors.has(p));
     const allReachableAccepted = staying.every((p) =>
-      this.#acceptors.has(p) || this.#detector.isUnheard(p)
+      this.#acceptors.has(p) || this.#detector.isUnreachable(p)
     );
     // If all staying members have crashed, none of them will ever accept.
     return this.hasQuorum(this.#acceptors) && (2 * accepted.length > staying.length ||
       (accepted.length > 0 && allReachableAccepted) || staying.every((p) =>
-        this.#detector.hasEnded(p)
+        this.#detector.hasCrashed(p)
       ));
   }
 
@@ -317,9 +321,9 @@ export class Succession {
    */
   protected hasQuorum(present: { has(p: ProcessId): boolean }): boolean {
     const dead = this.#members().filter((p) => this.#detector.isDead(p));
-    const alive = this.#members().filter((p) => present.has(p) && !this.#detector.hasEnded(p));
+    const alive = this.#members().filter((p) => present.has(p) && !this.#detector.hasCrashed(p));
     const size = this.#view.members.length;
-    return isQuorum(size, alive.length, dead.length, () => this.#context.mayGoOn(alive));
+    return isQuorum(size, alive.length, dead.length, () => this.#context.mayContinue(alive));
   }
 
   #members(): ProcessId[] {

@@ -10,7 +10,7 @@ import type { Frozen } from "./view_messages.ts";
 /** The members that can't be in the next view. */
 interface Departures {
   readonly leaving: readonly ProcessId[];
-  hasEnded(p: ProcessId): boolean;
+  hasCrashed(p: ProcessId): boolean;
 }
 
 /**
@@ -26,7 +26,7 @@ interface Departures {
 export function planSuccessor(
   view: View,
   promises: ReadonlyMap<ProcessId, Frozen>,
-  { leaving, hasEnded: hasCrashed }: Departures,
+  { leaving, hasCrashed }: Departures,
   joiners: readonly Member[],
   chooseCut: (...held: readonly number[]) => number,
 ): Successor | null {
@@ -47,14 +47,14 @@ export function planSuccessor(
   return {
     members,
     left: leaving.filter((p) => !stayers.includes(p)),
-    newcomers: members.map((_, p) => p).slice(withState.length),
+    joiners: members.map((_, p) => p).slice(withState.length),
     cut: view.members.map((_, p) => chooseCut(...alive.map(([, { held }]) => held[p]!))),
     time: Math.max(...[...promises.values()].map(({ time }) => time)),
   };
 }
 
 /** Whether two of these members can't reach each other. */
-export function hasGap(promises: ReadonlyMap<ProcessId, Frozen>): boolean {
+export function hasBrokenLink(promises: ReadonlyMap<ProcessId, Frozen>): boolean {
   return [...promises.values()].some(({ unheard }) => unheard.some((p) => promises.has(p)));
 }
 

@@ -1,8 +1,8 @@
 /** Encodes the contents of transfers: a group's state for joiners, and the segments of a flush. */
 
 import { sumBy } from "../../../core/protocol/sum.ts";
-import { join } from "../fragmentation.ts";
-import { fitsKind, SegmentKind } from "../frame.ts";
+import { concatBytes } from "../fragmentation.ts";
+import { isValidPayload, SegmentKind } from "../frame.ts";
 import { positionCount, processAt, seqAt, writePositions } from "../positions.ts";
 import type { Segment } from "../links/retained_segments.ts";
 import type { Member } from "./view.ts";
@@ -25,11 +25,14 @@ export interface GroupState {
 }
 
 /** Returns the number of delivered messages of each member, by position. */
-export function countsOf(members: readonly Member[], { delivered }: GroupState): number[] {
+export function deliveredByPosition(
+  members: readonly Member[],
+  { delivered }: GroupState,
+): number[] {
   return members.map(({ id }) => delivered.get(id) ?? 0);
 }
 
-export function* partsOfState(
+export function* encodeStateParts(
   { delivered, ahead, application }: GroupState,
 ): Generator<Uint8Array> {
   // A process that is ahead has two entries. Earlier releases read only the second.
@@ -43,7 +46,7 @@ export function* partsOfState(
   }
 }
 
-export function readState([first, ...rest]: readonly Uint8Array[]): GroupState {
+export function decodeStateParts([first, ...rest]: readonly Uint8Array[]): GroupState {
   const delivered = new Map<number, number>();
   const ahead = new Map<number, number>();
   // If the part was truncated, only whole positions count.
@@ -53,11 +56,11 @@ export function readState([first, ...rest]: readonly Uint8Array[]): GroupState {
     delivered.set(id, seqAt(first, i));
   }
   const bytes = sumBy(rest, (part) => part.length);
-  return { delivered, ...(ahead.size > 0 && { ahead }), application: join(rest, bytes) };
+  return { delivered, ...(ahead.size > 0 && { ahead }), application: concatBytes(rest, bytes) };
 }
 
 /** Encodes each segment as one part. */
-export function* partsOfSegments(segments: Iterable<Segment>): Generator<Uint8Array> {
+export function* encodeSegmentParts(segments: Iterable<Segment>): Generator<Uint8Array> {
   for (const { sender, seq, kind, payload } of segments) {
     const part = new Uint8Array(SEGMENT_HEADER_BYTES + payload.length);
     const view = new DataView(part.buffer);
@@ -70,11 +73,11 @@ export function* partsOfSegments(segments: Iterable<Segment>): Generator<Uint8Ar
 }
 
 /** Decodes a segment of a view of `size` members. Returns null if it is malformed. */
-export function readSegment(part: Uint8Array, size: number): Segment | null {
+export function decodeSegmentPart(part: Uint8Array, size: number): Segment | null {
   if (part.length < SEGMENT_HEADER_BYTES) return null;
   const view = new DataView(part.buffer, part.byteOffset, part.length);
   const kind = view.getUint8(8);
   const payload = part.subarray(SEGMENT_HEADER_BYTES);
-  if (kind > SegmentKind.order || !fitsKind(kind, payload, size)) return null;
+  if (kind > SegmentKind.order || !isValidPayload(kind, payload, size)) return null;
   return { sender: view.getUint32(0), seq: view.getUint32(4), kind, payload };
 }

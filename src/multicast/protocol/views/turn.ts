@@ -5,7 +5,7 @@
  */
 
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
-import type { MemberWatch } from "./member_watch.ts";
+import type { FailureDetector } from "./member_watch.ts";
 
 /** The delay per preceding member, plus a round trip. */
 const STAGGER_MS: Millis = 50;
@@ -13,9 +13,9 @@ const STAGGER_MS: Millis = 50;
 /** If a coordinator is silent for this long, plus a few round trips, another member takes over. */
 const TAKEOVER_MS: Millis = 600;
 
-export class Turn {
+export class CoordinatorTimer {
   readonly #self: ProcessId;
-  readonly #detector: MemberWatch;
+  readonly #detector: FailureDetector;
   /** The other member whose ballot this one follows; -1 if none. */
   #coordinator: ProcessId = -1;
   #triedAt: Millis = -Infinity;
@@ -26,21 +26,21 @@ export class Turn {
    */
   at: Millis = Infinity;
 
-  constructor(self: ProcessId, detector: MemberWatch) {
+  constructor(self: ProcessId, detector: FailureDetector) {
     this.#self = self;
     this.#detector = detector;
   }
 
   /** Postpones this member's attempt, because another member coordinates. */
-  leaveTo(coordinator: ProcessId, roundTripMs: Millis, now: Millis): void {
+  deferTo(coordinator: ProcessId, roundTripMs: Millis, now: Millis): void {
     this.#coordinator = coordinator;
     this.at = now + TAKEOVER_MS + 4 * roundTripMs + this.#staggerMs(roundTripMs);
   }
 
   /** Like `deferTo`, for a coordinator that this member may not be able to reach. */
-  yieldTo(coordinator: ProcessId, roundTripMs: Millis, now: Millis): void {
-    if (this.#detector.hasEnded(coordinator)) return;
-    this.leaveTo(-1, roundTripMs, now);
+  deferToIndirect(coordinator: ProcessId, roundTripMs: Millis, now: Millis): void {
+    if (this.#detector.hasCrashed(coordinator)) return;
+    this.deferTo(-1, roundTripMs, now);
   }
 
   /**
@@ -48,9 +48,9 @@ export class Turn {
    *
    * @param isNeeded Whether a view change is needed, and this member isn't already coordinating.
    */
-  take(isNeeded: boolean, roundTripMs: Millis, now: Millis): boolean {
+  shouldStart(isNeeded: boolean, roundTripMs: Millis, now: Millis): boolean {
     const isCoordinatorLost = this.#coordinator !== -1 &&
-      this.#detector.isUnheard(this.#coordinator);
+      this.#detector.isUnreachable(this.#coordinator);
     if (!isNeeded || isCoordinatorLost) this.at = Infinity;
     if (isCoordinatorLost) this.#coordinator = -1;
     if (isNeeded && this.at === Infinity) this.at = now + this.#staggerMs(roundTripMs);
@@ -66,7 +66,7 @@ export class Turn {
   /** Returns the time that the preceding members get. */
   #staggerMs(roundTripMs: Millis): Millis {
     let before = 0;
-    for (let p = 0; p < this.#self; p++) if (!this.#detector.isMissed(p)) before++;
+    for (let p = 0; p < this.#self; p++) if (!this.#detector.isSuspected(p)) before++;
     return before * (STAGGER_MS + roundTripMs);
   }
 }

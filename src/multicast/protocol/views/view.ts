@@ -12,7 +12,7 @@ export interface Member {
    * How often the process has rejoined. An excluded process rejoins as a new incarnation, so that
    * it can't be mistaken for a member of a view that it missed.
    */
-  readonly life: number;
+  readonly incarnation: number;
   /** The name shown to users. */
   readonly name: string;
   /** An IP address or a host name. */
@@ -28,7 +28,7 @@ export interface View {
   readonly number: number;
   readonly members: readonly Member[];
   /** The positions of the members that need the group's state before they can deliver. */
-  readonly newcomers: readonly ProcessId[];
+  readonly joiners: readonly ProcessId[];
 }
 
 /**
@@ -39,7 +39,7 @@ export interface Successor {
   /** The members of the next view. */
   readonly members: readonly Member[];
   /** The positions of the joiners among them. */
-  readonly newcomers: readonly ProcessId[];
+  readonly joiners: readonly ProcessId[];
   /** The positions, in the ended view, of the members that left gracefully. */
   readonly left: readonly ProcessId[];
   /** For each member of the ended view, its last segment that belongs to that view. */
@@ -50,7 +50,7 @@ export interface Successor {
 
 /** Returns the view that follows the one with this number. */
 export function nextView({ group, number }: Pick<View, "group" | "number">, next: Successor): View {
-  return { group, number: number + 1, members: next.members, newcomers: next.newcomers };
+  return { group, number: number + 1, members: next.members, joiners: next.joiners };
 }
 
 /** Run numbers have 48 bits. */
@@ -63,14 +63,14 @@ const TRANSFER_RUN_STRIDE = 2 ** 32;
 const MAX_ATTEMPTS = 256;
 
 /** Returns the run number that tags a view's frames. The first view's is the group number. */
-export function runOf({ group, number }: Pick<View, "group" | "number">): number {
+export function viewRunNumber({ group, number }: Pick<View, "group" | "number">): number {
   return 1 + (group + number - 2) % MAX_RUN_NUMBER;
 }
 
 /** Returns the run number that tags the frames of a transfer to `receiver`. */
-export function transferRunOf(view: View, receiver: ProcessId, attempt = 0): number {
+export function transferRunNumber(view: View, receiver: ProcessId, attempt = 0): number {
   const transfer = (receiver + 1) * MAX_ATTEMPTS + attempt % MAX_ATTEMPTS;
-  return 1 + (runOf(view) - 1 + transfer * TRANSFER_RUN_STRIDE) % MAX_RUN_NUMBER;
+  return 1 + (viewRunNumber(view) - 1 + transfer * TRANSFER_RUN_STRIDE) % MAX_RUN_NUMBER;
 }
 
 export interface MemberPath {
@@ -82,13 +82,13 @@ export interface MemberPath {
  * Pairs a view's members with their paths. `paths` is indexed by position, and is null for this
  * process.
  */
-export function pathsOf({ members }: View, paths: readonly (PathState | null)[]): MemberPath[] {
+export function memberPaths({ members }: View, paths: readonly (PathState | null)[]): MemberPath[] {
   return members.flatMap((to, p) => paths[p] ? [{ to, path: paths[p] }] : []);
 }
 
 /** Whether both are the same incarnation of the same process. */
-export function isSame(a: Member, b: Member): boolean {
-  return a.id === b.id && a.life === b.life;
+export function isSameMember(a: Member, b: Member): boolean {
+  return a.id === b.id && a.incarnation === b.incarnation;
 }
 
 /** Whether a valid host is an IP address rather than a name. */
@@ -111,7 +111,7 @@ export function hasTakenPort(joiner: Member, isForwarded: boolean, earlier: Memb
 
 /** Returns the member's position, or -1. */
 export function positionOf(member: Member, members: readonly Member[]): ProcessId {
-  return members.findIndex((each) => isSame(each, member));
+  return members.findIndex((each) => isSameMember(each, member));
 }
 
 /**

@@ -28,7 +28,7 @@ export interface Frozen {
   readonly hasState: boolean;
 }
 
-export type ViewNews =
+export type ViewMessageBody =
   /** A heartbeat. */
   | { readonly type: "alive" }
   /** A ping, which is answered with `alive`. */
@@ -84,5 +84,5 @@ export interface ViewMessage {
   /** The number of the view that the message concerns; 0 for none. */
   readonly view: number;
   readonly from: Member;
-  readonly news: ViewNews;
+  readonly body: ViewMessageBody;
 }

@@ -6,7 +6,7 @@ import { type GroupOptions, GroupProcess } from "../group_process.ts";
 import type { GroupLimits } from "../limits.ts";
 import type { PathOptions } from "../limits.ts";
 import type { Member } from "./view.ts";
-import { Succession } from "./succession.ts";
+import { ViewChange } from "./succession.ts";
 import { planSuccessor } from "./successor_plan.ts";
 
 export interface ViewOptions extends Omit<PathOptions, "fragmentBytes"> {
@@ -20,12 +20,12 @@ export interface ViewOptions extends Omit<PathOptions, "fragmentBytes"> {
   /**
    * How long a member may be silent before it is suspected; Infinity if the members never change.
    */
-  readonly patienceMs: Millis;
+  readonly failureTimeoutMs: Millis;
   /**
    * Whether these survivors may continue without a majority when all others are proven dead; see
    * `isQuorum`. False by default.
    */
-  readonly mayGoOn?: (minority: Minority) => boolean;
+  readonly mayContinue?: (minority: Minority) => boolean;
   /** Whether this process's address is forwarded to it by NAT or a proxy. */
   readonly isAddressForwarded?: boolean | undefined;
 }
@@ -42,12 +42,12 @@ export interface Minority {
 /** Factories for the components of a view. The simulator replaces them to plant bugs. */
 export interface ViewParts {
   makeProcess(options: GroupOptions, outbox: GroupOutbox): GroupProcess;
-  makeSuccession(...args: ConstructorParameters<typeof Succession>): Succession;
+  makeViewChange(...args: ConstructorParameters<typeof ViewChange>): ViewChange;
   planSuccessor: typeof planSuccessor;
 }
 
 export const VIEW_PARTS: ViewParts = {
   makeProcess: (options, outbox) => new GroupProcess(options, outbox),
-  makeSuccession: (...args) => new Succession(...args),
+  makeViewChange: (...args) => new ViewChange(...args),
   planSuccessor,
 };

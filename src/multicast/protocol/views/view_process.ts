@@ -6,15 +6,22 @@
 import type { Millis, ProcessId } from "../../../core/protocol/process.ts";
 import { type Frame, FrameKind, type FrameOutbox, type GroupOutbox } from "../frame.ts";
 import { GroupProcess } from "../group_process.ts";
-import { FIRST_SIGN_MS, MemberWatch } from "./member_watch.ts";
-import type { Newcomers } from "./newcomers.ts";
-import { Remainder } from "./remainder.ts";
-import { coordinatorOf, type Holdings, Succession } from "./succession.ts";
+import { FailureDetector, FIRST_HEARTBEAT_MS } from "./member_watch.ts";
+import type { JoinRequests } from "./newcomers.ts";
+import { Flush } from "./remainder.ts";
+import { coordinatorOf, type FrozenState, ViewChange } from "./succession.ts";
 import { StateTransfers } from "./state_transfers.ts";
-import { Turn } from "./turn.ts";
-import { countsOf, type GroupState } from "./transfer_parts.ts";
-import { isQuorum, type Member, positionOf, runOf, type Successor, type View } from "./view.ts";
-import type { ViewNews } from "./view_messages.ts";
+import { CoordinatorTimer } from "./turn.ts";
+import { deliveredByPosition, type GroupState } from "./transfer_parts.ts";
+import {
+  isQuorum,
+  type Member,
+  positionOf,
+  type Successor,
+  type View,
+  viewRunNumber,
+} from "./view.ts";
+import type { ViewMessageBody } from "./view_messages.ts";
 import type { Minority, ViewOptions, ViewParts } from "./view_parts.ts";
 
 /** A freeze that lasts this long without a quorum is reported. */
@@ -48,7 +55,7 @@ export interface ViewOutbox {
   /** Closes the channel with this run number. */
   close(run: number): void;
   /** Sends a message to another member of the view. */
-  tell(to: ProcessId, body: ViewNews): void;
+  sendViewMessage(to: ProcessId, body: ViewMessageBody): void;
   /**
    * As in `GroupOutbox`, but `sender` is a member ID, and `seq` counts its messages over all views.
    */
@@ -69,9 +76,9 @@ interface BufferedEvent {
 export class ViewProcess implements GroupOutbox {
   readonly #outbox: ViewOutbox;
   readonly #frames: FrameOutbox;
-  readonly #detector: MemberWatch;
-  readonly #viewChange: Succession;
-  readonly #joinRequests: Newcomers;
+  readonly #detector: FailureDetector;
+  readonly #viewChange: ViewChange;
+  readonly #joinRequests: JoinRequests;
   readonly #leaving = new Set<ProcessId>();
   /**
    * The number of each member's messages that were delivered before this view; null until this
@@ -89,7 +96,7 @@ export class ViewProcess implements GroupOutbox {
   /** The members that have seemed to crash since the last tick. */
   readonly #suspects: ProcessId[] = [];
   /** Null until this member freezes. */
-  #flush: Remainder | null = null;
+  #flush: Flush | null = null;
   readonly #transfers: StateTransfers;
   #isFlushed = false;
   #isAnnounced = false;
@@ -97,7 +104,7 @@ export class ViewProcess implements GroupOutbox {
   #isHandedOver = false;
   /** The members that have announced the decision, the latest first. */
   #announcers: readonly ProcessId[] = [];
-  readonly #coordinatorTimer: Turn;
+  readonly #coordinatorTimer: CoordinatorTimer;
   /** When the membership protocols have work to do. */
   #dueAt: Millis = -Infinity;
   #now: Millis;
@@ -116,7 +123,7 @@ export class ViewProcess implements GroupOutbox {
     self: ProcessId,
     options: ViewOptions,
     { time, state, received, roundTripMs, contactAt }: ViewStart,
-    joinRequests: Newcomers,
+    joinRequests: JoinRequests,
     outbox: ViewOutbox,
     parts: ViewParts,
     now: Millis,
@@ -130,31 +137,31 @@ export class ViewProcess implements GroupOutbox {
       order,
       limits = {},
       fragmentBytes,
-      patienceMs: failureTimeoutMs,
-      mayGoOn: mayContinue = () => false,
+      failureTimeoutMs,
+      mayContinue = () => false,
     } = options;
     this.#mayContinue = mayContinue;
     const { datagramBytes, largerDatagrams, isLocal } = options;
     const size = view.members.length;
-    const sendViewMessage = (to: ProcessId, body: ViewNews) => outbox.tell(to, body);
-    const isNew = (p: ProcessId) =>
-      view.number === 1 || state === null || view.newcomers.includes(p);
-    const firstMs = view.members.map((_, p) => isNew(p) ? FIRST_SIGN_MS : roundTripMs);
-    this.#detector = new MemberWatch(self, firstMs, failureTimeoutMs, sendViewMessage, now);
+    const sendViewMessage = (to: ProcessId, body: ViewMessageBody) =>
+      outbox.sendViewMessage(to, body);
+    const isNew = (p: ProcessId) => view.number === 1 || state === null || view.joiners.includes(p);
+    const firstMs = view.members.map((_, p) => isNew(p) ? FIRST_HEARTBEAT_MS : roundTripMs);
+    this.#detector = new FailureDetector(self, firstMs, failureTimeoutMs, sendViewMessage, now);
     this.#detector.contactAt = contactAt;
-    this.#coordinatorTimer = new Turn(self, this.#detector);
-    this.#viewChange = parts.makeSuccession(view, self, {
-      tell: sendViewMessage,
+    this.#coordinatorTimer = new CoordinatorTimer(self, this.#detector);
+    this.#viewChange = parts.makeViewChange(view, self, {
+      sendViewMessage,
       freeze: () => this.#freeze(),
       plan: (promises) => {
         const present = [...promises.keys()].map((p) => view.members[p]!);
         // Admit no joiners during a state transfer, since each view change restarts it.
         const allHaveState = [...promises.values()].every(({ hasState }) => hasState);
-        const joiners = allHaveState ? joinRequests.ready(present, this.#now) : [];
+        const joiners = allHaveState ? joinRequests.admissible(present, this.#now) : [];
         const chooseCut = order === "lamport" ? Math.min : Math.max;
         const departures = {
           leaving: [...this.#leaving].filter((p) => p !== self || !this.#isLast),
-          hasEnded: (p: ProcessId) => this.#detector.hasEnded(p),
+          hasCrashed: (p: ProcessId) => this.#detector.hasCrashed(p),
         };
         return parts.planSuccessor(view, promises, departures, joiners, chooseCut);
       },
@@ -164,15 +171,15 @@ export class ViewProcess implements GroupOutbox {
         const needsCut = order !== "lamport" || this.#staying(successor).includes(self);
         return !needsCut || this.#obtain(successor, sources, at);
       },
-      mayGoOn: (survivors) => mayContinue(this.#minority(survivors)),
+      mayContinue: (survivors) => mayContinue(this.#minority(survivors)),
     }, this.#detector);
     this.#delivered = view.members.map(() => 0);
     this.#received = view.members.map(() => 0);
     this.#receivedBefore = received;
-    this.#deliveredBefore = state === null ? null : countsOf(view.members, state);
+    this.#deliveredBefore = state === null ? null : deliveredByPosition(view.members, state);
     this.isOpen = state !== null;
     this.#ids = view.members.map(({ id }) => id);
-    this.#frames = outbox.open(runOf(view), view.members, self);
+    this.#frames = outbox.open(viewRunNumber(view), view.members, self);
     this.process = parts.makeProcess(
       {
         self,
@@ -184,7 +191,7 @@ export class ViewProcess implements GroupOutbox {
         datagramBytes,
         largerDatagrams,
         isLocal,
-        isLasting: failureTimeoutMs < Infinity && size > 1,
+        hasViewChanges: failureTimeoutMs < Infinity && size > 1,
       },
       this,
     );
@@ -235,23 +242,25 @@ export class ViewProcess implements GroupOutbox {
     return Math.min(this.process.roundTripMs, MAX_ROUND_TRIP_MS);
   }
 
-  get unheard(): ProcessId[] {
-    return this.#detector.unheard;
+  get unreachable(): ProcessId[] {
+    return this.#detector.unreachable;
   }
 
   /** Whether p seems to have crashed, or is proven dead. */
-  hasEnded(p: ProcessId): boolean {
-    return this.#detector.hasEnded(p);
+  hasCrashed(p: ProcessId): boolean {
+    return this.#detector.hasCrashed(p);
   }
 
   /** The members that this one or another can't reach. */
-  get missed(): Member[] {
-    return this.view.members.filter((_, p) => this.#detector.isMissed(p));
+  get suspected(): Member[] {
+    return this.view.members.filter((_, p) => this.#detector.isSuspected(p));
   }
 
   /** The reachable members, and those that are proven dead. */
   get minority(): Minority {
-    return this.#minority([...this.view.members.keys()].filter((p) => !this.#detector.isMissed(p)));
+    return this.#minority(
+      [...this.view.members.keys()].filter((p) => !this.#detector.isSuspected(p)),
+    );
   }
 
   /** When this process was last in contact with its group. */
@@ -260,7 +269,7 @@ export class ViewProcess implements GroupOutbox {
   }
 
   /** Whether this member has been frozen for a while, and can't reach a quorum. */
-  isHalted(now: Millis): boolean {
+  lacksQuorum(now: Millis): boolean {
     if (now - this.frozenAt < NO_QUORUM_MS || this.#viewChange.decided !== null) return false;
     return !this.#reachesQuorum;
   }
@@ -277,42 +286,42 @@ export class ViewProcess implements GroupOutbox {
   }
 
   /** Handles a membership message from a member of this view. */
-  receive(from: ProcessId, body: ViewNews, now: Millis): void {
+  receive(from: ProcessId, body: ViewMessageBody, now: Millis): void {
     this.#now = now;
-    this.#detector.hear(from, now);
+    this.#detector.recordHeartbeat(from, now);
     if (body.type === "alive") return;
-    if (body.type === "ask") return this.#outbox.tell(from, { type: "alive" });
+    if (body.type === "ask") return this.#outbox.sendViewMessage(from, { type: "alive" });
     this.#dueAt = -Infinity;
     switch (body.type) {
       case "missed":
-        return this.#detector.learn(from, body.silent, body.ended, now);
+        return this.#detector.receiveReport(from, body.silent, body.ended, now);
       case "leave":
         this.#leaving.add(from);
         return;
       case "want":
-        this.#flush?.give(this.view.members[from]!, body.run, body.held);
+        this.#flush?.serve(this.view.members[from]!, body.run, body.held);
         return;
       case "freeze":
       case "propose":
         // An isolated coordinator never receives the replies.
-        if (!this.#detector.isUnheard(from)) {
-          this.#coordinatorTimer.leaveTo(from, this.roundTripMs, now);
+        if (!this.#detector.isUnreachable(from)) {
+          this.#coordinatorTimer.deferTo(from, this.roundTripMs, now);
         }
     }
     const { isCoordinating } = this.#viewChange;
     this.#viewChange.receive(from, body);
     if (this.#viewChange.isCoordinating || this.#viewChange.decided !== null) return;
-    if (body.type !== "outbid") this.#detector.expectNone();
+    if (body.type !== "outbid") this.#detector.expectMonitoredOnly();
     // Two coordinators may be unable to reach each other. The outbid one gives the other time, and
     // keeps suspecting the members that haven't replied.
     else if (isCoordinating) {
-      this.#coordinatorTimer.yieldTo(coordinatorOf(body.ballot), this.roundTripMs, now);
+      this.#coordinatorTimer.deferToIndirect(coordinatorOf(body.ballot), this.roundTripMs, now);
     }
   }
 
   /** Records a decision that another process has announced. */
-  follow(successor: Successor, from: Member): void {
-    this.#viewChange.follow(successor);
+  learnDecision(successor: Successor, from: Member): void {
+    this.#viewChange.learn(successor);
     const p = positionOf(from, this.view.members);
     if (p === -1 || positionOf(from, successor.members) !== -1) this.#isHandedOver = true;
     if (p !== -1) {
@@ -336,10 +345,10 @@ export class ViewProcess implements GroupOutbox {
    */
   receiveFrame(run: number, frame: Frame, now: Millis): boolean | undefined {
     this.#now = now;
-    if (run === runOf(this.view)) {
-      this.#detector.hear(frame.from, now);
+    if (run === viewRunNumber(this.view)) {
+      this.#detector.recordHeartbeat(frame.from, now);
       if (this.#flush === null) return this.process.receive(frame, now);
-      if (frame.kind === FrameKind.data) this.#flush.catch(frame);
+      if (frame.kind === FrameKind.data) this.#flush.receiveLateFrame(frame);
       return true;
     }
     this.#dueAt = -Infinity;
@@ -353,8 +362,8 @@ export class ViewProcess implements GroupOutbox {
   }
 
   /** Reports that a member is proven dead. */
-  end(p: ProcessId): void {
-    this.#detector.end(p);
+  markDead(p: ProcessId): void {
+    this.#detector.markDead(p);
     this.#dueAt = -Infinity;
   }
 
@@ -362,12 +371,12 @@ export class ViewProcess implements GroupOutbox {
   leave(): void {
     if (this.#leaving.has(this.self)) return;
     this.#leaving.add(this.self);
-    for (const p of this.view.members.keys()) this.#outbox.tell(p, { type: "leave" });
+    for (const p of this.view.members.keys()) this.#outbox.sendViewMessage(p, { type: "leave" });
     this.#dueAt = -Infinity;
   }
 
   /** Makes the next tick check for join and leave requests. */
-  look(): void {
+  wake(): void {
     this.#dueAt = -Infinity;
   }
 
@@ -379,7 +388,7 @@ export class ViewProcess implements GroupOutbox {
 
   /** Starts delivering from the transferred state, beginning with the buffered messages. */
   start(state: GroupState): void {
-    this.#deliveredBefore = countsOf(this.view.members, state);
+    this.#deliveredBefore = deliveredByPosition(this.view.members, state);
     this.isOpen = this.frozenAt === Infinity;
     for (const { sender, seq, time, payload } of this.#buffered) {
       if (payload === null) this.received(sender, seq, time);
@@ -389,19 +398,19 @@ export class ViewProcess implements GroupOutbox {
   }
 
   /** Delivers the view's remaining messages, up to the cut. */
-  conclude(now: Millis): void {
+  flush(now: Millis): void {
     this.#now = now;
     if (!this.hasState) return;
     const { cut } = this.successor!;
-    this.process.conclude(cut, this.#flush?.segmentsUpTo(cut) ?? [], now);
+    this.process.flush(cut, this.#flush?.segmentsUpTo(cut) ?? [], now);
   }
 
   /**
    * Closes the view's channels. Returns the flush, which other members may still need; null if this
    * member isn't frozen.
    */
-  close(): Remainder | null {
-    this.#outbox.close(runOf(this.view));
+  close(): Flush | null {
+    this.#outbox.close(viewRunNumber(this.view));
     this.#transfers.close();
     return this.#flush;
   }
@@ -416,15 +425,15 @@ export class ViewProcess implements GroupOutbox {
   #tickMembership(now: Millis): void {
     for (const p of this.#suspects.splice(0)) this.#detector.suspect(p, now);
     if (this.#detector.tick(now)) {
-      this.process.settle();
-      if (this.frozenAt === Infinity) this.#detector.ask(this.process.needed, now);
+      this.process.collectGarbage();
+      if (this.frozenAt === Infinity) this.#detector.ping(this.process.needed, now);
       else if (now - this.frozenAt >= NO_QUORUM_MS && !this.#viewChange.isCoordinating) {
         // The coordinator may have no quorum, which this member only learns by pinging the suspects
         // itself. If it has no quorum either, it pings all members, so that it can report the ones
         // it can't reach.
         const all = [...this.view.members.keys()].filter((p) => p !== this.self);
-        this.#detector.ask(
-          this.#reachesQuorum ? all.filter((p) => this.#detector.isMissed(p)) : all,
+        this.#detector.ping(
+          this.#reachesQuorum ? all.filter((p) => this.#detector.isSuspected(p)) : all,
           now,
         );
       }
@@ -451,14 +460,14 @@ export class ViewProcess implements GroupOutbox {
     if (staying.includes(this.self)) {
       // Members that have installed the next view are silent in this one, so only crashed ones are
       // skipped.
-      const alive = staying.filter((p) => !this.#detector.hasEnded(p));
+      const alive = staying.filter((p) => !this.#detector.hasCrashed(p));
       const first = this.#announcers.filter((p) => alive.includes(p));
       return this.#obtain(successor, [...new Set([...first, ...alive])], now);
     }
     // If this member left immediately and its announcement were lost, the others might be too few
     // to learn the decision.
     if (!this.#isHandedOver) this.#detector.expectAll(now);
-    return this.#isHandedOver || staying.every((p) => this.#detector.isUnheard(p));
+    return this.#isHandedOver || staying.every((p) => this.#detector.isUnreachable(p));
   }
 
   /** Returns whether this member has all segments up to the cut. If not, requests them. */
@@ -468,7 +477,7 @@ export class ViewProcess implements GroupOutbox {
 
   get #reachesQuorum(): boolean {
     const { members } = this.view;
-    const present = [...members.keys()].filter((p) => !this.#detector.isUnheard(p));
+    const present = [...members.keys()].filter((p) => !this.#detector.isUnreachable(p));
     const minority = this.#minority(present);
     return isQuorum(
       members.length,
@@ -500,37 +509,39 @@ export class ViewProcess implements GroupOutbox {
     const { roundTripMs } = this;
     // A member that can't reach a quorum would only outbid a coordinator that can.
     const isNeeded = !isCoordinating && decided === null && (!isFrozen || this.#reachesQuorum) &&
-      (isFrozen || this.#detector.isSomebodyMissed || this.#leaving.size > 0 ||
+      (isFrozen || this.#detector.isAnySuspected || this.#leaving.size > 0 ||
         (this.#mayAdmit && this.#admissibleJoiners().length > 0));
-    if (!this.#coordinatorTimer.take(isNeeded, roundTripMs, now)) return;
-    this.#viewChange.begin();
+    if (!this.#coordinatorTimer.shouldStart(isNeeded, roundTripMs, now)) return;
+    this.#viewChange.start();
     this.#detector.expectAll(now + roundTripMs);
   }
 
   /** Whether no state transfer is in progress, as far as this member can know. */
   get #mayAdmit(): boolean {
-    const isUpToProvider = this.view.newcomers.length > 0 && !this.#transfers.isGiver;
+    const isUpToProvider = this.view.joiners.length > 0 && !this.#transfers.isProvider;
     return this.hasState && this.isProvided && !isUpToProvider;
   }
 
   #admissibleJoiners(): Member[] {
-    const reachable = this.view.members.filter((_, p) => !this.#detector.isUnheard(p));
-    return this.#joinRequests.ready(reachable, this.#now);
+    const reachable = this.view.members.filter((_, p) => !this.#detector.isUnreachable(p));
+    return this.#joinRequests.admissible(reachable, this.#now);
   }
 
   /** If all members want to leave, one has to be the last. */
   get #isLast(): boolean {
-    return this.view.members.every((_, p) => this.#leaving.has(p) || this.#detector.isUnheard(p));
+    return this.view.members.every((_, p) =>
+      this.#leaving.has(p) || this.#detector.isUnreachable(p)
+    );
   }
 
-  #freeze(): Holdings {
+  #freeze(): FrozenState {
     const { process, hasState } = this;
     if (this.frozenAt === Infinity) {
       process.freeze();
       this.frozenAt = this.#now;
       this.isOpen = false;
       this.#transfers.close();
-      this.#flush = new Remainder(
+      this.#flush = new Flush(
         this.view,
         this.self,
         process,
@@ -538,7 +549,7 @@ export class ViewProcess implements GroupOutbox {
         this.#outbox,
       );
     }
-    return { held: process.held, time: process.time, unheard: this.unheard, hasState };
+    return { held: process.held, time: process.time, unheard: this.unreachable, hasState };
   }
 
   // --- GroupOutbox

@@ -12,12 +12,12 @@ import type { Loss } from "../../protocol/store_history.ts";
 import { hasChecksum, verifyChecksum } from "../sqlite_backup.ts";
 import { IN_USE, storeError, transientError } from "../sqlite_errors.ts";
 import { lockWal } from "../sqlite_open.ts";
-import { StoreReader } from "../sqlite_reader.ts";
+import { SqliteReader } from "../sqlite_reader.ts";
 import { lossSince, readMarker } from "../store_marker.ts";
 import {
-  MOMENTS_MAX,
-  overtaken,
-  PART_ITEMS,
+  CHUNK_ITEMS,
+  MAX_SNAPSHOT_ATTEMPTS,
+  prunedTooFastError,
   runSteps,
   type StoreSink,
   type StoreState,
@@ -34,7 +34,7 @@ export class FileSource implements Disposable {
   /** Set if the file is a backup, or another copy that is known to be older than its original. */
   readonly loss: Loss | null;
   readonly #path: string;
-  readonly #reader: StoreReader;
+  readonly #reader: SqliteReader;
   readonly #resources: DisposableStack;
   /** If false, the file isn't in use and is read in one transaction. */
   readonly #seesChanges: boolean;
@@ -63,7 +63,7 @@ export class FileSource implements Disposable {
 
   private constructor(path: string, mayRun: boolean) {
     using resources = new DisposableStack();
-    const reader = this.#reader = resources.use(StoreReader.open(path));
+    const reader = this.#reader = resources.use(SqliteReader.open(path));
     if (!mayRun) resources.use(lockWal(path));
     const { lastSeq, isBackup } = reader;
     const marker = readMarker(path);
@@ -108,7 +108,7 @@ export class FileSource implements Disposable {
     ) {
       const messages = takeChunk(this.#reader.messages(after), snapshot.state.lastSeq);
       if (messages[0]?.seq !== after + 1 && this.#prunedUpTo() > after) {
-        if (++attempts > MOMENTS_MAX) throw overtaken();
+        if (++attempts > MAX_SNAPSHOT_ATTEMPTS) throw prunedTooFastError();
         snapshot = this.#takeSnapshot();
         after = snapshot.state.prunedUpTo;
         continue;
@@ -124,7 +124,7 @@ export class FileSource implements Disposable {
   /** Skips answers that the coordinator has pruned since the snapshot. */
   async #copyAnswers(sink: StoreSink, { state, lastAnswer }: Snapshot): Promise<void> {
     for (let after = 0;;) {
-      const answers = this.#reader.answers(after).take(PART_ITEMS).toArray()
+      const answers = this.#reader.answers(after).take(CHUNK_ITEMS).toArray()
         // A coordinator that starts without any answers counts them from 1 again.
         .filter(({ n, seq }) => n <= lastAnswer && seq <= state.lastSeq);
       await this.#betweenChunks();
@@ -169,7 +169,7 @@ function takeChunk(messages: Iterable<Message>, lastSeq: number): Message[] {
     const isNext = chunk.length === 0 || message.seq === chunk.at(-1)!.seq + 1;
     if (!isNext || message.seq > lastSeq) break;
     bytes += message.payload.length;
-    if (chunk.push(message) >= PART_ITEMS || bytes >= LOAD_BYTES) break;
+    if (chunk.push(message) >= CHUNK_ITEMS || bytes >= LOAD_BYTES) break;
   }
   return chunk;
 }

@@ -13,7 +13,7 @@ import { DatabaseSync } from "node:sqlite";
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Answer } from "../../protocol/message_log.ts";
 import type { Message } from "../../protocol/messages.ts";
-import { isNamed, syncFolder } from "../named_file.ts";
+import { isAtPath, syncParentFolder } from "../named_file.ts";
 import { addChecksum } from "../sqlite_backup.ts";
 import { fileError, storeError, transientError } from "../sqlite_errors.ts";
 import {
@@ -22,12 +22,12 @@ import {
   prepareStatements,
   type Statements,
   writeMember,
-  writeState,
+  writeMetadata,
 } from "../sqlite_queries.ts";
 import { createIfEmpty, NO_FORMAT } from "../sqlite_schema.ts";
 import {
-  type Copy,
   type CopyOptions,
+  type CopyResult,
   copyStore,
   runSteps,
   type StoreSink,
@@ -52,7 +52,7 @@ export interface FileTargetOptions extends CopyOptions {
   /** Called when the copy is complete, right before it replaces the destination. */
   readonly beforeChange?: () => void;
   /** Called with a function that removes the temporary file synchronously, for a forced exit. */
-  readonly onDraft?: (discard: () => void) => void;
+  readonly onTempFile?: (discard: () => void) => void;
 }
 
 /**
@@ -66,10 +66,10 @@ export async function writeStoreFile(
   path: string,
   source: StoreSource,
   options: FileTargetOptions,
-): Promise<Copy> {
+): Promise<CopyResult> {
   const { isBackup = false, signal } = options;
   using tempFile = new TempStoreFile(path, isBackup);
-  options.onDraft?.(() => tempFile[Symbol.dispose]());
+  options.onTempFile?.(() => tempFile[Symbol.dispose]());
   const copy = await copyStore(source, tempFile, options);
   await tempFile.finish(copy.state, signal);
   signal.throwIfAborted();
@@ -160,7 +160,7 @@ class TempStoreFile implements StoreSink, Disposable {
     const { lastSeq, lastAt } = isComplete ? { lastSeq: 0, lastAt: 0 } : state;
     const isBackup = this.#isBackup;
     this.#write(() =>
-      writeState(this.#db, { store, history, lastSeq, lastAt, changedAt: 0, isBackup })
+      writeMetadata(this.#db, { store, history, lastSeq, lastAt, changedAt: 0, isBackup })
     );
     if (isBackup) {
       await runSteps(addChecksum(this.#db), signal).catch((error) => {
@@ -182,7 +182,7 @@ class TempStoreFile implements StoreSink, Disposable {
   }
 
   get #isAtTempPath(): boolean {
-    return isNamed(this.#file.statSync(), this.#tempPath);
+    return isAtPath(this.#file.statSync(), this.#tempPath);
   }
 
   /**
@@ -266,7 +266,7 @@ async function replaceStoreFile(path: string, tempFile: string): Promise<void> {
   try {
     for (const suffix of ["-wal", "-shm"]) rmSync(path + suffix, { force: true });
     await Deno.rename(tempFile, path);
-    await syncFolder(path);
+    await syncParentFolder(path);
   } catch (error) {
     throw fileError(error, path);
   }

@@ -7,10 +7,10 @@ import { fileReason } from "../../../core/host/files.ts";
 import { isTransient } from "../../../core/host/transient_error.ts";
 import { hasChecksum } from "../sqlite_backup.ts";
 import { IN_USE, requireWritable, StoreError, transientError } from "../sqlite_errors.ts";
-import { fileUnder, isOpenHere, lockWal } from "../sqlite_open.ts";
-import { StoreReader } from "../sqlite_reader.ts";
+import { fileIdentity, isOpenHere, lockWal } from "../sqlite_open.ts";
+import { SqliteReader } from "../sqlite_reader.ts";
 import { isStore } from "../sqlite_schema.ts";
-import { lossSince, type Marker, readMarker } from "../store_marker.ts";
+import { lossSince, readMarker, type StoreMarker } from "../store_marker.ts";
 import { lostUpTo, type StoreHead } from "./store_copy.ts";
 
 /** The file that a copy will replace. No coordinator can start with it until it is released. */
@@ -24,7 +24,7 @@ export class ReplacedFile implements Disposable {
   /** Why the file isn't a store, not even a damaged one. Null if it is one. */
   readonly #foreign: Error | null = null;
   readonly #head: StoreHead | null = null;
-  readonly #marker: Marker | null;
+  readonly #marker: StoreMarker | null;
   readonly #resources: DisposableStack;
 
   /**
@@ -34,7 +34,7 @@ export class ReplacedFile implements Disposable {
   constructor(path: string) {
     using resources = new DisposableStack();
     this.#path = path;
-    this.#file = fileUnder(path);
+    this.#file = fileIdentity(path);
     this.#marker = readMarker(path);
     this.hasContents = sizeOf(path) > 0;
     // A rename would bypass write protection, and could replace another user's store.
@@ -47,7 +47,7 @@ export class ReplacedFile implements Disposable {
       if (this.#marker === null) this.#foreign = error as Error;
     }
     try {
-      const reader = resources.use(StoreReader.open(path, { acceptsIncomplete: true }));
+      const reader = resources.use(SqliteReader.open(path, { acceptsIncomplete: true }));
       this.isBackup = hasChecksum(reader.db);
       const { store, history, lastSeq } = reader;
       this.#head = { store, history, lastSeq };
@@ -77,7 +77,7 @@ export class ReplacedFile implements Disposable {
    */
   release(): void {
     this.#resources.dispose();
-    if (fileUnder(this.#path) !== this.#file) {
+    if (fileIdentity(this.#path) !== this.#file) {
       throw transientError(this.#path, "another process has written it meanwhile");
     }
     lockWal(this.#path)[Symbol.dispose](); // An empty or damaged file had nothing to lock.

@@ -66,7 +66,7 @@ export interface CopyOptions {
 }
 
 /** A finished copy. */
-export interface Copy {
+export interface CopyResult {
   readonly state: StoreState;
   /** The number of copied messages that may still be needed. */
   readonly messages: number;
@@ -77,13 +77,13 @@ export interface Copy {
  * The approximate number of messages or answers per read. Larger chunks outlive the garbage
  * collector's young generation, and then use much more memory.
  */
-export const PART_ITEMS = 1024;
+export const CHUNK_ITEMS = 1024;
 
 /** The maximum number of snapshots that a source tries. */
-export const MOMENTS_MAX = 32;
+export const MAX_SNAPSHOT_ATTEMPTS = 32;
 
 /** Returns the error for a source that has used up its snapshots. */
-export function overtaken(): Error {
+export function prunedTooFastError(): Error {
   return new TransientError(
     "the store is pruned faster than it can be read: try again with less load, or nearer to it",
   );
@@ -120,7 +120,7 @@ export async function copyStore(
   source: StoreSource,
   sink: StoreSink | null,
   options: CopyOptions,
-): Promise<Copy> {
+): Promise<CopyResult> {
   const verifier = new VerifyingSink(sink, options);
   try {
     return verifier.end(await source(verifier));
@@ -161,7 +161,7 @@ class VerifyingSink implements StoreSink {
     this.#answers += answers.length;
   }
 
-  end(state: StoreState): Copy {
+  end(state: StoreState): CopyResult {
     this.#options.signal.throwIfAborted();
     const { lastSeq, prunedUpTo, history } = state;
     if (this.#lastSeq > lastSeq) throw new DamagedSource(`it has messages after its last one`);
@@ -208,7 +208,7 @@ export function lostUpTo(copy: StoreHead, replaced: StoreHead | null): number {
  * Returns the state with a new name, and with a restore in its history that lost the messages up to
  * `upTo`.
  */
-export function restored(state: StoreState, upTo: number): StoreState {
+export function withRestore(state: StoreState, upTo: number): StoreState {
   let result = state;
   const log: HistoryLog = {
     store: state.store,

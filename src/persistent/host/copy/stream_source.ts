@@ -7,7 +7,12 @@
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
-import type { Checkpoint, Entry, Leader, Mark } from "../../protocol/replication/entries.ts";
+import type {
+  Checkpoint,
+  Entry,
+  Leader,
+  StreamPosition,
+} from "../../protocol/replication/entries.ts";
 import { EntryStream } from "../../protocol/replication/entry_stream.ts";
 import { REPLICATION_LIMITS } from "../../protocol/replication/limits.ts";
 import { type Salvage, StoreReader } from "../../protocol/replication/store_reader.ts";
@@ -21,10 +26,10 @@ import {
 import { EMPTY_HISTORY } from "../../protocol/store_history.ts";
 import type { JetStream } from "../replication/jet_stream.ts";
 import {
+  CHUNK_ITEMS,
   DamagedSource,
-  MOMENTS_MAX,
-  overtaken,
-  PART_ITEMS,
+  MAX_SNAPSHOT_ATTEMPTS,
+  prunedTooFastError,
   type StoreHead,
   type StoreSink,
   type StoreState,
@@ -43,8 +48,8 @@ export class ReplicatedStore {
   readonly stream: EntryStream = new EntryStream({
     limits: READER_OPTIONS.limits,
     now: (): Millis => performance.now(),
-    trouble: () => {}, // If the failure persists, the task throws it.
-  }, PART_ITEMS);
+    reportFailure: () => {}, // If the failure persists, the task throws it.
+  }, CHUNK_ITEMS);
   readonly #jetStream: JetStream;
   readonly #signal: AbortSignal | undefined;
   /** The last reader, from which the next read continues. */
@@ -103,7 +108,7 @@ export class ReplicatedStore {
     let progress: Progress = { after: 0, lastMissing: 0 };
     if (end !== null) progress = await this.#copyMessages(sink, progress, end);
     const answers = new AnswerQueue(sink);
-    for (let attempts = 0; attempts < MOMENTS_MAX; attempts++) {
+    for (let attempts = 0; attempts < MAX_SNAPSHOT_ATTEMPTS; attempts++) {
       const { first } = await this.run(this.stream.bounds());
       const { state, loss, problems } = await this.#salvage(answers);
       const isIntact = loss === null && state.store !== "";
@@ -115,7 +120,7 @@ export class ReplicatedStore {
       for (const problem of problems) onDamage?.(problem);
       return toStoreState(state);
     }
-    throw overtaken();
+    throw prunedTooFastError();
   }
 
   /**
@@ -189,7 +194,7 @@ export class ReplicatedStore {
   }
 
   /** Copies the messages after `from` that are needed as of `end` and are still in the stream. */
-  async #copyMessages(sink: StoreSink, from: Progress, end: Mark): Promise<Progress> {
+  async #copyMessages(sink: StoreSink, from: Progress, end: StreamPosition): Promise<Progress> {
     let { lastMissing } = from;
     let after = Math.max(from.after, end.prunedUpTo);
     while (after < end.lastSeq) {

@@ -14,14 +14,14 @@ import { assert } from "../../../core/protocol/assert.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Answer } from "../../protocol/message_log.ts";
 import type { Message } from "../../protocol/messages.ts";
-import { pagesOf } from "../../protocol/recent_messages.ts";
+import { splitIntoPages } from "../../protocol/recent_messages.ts";
 import {
-  BEGINNING,
   type Checkpoint,
+  copyPosition,
   emptyEntry,
   type Entry,
-  type Mark,
-  markOf,
+  INITIAL_POSITION,
+  type StreamPosition,
   UNKNOWN_STATE,
 } from "../../protocol/replication/entries.ts";
 import { call, FullFailure } from "../../protocol/replication/tasks.ts";
@@ -29,8 +29,8 @@ import { latestTime } from "../../protocol/td_rule.ts";
 import { encodeAnswers, encodeMessages } from "../../wire/stored_data.ts";
 import type { JetStream } from "../replication/jet_stream.ts";
 import {
-  type Copy,
   type CopyOptions,
+  type CopyResult,
   copyStore,
   type StoreSink,
   type StoreSource,
@@ -70,7 +70,7 @@ export async function writeReplicatedStore(
   jetStream: JetStream,
   source: StoreSource,
   options: StreamTargetOptions,
-): Promise<Copy> {
+): Promise<CopyResult> {
   let bytes = 0;
   const copy = await copyStore(measured(source, (part) => bytes += part), null, options);
   await options.beforeChange?.();
@@ -143,7 +143,7 @@ class EntryWriter implements StoreSink {
   readonly #store: ReplicatedStore;
   readonly #state: StoreState;
   readonly #time: Millis;
-  #position: Mark;
+  #position: StreamPosition;
   /** The checkpoint after the messages. Null until all messages have been written. */
   #checkpoint: Checkpoint | null = null;
 
@@ -152,13 +152,13 @@ class EntryWriter implements StoreSink {
     this.#store = store;
     this.#state = state;
     this.#time = latestTime({ lastAt, members: () => members });
-    this.#position = { ...BEGINNING, lastSeq: prunedUpTo, prunedUpTo };
+    this.#position = { ...INITIAL_POSITION, lastSeq: prunedUpTo, prunedUpTo };
   }
 
   async addMessages(all: readonly Message[]): Promise<void> {
     assert(this.#checkpoint === null, "messages come before answers");
     const needed = all.filter(({ seq }) => seq > this.#state.prunedUpTo);
-    for (const { messages } of pagesOf(needed, ENTRY_ITEMS)) {
+    for (const { messages } of splitIntoPages(needed, ENTRY_ITEMS)) {
       const { seq: lastSeq, at: lastAt } = messages.at(-1)!;
       await this.#append({ messages, lastSeq, lastAt });
     }
@@ -200,6 +200,6 @@ class EntryWriter implements StoreSink {
     if (!await this.#store.run(this.#store.stream.append(entry))) {
       throw new Error(CONCURRENT_WRITER);
     }
-    this.#position = markOf(entry);
+    this.#position = copyPosition(entry);
   }
 }

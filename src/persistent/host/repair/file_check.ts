@@ -10,7 +10,7 @@ import { type CopyOptions, runSteps, type StoreSink } from "../copy/store_copy.t
 import { hasChecksum, verifyChecksum } from "../sqlite_backup.ts";
 import { type Incompleteness, StoreError, storeError } from "../sqlite_errors.ts";
 import { lockWal } from "../sqlite_open.ts";
-import { StoreReader } from "../sqlite_reader.ts";
+import { SqliteReader } from "../sqlite_reader.ts";
 import {
   APPLICATION_ID,
   createIfEmpty,
@@ -20,8 +20,8 @@ import {
   LATEST_FORMAT,
 } from "../sqlite_schema.ts";
 import { isBeforeFirstCheckpoint } from "../sqlite_stamp.ts";
-import { type Marker, readMarker } from "../store_marker.ts";
-import { isWhole, UNKNOWN_MEMBERS } from "./findings.ts";
+import { readMarker, type StoreMarker } from "../store_marker.ts";
+import { isIntact, UNKNOWN_MEMBERS } from "./findings.ts";
 import { salvageRows, tablesInSchema } from "./salvage.ts";
 import { PageFile } from "./sqlite_pages.ts";
 import { type Row, type StoreRows, TABLES } from "./store_rows.ts";
@@ -81,7 +81,7 @@ export async function checkFile(path: string, options: CopyOptions): Promise<Fil
     };
     const findings = await surveyRows(salvageRows(file), evidence, sink);
     // The only row that can be missing without a trace is a member's.
-    const lost = check.isAltered && isWhole(findings) ? [UNKNOWN_MEMBERS] : findings.lost;
+    const lost = check.isAltered && isIntact(findings) ? [UNKNOWN_MEMBERS] : findings.lost;
     return { ...findings, lost, problems: [...new Set([...problems, ...findings.problems])] };
   };
   const findings = problems.length === 0 ? check.findings! : await salvage(countingSink(options));
@@ -135,7 +135,7 @@ function readHeader(file: PageFile) {
 
 async function readWithSqlite(
   path: string,
-  marker: Marker | null,
+  marker: StoreMarker | null,
   options: CopyOptions,
 ): Promise<SqliteCheck> {
   const problems: string[] = [];
@@ -144,7 +144,7 @@ async function readWithSqlite(
     return { ...check, problems: [INCOMPLETE.empty], incomplete: "empty" };
   }
   try {
-    using reader = StoreReader.open(path, { acceptsIncomplete: true, isOneSnapshot: true });
+    using reader = SqliteReader.open(path, { acceptsIncomplete: true, isOneSnapshot: true });
     const { db, format } = reader;
     check.incomplete = reader.incomplete ?? (isBeforeFirstCheckpoint(db) ? "missing-wal" : null);
     if (check.incomplete !== null) problems.push(INCOMPLETE[check.incomplete]);
@@ -168,7 +168,7 @@ async function readWithSqlite(
 }
 
 /** The schema is text without a checksum, and may still parse after damage. */
-function schemaProblems(reader: StoreReader): string[] {
+function schemaProblems(reader: SqliteReader): string[] {
   // These queries name their columns, which covers the tables of format 1 too.
   reader.messages(Number.MAX_SAFE_INTEGER).next();
   reader.answers(Number.MAX_SAFE_INTEGER).next();

@@ -7,9 +7,9 @@ import { constants, copyFileSync, lstatSync, rmSync, statSync } from "node:fs";
 import { writeStoreFile } from "../copy/file_target.ts";
 import type { CopyOptions } from "../copy/store_copy.ts";
 import { fileError, IN_USE, requireWritable, transientError } from "../sqlite_errors.ts";
-import { fileUnder, lockWal } from "../sqlite_open.ts";
+import { fileIdentity, lockWal } from "../sqlite_open.ts";
 import { checkFile } from "./file_check.ts";
-import { type Outcome, outcomeOf, repairedState } from "./findings.ts";
+import { type CheckOutcome, checkOutcome, repairedState } from "./findings.ts";
 
 /** The files that hold a store's data. */
 const SUFFIXES = ["", "-wal"];
@@ -19,18 +19,18 @@ const SUFFIXES = ["", "-wal"];
  *
  * @throws {Error} with a one-line message that names the file.
  */
-export async function repairFile(path: string, options: CopyOptions): Promise<Outcome> {
+export async function repairFile(path: string, options: CopyOptions): Promise<CheckOutcome> {
   const realPath = Deno.realPathSync(path);
   lockWal(path)[Symbol.dispose](); // Refuse a running store before reading it.
   const before = fileVersion(realPath);
   const { findings, salvage } = await checkFile(path, options);
-  const outcome = outcomeOf(findings);
+  const outcome = checkOutcome(findings);
   if (outcome.result === "whole" || findings.state === null) return outcome;
 
   requireWritable(path);
   using _lock = lockWal(path);
   const original = findUnusedName(realPath);
-  const file = fileUnder(realPath);
+  const file = fileIdentity(realPath);
   const { isBackup } = findings;
   let saved = findings;
   await writeStoreFile(path, async (sink) => {
@@ -46,7 +46,7 @@ export async function repairFile(path: string, options: CopyOptions): Promise<Ou
       keepOriginal(realPath, original);
     },
   }).catch((error) => {
-    if (fileUnder(realPath) === file) restoreOriginal(realPath, original);
+    if (fileIdentity(realPath) === file) restoreOriginal(realPath, original);
     throw error;
   });
   // The marker's information is now in the history.
@@ -95,7 +95,7 @@ function keepOriginal(path: string, name: string): void {
 
 /** Undoes `keepOriginal`, and the removal of the WAL that precedes the rename of the new file. */
 function restoreOriginal(path: string, name: string): void {
-  if (fileUnder(`${path}-wal`) === null && fileUnder(`${name}-wal`) !== null) {
+  if (fileIdentity(`${path}-wal`) === null && fileIdentity(`${name}-wal`) !== null) {
     Deno.renameSync(`${name}-wal`, `${path}-wal`);
   }
   for (const suffix of SUFFIXES) rmSync(name + suffix, { force: true });

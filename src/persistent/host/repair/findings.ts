@@ -13,7 +13,7 @@ import {
 import type { StoreState } from "../copy/store_copy.ts";
 
 /** Data that a store has lost and that its history doesn't record yet. */
-export type Lost =
+export type LostData =
   /** Their sequence numbers aren't reused. */
   | ({ readonly what: "messages" } & Deletion)
   /** The latest changes may be missing. */
@@ -25,13 +25,13 @@ export type Lost =
   | { readonly what: "name" | "history" };
 
 /** Members are lost, but it is unknown which. */
-export const UNKNOWN_MEMBERS: Lost = { what: "members", ids: [], hasUnknown: true };
+export const UNKNOWN_MEMBERS: LostData = { what: "members", ids: [], hasUnknown: true };
 
 /** The result of reading a whole store. */
 export interface Findings {
   /** Short descriptions of the damage to the files or the stream. */
   readonly problems: readonly string[];
-  readonly lost: readonly Lost[];
+  readonly lost: readonly LostData[];
   /** The remaining state, without any record of `lost`. Null if nothing remains. */
   readonly state: StoreState | null;
   /** The number of readable messages and answers. */
@@ -41,12 +41,12 @@ export interface Findings {
   readonly hasChecksums?: boolean;
 }
 
-export function isWhole({ problems, lost, state }: Findings): boolean {
+export function isIntact({ problems, lost, state }: Findings): boolean {
   return state !== null && problems.length === 0 && lost.length === 0;
 }
 
 /** The result of a check or a repair. */
-export interface Outcome {
+export interface CheckOutcome {
   readonly result: "whole" | "damaged" | "repaired";
   readonly findings: Findings;
   /** Where a repair has kept the damaged file. */
@@ -54,14 +54,14 @@ export interface Outcome {
 }
 
 /** Returns the outcome of a check without a repair. */
-export function outcomeOf(findings: Findings): Outcome {
-  return { result: isWhole(findings) ? "whole" : "damaged", findings };
+export function checkOutcome(findings: Findings): CheckOutcome {
+  return { result: isIntact(findings) ? "whole" : "damaged", findings };
 }
 
 /**
  * Returns the known members that a loss affects. Their cursors may be a second behind their logs.
  */
-export function affectedBy(loss: Lost, state: StoreState | null): MemberId[] {
+export function affectedMembers(loss: LostData, state: StoreState | null): MemberId[] {
   if (loss.what === "members") return [...loss.ids];
   return (state?.members ?? [])
     .filter(({ cursor }) => loss.what !== "messages" || cursor < loss.last)
@@ -73,7 +73,7 @@ export function affectedBy(loss: Lost, state: StoreState | null): MemberId[] {
  * Returns the remaining state with the losses recorded in its history, so that members are
  * notified.
  */
-export function repairedState(state: StoreState, lost: readonly Lost[]): StoreState {
+export function repairedState(state: StoreState, lost: readonly LostData[]): StoreState {
   const { lastSeq, prunedUpTo } = state;
   const log = historyLog(state.store, withDeletions(state.history, lost));
   const end = lost.find((loss) => loss.what === "end");
@@ -93,7 +93,7 @@ export function repairedState(state: StoreState, lost: readonly Lost[]): StoreSt
 }
 
 /** Returns the history with the lost messages added. */
-export function withDeletions(history: StoreHistory, lost: readonly Lost[]): StoreHistory {
+export function withDeletions(history: StoreHistory, lost: readonly LostData[]): StoreHistory {
   const log = historyLog("", { ...history, deletions: [] });
   const gaps = [...history.deletions, ...lost.filter((loss) => loss.what === "messages")];
   for (const gap of mergeClosest(gaps)) recordDeletion(log, gap);

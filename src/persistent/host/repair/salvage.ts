@@ -8,14 +8,14 @@
  */
 
 import type { Cell, PageFile, TreePage } from "./sqlite_pages.ts";
-import { DECODERS, type Kind, type Row, type StoreRows, TABLES } from "./store_rows.ts";
+import { DECODERS, type Row, type RowKind, type StoreRows, TABLES } from "./store_rows.ts";
 
-const KINDS = Object.keys(TABLES) as Kind[];
+const KINDS = Object.keys(TABLES) as RowKind[];
 
 /** With `auto_vacuum`, root pages come right after the first pointer map: first those of the four tables
  * that every store has, then those of a few others. */
 const FIRST_ROOT = 3;
-const CORE_KINDS: readonly Kind[] = ["name", "members", "messages", "answers"];
+const CORE_KINDS: readonly RowKind[] = ["name", "members", "messages", "answers"];
 const ROOTS_MAX = 10;
 
 /** No real b-tree is deeper. */
@@ -43,7 +43,7 @@ const ROOT: TreePosition = { parent: null, depth: 0, isFirst: true, isLast: true
 export function salvageRows(file: PageFile): StoreRows {
   const visited = new Set<number>();
   const roots = rootsInSchema(file) ?? rootsByContents(file);
-  const tables = new Map<Kind, Table>();
+  const tables = new Map<RowKind, Table>();
   for (const kind of KINDS) {
     const root = roots.get(kind);
     tables.set(
@@ -52,7 +52,7 @@ export function salvageRows(file: PageFile): StoreRows {
     );
   }
   for (let number = FIRST_ROOT; number <= file.pageCount; number++) {
-    if (visited.has(number) || ["free", "unknown"].includes(file.useOf(number).type)) continue;
+    if (visited.has(number) || ["free", "unknown"].includes(file.pageUse(number).type)) continue;
     const page = file.tree(number);
     const kind = page && detectKind(page);
     const table = kind && tables.get(kind);
@@ -73,9 +73,9 @@ export function tablesInSchema(file: PageFile): Map<unknown, number> | null {
   return tables;
 }
 
-function rootsInSchema(file: PageFile): Map<Kind, number> | null {
+function rootsInSchema(file: PageFile): Map<RowKind, number> | null {
   const tables = tablesInSchema(file);
-  const roots = new Map<Kind, number>();
+  const roots = new Map<RowKind, number>();
   for (const kind of KINDS) {
     const root = TABLES[kind].map((name) => tables?.get(name)).find((root) => root !== undefined);
     if (root !== undefined) roots.set(kind, root);
@@ -90,8 +90,8 @@ function rootsInSchema(file: PageFile): Map<Kind, number> | null {
  * Finds the roots without a schema. A table that isn't found gets the unreadable page 0 as its
  * root, unless it is certain to be empty.
  */
-function rootsByContents(file: PageFile): Map<Kind, number> {
-  const roots = new Map<Kind, number>();
+function rootsByContents(file: PageFile): Map<RowKind, number> {
+  const roots = new Map<RowKind, number>();
   let isAnyUnknown = false;
   for (let i = 0; i < ROOTS_MAX; i++) {
     const isCore = i < CORE_KINDS.length;
@@ -108,7 +108,7 @@ function rootsByContents(file: PageFile): Map<Kind, number> {
 function walk(file: PageFile, root: number, visited: Set<number>): Table {
   const table: Table = { pages: [], holes: new Set() };
   const visit = (number: number, { parent, depth, isFirst, isLast }: TreePosition): void => {
-    const use = file.useOf(number);
+    const use = file.pageUse(number);
     const isInvalid = visited.has(number) || use.type === "free" || depth > DEPTH_MAX;
     const page = isInvalid ? null : file.tree(number);
     const isMisplaced = use.type === "child" && use.parent !== parent;
@@ -151,7 +151,7 @@ function readRow(cell: Cell): Row | null {
   return row?.[0] === null ? row.with(0, cell.rowid) : row;
 }
 
-function detectKind({ cells }: TreePage): Kind | undefined {
+function detectKind({ cells }: TreePage): RowKind | undefined {
   for (const cell of cells) {
     const row = readRow(cell);
     const kind = KINDS.find((kind) => DECODERS[kind](row) !== null);

@@ -106,7 +106,7 @@ export class PageFile implements Disposable {
   }
 
   /** Distinguishes pages in use from free ones, which may still contain deleted rows. */
-  useOf(number: number): PageUse {
+  pageUse(number: number): PageUse {
     const mapNumber = number - (number - 2) % (POINTERS + 1);
     if (number <= 2 || number === mapNumber) return { type: "used" };
     if (this.#pointerMap?.number !== mapNumber) {

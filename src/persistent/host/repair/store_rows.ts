@@ -6,7 +6,7 @@
 import { integer, text } from "../../../core/wire/validation.ts";
 import type { Answer, MemberRecord } from "../../protocol/message_log.ts";
 import type { Message } from "../../protocol/messages.ts";
-import { messagesOf } from "../../wire/message_columns.ts";
+import { fromColumns } from "../../wire/message_columns.ts";
 import {
   decodeAnswers,
   decodeHistory,
@@ -14,7 +14,7 @@ import {
   memberRecord,
 } from "../../wire/stored_data.ts";
 import { type Column, verifyChecksum } from "../row_checksum.ts";
-import type { StoreState as HistoryRow } from "../sqlite_queries.ts";
+import type { StoreMetadata as HistoryRow } from "../sqlite_queries.ts";
 
 /** The columns of a row. Columns that were added after the row was written may be missing. */
 export type Row = readonly Column[];
@@ -39,10 +39,10 @@ export const DECODERS = {
   history: orNull(decodeHistoryRow),
 } as const;
 
-export type Kind = keyof typeof DECODERS;
+export type RowKind = keyof typeof DECODERS;
 
 /** The tables that hold each kind of row, current format first. */
-export const TABLES: Readonly<Record<Kind, readonly string[]>> = {
+export const TABLES: Readonly<Record<RowKind, readonly string[]>> = {
   messages: ["message_pages", "messages"],
   answers: ["answer_pages", "answers"],
   members: ["members"],
@@ -54,7 +54,7 @@ export const TABLES: Readonly<Record<Kind, readonly string[]>> = {
  * Returns the rows of one kind in key order. A null stands for any number of unreadable rows. It
  * comes first if they may be the first rows, and last if they may be the last.
  */
-export type StoreRows = (kind: Kind) => Iterable<Row | null>;
+export type StoreRows = (kind: RowKind) => Iterable<Row | null>;
 
 function decodeMessageRow([seq, time, third, fourth]: Row): Run<Message> {
   const last = count(seq, "seq");
@@ -62,7 +62,7 @@ function decodeMessageRow([seq, time, third, fourth]: Row): Run<Message> {
   if (third instanceof Uint8Array) verifyChecksum(fourth, [last, at, third]);
   const items = third instanceof Uint8Array
     ? decodeMessages(third, last)
-    : messagesOf(last, [at, third, fourth]);
+    : fromColumns(last, [at, third, fourth]);
   const isSorted = items.every((message, i) => message.at >= (items[i - 1]?.at ?? 0));
   if (!isSorted || items.at(-1)?.at !== at) throw new TypeError("The times are wrong");
   return makeRun(items, last, at);

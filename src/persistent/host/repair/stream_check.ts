@@ -19,12 +19,12 @@ import { type Deletion, EMPTY_HISTORY } from "../../protocol/store_history.ts";
 import type { CopyOptions, StoreState } from "../copy/store_copy.ts";
 import { ReplicatedStore } from "../copy/stream_source.ts";
 import type { JetStream } from "../replication/jet_stream.ts";
-import { Unusable } from "../replication/nats_errors.ts";
+import { UnusableStoreError } from "../replication/nats_errors.ts";
 import {
+  type CheckOutcome,
+  checkOutcome,
   type Findings,
-  type Lost,
-  type Outcome,
-  outcomeOf,
+  type LostData,
   UNKNOWN_MEMBERS,
   unrecorded,
   withDeletions,
@@ -61,12 +61,15 @@ export async function checkStream(jetStream: JetStream, options: CopyOptions): P
 }
 
 /** Checks a store that no coordinator is serving, and repairs it if it is damaged. */
-export async function repairStream(jetStream: JetStream, options: CopyOptions): Promise<Outcome> {
-  const { findings, reading: scan } = await survey(jetStream, options);
-  const outcome = outcomeOf(findings);
+export async function repairStream(
+  jetStream: JetStream,
+  options: CopyOptions,
+): Promise<CheckOutcome> {
+  const { findings, scan } = await survey(jetStream, options);
+  const outcome = checkOutcome(findings);
   if (outcome.result === "whole" || findings.state === null) return outcome;
   const unsafe = jetStream.admin.unsafeSettings();
-  if (unsafe !== null) throw new Unusable(`nothing is repaired, because ${unsafe}`);
+  if (unsafe !== null) throw new UnusableStoreError(`nothing is repaired, because ${unsafe}`);
 
   options.signal.throwIfAborted();
   await jetStream.admin.create();
@@ -88,14 +91,18 @@ export async function repairStream(jetStream: JetStream, options: CopyOptions): 
 
 async function survey(jetStream: JetStream, { signal, onProgress }: CopyOptions) {
   const parts = await jetStream.admin.inspect();
-  if (parts.stream === null && parts.bucket === null) throw new Unusable("there is no such store");
+  if (parts.stream === null && parts.bucket === null) {
+    throw new UnusableStoreError("there is no such store");
+  }
   jetStream.admin.requireReadable();
   const store = new ReplicatedStore(jetStream, signal);
   let scan = await store.run(read());
-  if (scan.reader.isBlank) throw new Unusable("the store is empty: no coordinator has used it");
+  if (scan.reader.isBlank) {
+    throw new UnusableStoreError("the store is empty: no coordinator has used it");
+  }
   const { messages, gaps } = await store.run(readMessages(scan, onProgress));
   let findings = buildFindings(scan, gaps, messages);
-  if (outcomeOf(findings).result !== "whole") {
+  if (checkOutcome(findings).result !== "whole") {
     // A running coordinator may have pruned those entries or handled their loss in the meantime.
     scan = await store.run(read());
     findings = buildFindings(scan, gaps, messages);
@@ -106,7 +113,7 @@ async function survey(jetStream: JetStream, { signal, onProgress }: CopyOptions)
     jetStream.admin.unsafeSettings() ?? [],
     ...findings.problems,
   ].flat();
-  return { findings: { ...findings, problems }, reading: scan };
+  return { findings: { ...findings, problems }, scan };
 }
 
 function* read(): Task<StreamScan> {
@@ -122,7 +129,11 @@ function* read(): Task<StreamScan> {
     answered = entry.answered;
   };
   const limits = { ...REPLICATION_LIMITS, answersKept: 16 };
-  const stream = new OptionalStream({ limits, now: () => performance.now(), trouble: () => {} });
+  const stream = new OptionalStream({
+    limits,
+    now: () => performance.now(),
+    reportFailure: () => {},
+  });
   const reader = yield* StoreReader.open(stream, { limits, seed: 0, onEntry });
   const salvage = reader.salvage();
   lostAnswers += Math.max(0, salvage.state.answered - (answered ?? Infinity));
@@ -155,7 +166,7 @@ function buildFindings(scan: StreamScan, gaps: readonly Deletion[], messages: nu
     .flatMap(({ first, last }) =>
       unrecorded({ first: Math.max(first, firstNeeded), last }, state.history)
     )
-    .map((range): Lost => ({ what: "messages", ...range }));
+    .map((range): LostData => ({ what: "messages", ...range }));
   if (loss !== null) lost.push({ what: "end", after: loss.after, upTo: loss.upTo });
   if (loss?.membersAfter !== undefined) lost.push(UNKNOWN_MEMBERS);
   if (lostAnswers > 0 && problems.length > 0) lost.push({ what: "answers", count: lostAnswers });

@@ -9,15 +9,15 @@ import { isMemberId, MAX_MEMBERS, type MemberId, type Message } from "../../prot
 import { type Deletion, EMPTY_HISTORY } from "../../protocol/store_history.ts";
 import type { StoreSink } from "../copy/store_copy.ts";
 import { LATEST_FORMAT } from "../sqlite_schema.ts";
-import { lossSince, type Marker } from "../store_marker.ts";
-import { type Findings, type Lost, unrecorded } from "./findings.ts";
+import { lossSince, type StoreMarker } from "../store_marker.ts";
+import { type Findings, type LostData, unrecorded } from "./findings.ts";
 import { DECODERS, type Row, type Run, type StoreRows } from "./store_rows.ts";
 
 /** What is known about a store apart from its rows. */
 export interface Evidence {
   /** Null if the header is damaged. */
   readonly format: number | null;
-  readonly marker: Marker | null;
+  readonly marker: StoreMarker | null;
   /** Whether the latest commits may be missing. */
   readonly isEndInDoubt: boolean;
 }
@@ -43,7 +43,7 @@ interface TableScan {
 
 interface Members {
   readonly records: readonly MemberRecord[];
-  readonly lost: Lost | null;
+  readonly lost: LostData | null;
 }
 
 /** Copies the usable rows into the sink, and returns the findings. */
@@ -52,7 +52,7 @@ export async function surveyRows(
   evidence: Evidence,
   sink: StoreSink,
 ): Promise<FileFindings> {
-  const { head, isNamed: hasName, ...identity } = readHead(rows, evidence);
+  const { head, hasName, ...identity } = readHead(rows, evidence);
   const { store, history } = head;
   const members = readMembers(rows("members"));
   const messages = await readMessages(rows("messages"), sink);
@@ -65,7 +65,7 @@ export async function surveyRows(
   const prunedUpTo = firstNeeded(members, messages, lastSeq, evidence) - 1;
   const lost = findGaps(messages, prunedUpTo, lastSeq)
     .flatMap((gap) => unrecorded(gap, history))
-    .map((range): Lost => ({ what: "messages", ...range }));
+    .map((range): LostData => ({ what: "messages", ...range }));
 
   const answers = await readAnswers(rows("answers"), lastSeq, sink);
   // A backup is expected to be behind a marker, and its coordinator records that.
@@ -108,7 +108,7 @@ function readHead(rows: StoreRows, { format, marker }: Evidence) {
   const mayBeRenamed = name !== undefined && format !== null && format < LATEST_FORMAT;
   const row = historyRows.find((row) => row !== null && (!mayBeRenamed || row.store === name));
   const store = row?.store ?? name ?? marker?.store;
-  const lost: Lost[] = [];
+  const lost: LostData[] = [];
   if (!row && (historyRows.includes(null) || format === LATEST_FORMAT)) {
     lost.push({ what: "history" });
   }
@@ -122,7 +122,7 @@ function readHead(rows: StoreRows, { format, marker }: Evidence) {
     isBackup: false,
   };
   const problems = name === head.store ? [] : ["the row with the store's name is damaged"];
-  return { head, isNamed: (row?.store ?? name) !== undefined, lost, problems };
+  return { head, hasName: (row?.store ?? name) !== undefined, lost, problems };
 }
 
 function readMembers(rows: Iterable<Row | null>): Members {

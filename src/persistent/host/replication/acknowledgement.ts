@@ -12,7 +12,7 @@ import { type Address, formatAddress } from "../../../core/protocol/address.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Acknowledgement, ServerView } from "../../wire/persistent_messages.ts";
 import type { JetStream } from "./jet_stream.ts";
-import type { Room } from "./server_room.ts";
+import type { FreeSpace } from "./server_room.ts";
 
 const MONITOR_TIMEOUT_MS: Millis = 1000;
 
@@ -166,10 +166,13 @@ function canSync(version: string): boolean {
 }
 
 /** Returns the space left below the limits that `server_quota.ts` describes. */
-export async function findRoom(jetStream: JetStream, monitors: readonly Address[]): Promise<Room> {
+export async function findFreeSpace(
+  jetStream: JetStream,
+  monitors: readonly Address[],
+): Promise<FreeSpace> {
   const { leader = "", replicas = [] } = (await jetStream.describe())?.cluster ?? {};
   if (replicas.length === 0) {
-    const bytes = await jetStream.admin.accountRoom();
+    const bytes = await jetStream.admin.accountFreeBytes();
     return { bytes, refusal: "resource limits exceeded for account" };
   }
   const answers = await queryMonitors(jetStream.server, monitors);

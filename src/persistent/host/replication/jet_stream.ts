@@ -34,10 +34,10 @@ import {
   encodeEntry,
   encodePlain,
 } from "../../wire/stored_data.ts";
-import { NatsLink, type NatsPlace } from "./nats_connection.ts";
-import { codeOf, explain, isFull, Unusable } from "./nats_errors.ts";
+import { NatsLink, type NatsLocation } from "./nats_connection.ts";
+import { apiErrorCode, describeNatsError, isFull, UnusableStoreError } from "./nats_errors.ts";
 import { requireSubscribing } from "./nats_permissions.ts";
-import { ServerRoom } from "./server_room.ts";
+import { ServerQuota } from "./server_room.ts";
 import { isOptionalSubject, StreamAdmin } from "./stream_admin.ts";
 import { entrySubject } from "./stream_config.ts";
 
@@ -62,10 +62,10 @@ const WRITES: ReadonlySet<Call["type"]> = new Set(["append", "purge", "delete", 
 /** A connection to the servers, which fails over to another server when its own fails. */
 export class JetStream {
   readonly admin: StreamAdmin;
-  readonly room = new ServerRoom();
+  readonly quota = new ServerQuota();
   /** Called whenever {@linkcode problem} may have changed. */
   onProblem: () => void = () => {};
-  readonly #location: NatsPlace;
+  readonly #location: NatsLocation;
   readonly #link: NatsLink;
   readonly #connection: NatsConnection;
   readonly #client: JetStreamClient;
@@ -93,7 +93,7 @@ export class JetStream {
    *
    * @throws {Unusable | Error} with a one-line message. After a plain `Error`, a retry may succeed.
    */
-  static async connect(location: NatsPlace): Promise<JetStream> {
+  static async connect(location: NatsLocation): Promise<JetStream> {
     const link = await NatsLink.open(location);
     const { connection } = link;
     const options = { timeout: CALL_TIMEOUT_MS, checkAPI: false };
@@ -104,7 +104,7 @@ export class JetStream {
   }
 
   private constructor(
-    location: NatsPlace,
+    location: NatsLocation,
     link: NatsLink,
     client: JetStreamClient,
     manager: JetStreamManager,
@@ -211,7 +211,7 @@ export class JetStream {
     this.#cancels.add(end);
     if (call.type === "pause") return promise.then(() => null);
     (WRITES.has(call.type) ? this.#write(call) : this.#execute(call)).then(end, (error) => {
-      const isConflict = CONFLICTS.includes(codeOf(error)!);
+      const isConflict = CONFLICTS.includes(apiErrorCode(error)!);
       end(isConflict ? false : this.#toFailure(call, error));
     });
     return promise;
@@ -219,12 +219,12 @@ export class JetStream {
 
   #toFailure({ type }: Pick<Call, "type">, error: unknown): StreamFailure {
     if (error instanceof StreamFailure) return error;
-    if (codeOf(error) === JetStreamApiCodes.StreamNotFound) {
+    if (apiErrorCode(error) === JetStreamApiCodes.StreamNotFound) {
       const part = type === "getCheckpoint" || type === "putCheckpoint" ? "bucket" : "stream";
       return new MissingFailure(`the ${part} ${this.#location.name} has been deleted`);
     }
-    if (isFull(error)) return new FullFailure(explain(error));
-    return new StreamFailure(this.#link.problem ?? explain(error));
+    if (isFull(error)) return new FullFailure(describeNatsError(error));
+    return new StreamFailure(this.#link.problem ?? describeNatsError(error));
   }
 
   /** Cancels all calls and closes the connection. */
@@ -284,7 +284,7 @@ export class JetStream {
         const stored = revision === 0 ? await this.#readKey(key) : { revision };
         if (stored.checkpoint !== undefined) return false;
         const data = encodePlain(checkpoint);
-        if (!this.room.take(data.length)) await this.room.require(data.length);
+        if (!this.quota.tryReserve(data.length)) await this.quota.reserve(data.length);
         await this.#bucket.put(key, data, { previousSeq: stored.revision ?? 0 });
         return true;
       }
@@ -303,7 +303,7 @@ export class JetStream {
       await this.admin.refuseSpareEntry(entry.index);
     }
     if (this.admin.mayOverflow) await this.admin.refuseOverflow(entry.index, data.length);
-    if (!this.room.take(data.length)) await this.room.require(data.length);
+    if (!this.quota.tryReserve(data.length)) await this.quota.reserve(data.length);
     if (entry.leader !== null) this.#term = entry.term;
     this.#refuseFenced(entry);
     // Don't set Nats-Msg-Id: 2.10 reports a retry as a duplicate while the first attempt is only
@@ -376,7 +376,7 @@ export class JetStream {
       if (status.type === "reconnect") this.admin.markStale("stream");
       if (status.type === "error" && status.error instanceof errors.PermissionViolationError) {
         if (isOptionalSubject(status.error.subject)) continue;
-        this.#forbidden.reject(new Unusable(explain(status.error)));
+        this.#forbidden.reject(new UnusableStoreError(describeNatsError(status.error)));
       }
     }
   }

@@ -13,13 +13,13 @@ import { pause } from "../../../core/host/pause.ts";
 import { isTransient, TransientError } from "../../../core/host/transient_error.ts";
 import { type Address, formatAddress } from "../../../core/protocol/address.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
-import { Unusable } from "./nats_errors.ts";
+import { UnusableStoreError } from "./nats_errors.ts";
 import { type Credentials, type NatsLogin, readCredentials } from "./nats_login.ts";
-import { type Finding, isNotTls, isTlsAlert, probe } from "./nats_probe.ts";
+import { isNotTls, isTlsAlert, probe, type ProbeResult } from "./nats_probe.ts";
 import { MAX_PUBLICATION_BYTES } from "./stream_config.ts";
 
 /** The address and login of a replicated store. */
-export interface NatsPlace extends NatsLogin {
+export interface NatsLocation extends NatsLogin {
   readonly servers: readonly Address[];
   /** The name of the stream and the bucket. */
   readonly name: string;
@@ -73,7 +73,7 @@ export class NatsLink {
    *
    * @throws {Unusable | Error} with a one-line message. After a plain `Error`, a retry may succeed.
    */
-  static async open(location: NatsPlace): Promise<NatsLink> {
+  static async open(location: NatsLocation): Promise<NatsLink> {
     const dialer = new Dialer(location, await readCredentials(location));
     return new NatsLink(await dialer.connect(), dialer);
   }
@@ -112,7 +112,7 @@ export class NatsLink {
     const changes = this.#changes;
     const unsuitable = await checkServer(this.connection).then(() => null, (error) => error);
     if (changes !== this.#changes) return;
-    this.#setProblem(unsuitable instanceof Unusable ? unsuitable.message : null);
+    this.#setProblem(unsuitable instanceof UnusableStoreError ? unsuitable.message : null);
     if (this.#problem === null) return;
     await pause(DIAGNOSIS_INTERVAL_MS, this.#closing.signal);
     if (changes === this.#changes && !this.#closing.signal.aborted) {
@@ -145,12 +145,12 @@ export class NatsLink {
 
 /** Connects to one server at a time, so that the failure of each is known. */
 class Dialer {
-  readonly #location: NatsPlace;
+  readonly #location: NatsLocation;
   /** The library reads this object at each reconnection. */
   readonly #tls: NonNullable<ConnectionOptions["tls"]>;
   #credentials: Credentials;
 
-  constructor(location: NatsPlace, credentials: Credentials) {
+  constructor(location: NatsLocation, credentials: Credentials) {
     this.#location = location;
     this.#credentials = credentials;
     const options = {
@@ -253,7 +253,7 @@ class Dialer {
       return connection;
     } catch (error) {
       await connection.close();
-      throw error instanceof Unusable ? error : new Unreachable((error as Error).message);
+      throw error instanceof UnusableStoreError ? error : new Unreachable((error as Error).message);
     }
   }
 
@@ -265,16 +265,16 @@ class Dialer {
     return this.#explainFinding(finding);
   }
 
-  #explainFinding(finding: Finding): Error | null {
+  #explainFinding(finding: ProbeResult): Error | null {
     switch (finding.type) {
       case "nats":
         return null;
       case "tlsFirst":
-        return new Unusable(
+        return new UnusableStoreError(
           "the server expects the TLS handshake first (handshake_first): set NATS_TLS_FIRST=true",
         );
       case "greetsFirst":
-        return new Unusable(
+        return new UnusableStoreError(
           "the server doesn't expect the TLS handshake first (handshake_first): unset NATS_TLS_FIRST",
         );
       case "otherProgram":
@@ -294,16 +294,16 @@ class Dialer {
     const isRefusal = error instanceof errors.AuthorizationError && !/timeout/i.test(reason) ||
       error instanceof errors.UserAuthenticationExpiredError ||
       /Authentication Revoked/i.test(reason);
-    if (isRefusal) return new Unusable(this.#credentials.whyRefused());
+    if (isRefusal) return new UnusableStoreError(this.#credentials.whyRefused());
     if (/attempted to connect to \w+ port/.test(reason)) {
-      return new Unusable(`this isn't the server's port for clients (${reason})`);
+      return new UnusableStoreError(`this isn't the server's port for clients (${reason})`);
     }
     if (error instanceof errors.ProtocolError || error instanceof errors.AuthorizationError) {
       return new Error(`the server refuses the connection (${reason})`);
     }
     if (error instanceof SyntaxError || /unexpected response/.test(reason)) return notNats();
     if (/server does not support 'tls'/.test(reason)) {
-      return new Unusable(
+      return new UnusableStoreError(
         "TLS fails: the server doesn't offer it, but tls://, NATS_CA or NATS_CERT asks for it",
       );
     }
@@ -317,11 +317,14 @@ class Dialer {
     // Deno gives this message for an unknown authority, but also for a certificate that has expired or
     // isn't valid yet, as when the clock is behind after a boot.
     if (/unable to verify the first certificate/.test(reason)) {
-      return new Unusable(`TLS fails: ${reason} (check its dates, NATS_CA and the clock)`, {
-        cause: new TransientError(reason),
-      });
+      return new UnusableStoreError(
+        `TLS fails: ${reason} (check its dates, NATS_CA and the clock)`,
+        {
+          cause: new TransientError(reason),
+        },
+      );
     }
-    return new Unusable(`TLS fails: ${reason}`);
+    return new UnusableStoreError(`TLS fails: ${reason}`);
   }
 }
 
@@ -334,23 +337,25 @@ function notNats(): Error {
   return new Error("the program at this port isn't a NATS server, or this isn't its client port");
 }
 
-function certificateRejected(cert: string | undefined, alert: string): Unusable {
+function certificateRejected(cert: string | undefined, alert: string): UnusableStoreError {
   if (cert === undefined) {
-    return new Unusable(
+    return new UnusableStoreError(
       "TLS fails: the server requires a client certificate: set NATS_CERT and NATS_KEY",
     );
   }
   const { validFrom, validTo } = new X509Certificate(cert);
   const rejected = "TLS fails: the server rejects the client certificate in NATS_CERT";
   if (Date.parse(validTo) < Date.now()) {
-    return new Unusable(`${rejected}: it expired on ${validTo}`);
+    return new UnusableStoreError(`${rejected}: it expired on ${validTo}`);
   }
   if (Date.parse(validFrom) > Date.now()) {
-    return new Unusable(`${rejected}: it isn't valid before ${validFrom}`, {
+    return new UnusableStoreError(`${rejected}: it isn't valid before ${validFrom}`, {
       cause: new TransientError(alert),
     });
   }
-  return new Unusable(`${rejected} (${alert}): it must be for clients, and from its ca_file`);
+  return new UnusableStoreError(
+    `${rejected} (${alert}): it must be for clients, and from its ca_file`,
+  );
 }
 
 /**
@@ -374,9 +379,9 @@ function summarize(
   const message = [...byReason].map(([reason, group]) =>
     byReason.size === 1 ? reason : `${group.map(formatAddress).join(", ")}: ${reason}`
   ).join("; ");
-  const refusals = failures.filter((failure) => failure instanceof Unusable);
+  const refusals = failures.filter((failure) => failure instanceof UnusableStoreError);
   if (2 * refusals.length < configuredCount) return new Error(message);
-  return new Unusable(message, { cause: refusals.find(isTransient) });
+  return new UnusableStoreError(message, { cause: refusals.find(isTransient) });
 }
 
 /**
@@ -388,12 +393,12 @@ async function checkServer(connection: NatsConnection): Promise<void> {
   await connection.flush();
   const { jetstream: hasJetStream, cluster, max_payload: maxBytes } = connection.info!;
   if (maxBytes < MAX_PUBLICATION_BYTES) {
-    throw new Unusable(
+    throw new UnusableStoreError(
       `the server's max_payload is ${maxBytes} bytes for this login: messages need its default, 1 MB`,
     );
   }
   if (hasJetStream || cluster && await forwardsToJetStream(connection)) return;
-  throw new Unusable("the server runs without JetStream: start it with --jetstream", {
+  throw new UnusableStoreError("the server runs without JetStream: start it with --jetstream", {
     cause: new TransientError("A server also disables JetStream when its disk is full"),
   });
 }
@@ -416,7 +421,7 @@ async function forwardsToJetStream(connection: NatsConnection): Promise<boolean>
  * The library checks the certificate of a server with an IP address against "localhost". This check
  * accepts any of the configured addresses instead.
  */
-function identityCheck({ servers }: NatsPlace) {
+function identityCheck({ servers }: NatsLocation) {
   const hosts = servers.map(({ host }) => host);
   return (name: string, certificate: PeerCertificate): Error | undefined => {
     const names = hosts.filter((host) => host === name || name === "localhost" && isIP(host) !== 0);

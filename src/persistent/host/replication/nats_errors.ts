@@ -7,17 +7,17 @@ import { errors, type PermissionViolationError } from "@nats-io/transport-node";
  * The servers can't be used in their current configuration, so the command exits instead of
  * waiting. If the cause is transient, a later start may succeed.
  */
-export class Unusable extends Error {}
+export class UnusableStoreError extends Error {}
 
 /** Returns JetStream's error code, if the error has one. */
-export function codeOf(error: unknown): number | undefined {
+export function apiErrorCode(error: unknown): number | undefined {
   return error instanceof JetStreamApiError ? error.code : undefined;
 }
 
 /** Whether the servers have JetStream, but the login's account doesn't. */
 export function isAccountWithoutJetStream(error: unknown): boolean {
   return [error, (error as Error).cause]
-    .some((one) => codeOf(one) === JetStreamApiCodes.JetStreamNotEnabledForAccount);
+    .some((one) => apiErrorCode(one) === JetStreamApiCodes.JetStreamNotEnabledForAccount);
 }
 
 /** Whether a write was refused because of a server, account or stream limit. */
@@ -27,7 +27,7 @@ export function isFull(error: unknown): boolean {
 }
 
 /** Returns the permission violation that caused an error, if any. */
-export function permissionErrorOf(error: unknown): PermissionViolationError | undefined {
+export function findPermissionError(error: unknown): PermissionViolationError | undefined {
   return [error, (error as Error).cause]
     .find((one) => one instanceof errors.PermissionViolationError);
 }
@@ -36,10 +36,10 @@ export function permissionErrorOf(error: unknown): PermissionViolationError | un
  * Describes an error for the user. The library claims that JetStream isn't enabled whenever a
  * request has no responder.
  */
-export function explain(error: unknown): string {
+export function describeNatsError(error: unknown): string {
   if (error instanceof errors.TimeoutError) return "the servers don't answer";
   const { name, message } = error as Error;
-  const refusal = permissionErrorOf(error);
+  const refusal = findPermissionError(error);
   if (refusal !== undefined) {
     // Each attempt has a new random inbox, which would make the same warning look like a new one.
     const subject = refusal.subject.replace(/^_INBOX\..*/, "_INBOX.>");

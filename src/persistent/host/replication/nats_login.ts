@@ -14,7 +14,7 @@ import {
 } from "@nats-io/transport-node";
 import { fileReason, readBoundedFile } from "../../../core/host/files.ts";
 import { decodeText } from "../../../core/host/text_source.ts";
-import { Unusable } from "./nats_errors.ts";
+import { UnusableStoreError } from "./nats_errors.ts";
 
 /** The variables that name files. All but the first two are those of the `nats` tool. */
 export const FILE_VARIABLES = [
@@ -113,15 +113,15 @@ function whyJwtRefused({ exp, nbf }: Jwt): string {
 /** The key may be in the certificate's file. */
 function clientCertificate(certFile: LoginFile | undefined, keyFile: LoginFile | undefined) {
   if (certFile === undefined) {
-    if (keyFile !== undefined) throw new Unusable("NATS_KEY is set, but NATS_CERT isn't");
+    if (keyFile !== undefined) throw new UnusableStoreError("NATS_KEY is set, but NATS_CERT isn't");
     return {};
   }
   if (!certFile.has("CERTIFICATE") && certFile.has("PRIVATE KEY") && keyFile?.has("CERTIFICATE")) {
-    throw new Unusable("NATS_CERT names the key and NATS_KEY the certificate: swap them");
+    throw new UnusableStoreError("NATS_CERT names the key and NATS_KEY the certificate: swap them");
   }
   const chain = certFile.certificates();
   if (keyFile === undefined && !certFile.has("PRIVATE KEY")) {
-    throw new Unusable("NATS_CERT is set, but NATS_KEY isn't");
+    throw new UnusableStoreError("NATS_CERT is set, but NATS_KEY isn't");
   }
   const key = (keyFile ?? certFile).privateKey();
   const own = chain.find((pem) => new X509Certificate(pem).checkPrivateKey(key.object));
@@ -151,18 +151,22 @@ export class LoginFile {
       const mayBeSecret = variable.endsWith("_FILE") ||
         /-----|eyJ|S[A-Z2-7]{20}|\n|.{256}/.test(path);
       throw mayBeSecret
-        ? new Unusable(`${variable} must name a file: ${fileReason(error)}`, { cause: error })
-        : new Unusable(`${variable}: ${path}: ${fileReason(error)}`, { cause: error });
+        ? new UnusableStoreError(`${variable} must name a file: ${fileReason(error)}`, {
+          cause: error,
+        })
+        : new UnusableStoreError(`${variable}: ${path}: ${fileReason(error)}`, { cause: error });
     }
     const source = `${variable}: ${path}`;
-    if (bytes === null) throw new Unusable(`${source}: longer than ${FILE_MAX_BYTES} bytes`);
+    if (bytes === null) {
+      throw new UnusableStoreError(`${source}: longer than ${FILE_MAX_BYTES} bytes`);
+    }
     try {
       return new LoginFile(source, decodeText(bytes));
     } catch {
       const advice = /CERT|_KEY|CA/.test(variable)
         ? ": convert DER or PKCS #12 to PEM"
         : " in UTF-8";
-      throw new Unusable(`${source}: not a text file${advice}`);
+      throw new UnusableStoreError(`${source}: not a text file${advice}`);
     }
   }
 
@@ -172,8 +176,8 @@ export class LoginFile {
     this.#text = text;
   }
 
-  error(reason: string): Unusable {
-    return new Unusable(
+  error(reason: string): UnusableStoreError {
+    return new UnusableStoreError(
       `${this.#source}: ${this.#text.trim() === "" ? "the file is empty" : reason}`,
     );
   }

@@ -7,7 +7,7 @@ import { headers, type NatsConnection } from "@nats-io/transport-node";
 import { waitAtMost } from "../../../core/host/pause.ts";
 import { TransientError } from "../../../core/host/transient_error.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
-import { explain, permissionErrorOf, Unusable } from "./nats_errors.ts";
+import { describeNatsError, findPermissionError, UnusableStoreError } from "./nats_errors.ts";
 import { entrySubject, PARTS, streamName } from "./stream_config.ts";
 
 /** How long to wait for rejections after the connected server has checked the permissions. */
@@ -71,9 +71,9 @@ async function requirePublishing(
 }
 
 function throwIfForbidden(failures: readonly unknown[]): void {
-  const refusal = failures.find(permissionErrorOf);
+  const refusal = failures.find(findPermissionError);
   if (refusal === undefined) return;
-  throw new Unusable(explain(refusal), {
+  throw new UnusableStoreError(describeNatsError(refusal), {
     cause: new TransientError("The servers can reload their permissions"),
   });
 }

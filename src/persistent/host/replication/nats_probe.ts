@@ -15,7 +15,7 @@ import type { Credentials } from "./nats_login.ts";
 /** The timeout for each step of a probe. */
 const STEP_TIMEOUT_MS: Millis = 1000;
 
-export type Finding =
+export type ProbeResult =
   /** A NATS server that greets as the client expects. */
   | { readonly type: "nats" }
   /** A server that greets only after a TLS handshake, while the client expects the reverse. */
@@ -35,7 +35,7 @@ export async function probe(
   address: Address,
   isTlsFirst: boolean,
   { tls }: Credentials,
-): Promise<Finding> {
+): Promise<ProbeResult> {
   using sockets = new DisposableStack();
   const keep = (socket: Socket) => sockets.adopt(socket, () => socket.destroy());
   const open = () => keep(connectTcp(address.port, address.host));

@@ -4,23 +4,23 @@
  * delivery connection that a participant opens is relayed unchanged.
  */
 
-import type { Door } from "../../../core/host/door.ts";
+import type { Authenticator } from "../../../core/host/door.ts";
 import { connectTcp } from "../../../core/host/tcp_client.ts";
 import type { TcpConnection } from "../../../core/host/tcp_connection.ts";
 import { type Address, formatAddress } from "../../../core/protocol/address.ts";
-import { bodiesOf, frameOf } from "../../../core/wire/framing.ts";
+import { frameBody, splitFrames } from "../../../core/wire/framing.ts";
 import { encodeValue } from "../../../core/wire/msgpack.ts";
 import { MsendReader } from "../../wire/request_frames.ts";
-import { leadingReceive, typed } from "../coordinator_clients.ts";
+import { parseRequest, peekReceive } from "../coordinator_clients.ts";
 import { NO_LEADER_TEXTS } from "../../wire/no_leader.ts";
 
 const CONNECT_TIMEOUT_MS = 2000;
 
 export interface RelayOptions {
-  readonly door: Door | undefined;
+  readonly authenticator: Authenticator | undefined;
   readonly signal: AbortSignal;
   /** Holds the local `HOST:PORT` of the connection to the leader while it is open. */
-  readonly ends: Set<string>;
+  readonly localAddresses: Set<string>;
 }
 
 /**
@@ -35,10 +35,10 @@ export async function relay(
   client: TcpConnection,
   first: Uint8Array,
   address: Address,
-  { door, signal, ends: localAddresses }: RelayOptions,
+  { authenticator, signal, localAddresses }: RelayOptions,
 ): Promise<void> {
   using leader = await connectTcp(NO_LEADER_TEXTS.leaderRole, address, {
-    door,
+    authenticator,
     signal,
     timeoutMs: CONNECT_TIMEOUT_MS,
   });
@@ -50,7 +50,7 @@ export async function relay(
   };
   signal.addEventListener("abort", stop);
   if (signal.aborted) stop();
-  if (leadingReceive(client, first) === null) await relayRequests(client, first, leader, stop);
+  if (peekReceive(client, first) === null) await relayRequests(client, first, leader, stop);
   else await relayDeliveries(client, first, leader);
   signal.removeEventListener("abort", stop);
   stop();
@@ -89,23 +89,23 @@ async function relayRequests(
       frames = await client.receiveFrames()
     ) {
       let sent = Promise.resolve(true);
-      for (const body of bodiesOf(frames)) {
+      for (const body of splitFrames(frames)) {
         const isPlainMsend = msend.read(body, 0, body.length) !== null;
         const forwarded = isPlainMsend ? body : withObservedHost(body, client);
         if (forwarded === null) break;
         unanswered++;
-        sent = leader.sendFrame(frameOf(forwarded));
+        sent = leader.sendFrame(frameBody(forwarded));
       }
       if (!await sent) return;
     }
     isSending = false;
-    if (unanswered === 0 || !client.isClosedThere) stop();
+    if (unanswered === 0 || !client.isClosedByPeer) stop();
   };
   const sending = forwardRequests();
   while (isSending || unanswered > 0) {
     const frames = await leader.receiveFrames();
     if (frames === undefined || !await client.sendFrame(frames)) break;
-    unanswered -= bodiesOf(frames).length;
+    unanswered -= splitFrames(frames).length;
   }
   stop();
   await client.finish();
@@ -119,6 +119,6 @@ async function relayRequests(
 function withObservedHost(body: Uint8Array, client: TcpConnection): Uint8Array | null {
   const message = client.decode(body);
   if (message === undefined) return null;
-  const request = typed(message, client.remote.host);
+  const request = parseRequest(message, client.remote.host);
   return "address" in request ? encodeValue(request) : body;
 }

@@ -5,31 +5,31 @@
  * leader.
  */
 
-import type { Door } from "../../../core/host/door.ts";
+import type { Authenticator } from "../../../core/host/door.ts";
 import { isOwnHost } from "../../../core/host/own_addresses.ts";
 import { pause } from "../../../core/host/pause.ts";
 import type { TcpConnection } from "../../../core/host/tcp_connection.ts";
 import type { TcpServer } from "../../../core/host/tcp_server.ts";
 import { type Address, formatAddress } from "../../../core/protocol/address.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
-import { bodiesOf } from "../../../core/wire/framing.ts";
+import { splitFrames } from "../../../core/wire/framing.ts";
 import type { CoordinatorOutbox } from "../../protocol/message_log.ts";
 import type { Leader } from "../../protocol/replication/entries.ts";
 import { Replica, type ReplicaOutbox } from "../../protocol/replication/replica.ts";
 import type { Call } from "../../protocol/replication/tasks.ts";
 import type { Term } from "../../protocol/replication/term.ts";
-import { ActingCoordinator, PUSHING } from "../acting_coordinator.ts";
-import { listenForRequests, typed } from "../coordinator_clients.ts";
+import { ActiveCoordinator, PUSH_OPTIONS } from "../acting_coordinator.ts";
+import { listenForRequests, parseRequest } from "../coordinator_clients.ts";
 import type {
   Acknowledgement,
   CoordinatorEvent,
-  CoordinatorFigures,
+  CoordinatorStats,
   RunningCoordinator,
 } from "../coordinator_news.ts";
 import { MachineClock, readBoot } from "../machine_time.ts";
 import type { JetStream } from "./jet_stream.ts";
 import { relay } from "./relay.ts";
-import { findAcknowledgement, findRoom, isUncertain } from "./acknowledgement.ts";
+import { findAcknowledgement, findFreeSpace, isUncertain } from "./acknowledgement.ts";
 import { NO_LEADER_TEXTS, noLeaderReply } from "../../wire/no_leader.ts";
 
 /** How long a client's connection waits for a leader. Shorter than the client's timeout. */
@@ -55,7 +55,7 @@ export interface ReplicaHostOptions {
   /** Maps the listening address to the one at which other coordinators reach this one. */
   readonly advertise: (listening: Address) => Address;
   /** Authenticates peers. By default all are admitted. */
-  readonly door?: Door | undefined;
+  readonly authenticator?: Authenticator | undefined;
   readonly onEvent: (event: CoordinatorEvent) => void;
 }
 
@@ -70,7 +70,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   #advertised!: Address;
   #replica: Replica | null = null;
   /** Null unless this coordinator is the leader. */
-  #active: ActingCoordinator<Term> | null = null;
+  #active: ActiveCoordinator<Term> | null = null;
   /** Null unless another coordinator is known to be the leader. */
   #leader: Leader | null = null;
   /** Aborted and replaced whenever `#active` or `#leader` changes. */
@@ -97,7 +97,12 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
   static async listen(address: Address, options: ReplicaHostOptions): Promise<ReplicaHost> {
     const host = new ReplicaHost(options, await readBoot());
     const serve = (connection: TcpConnection) => host.#serve(connection);
-    host.#server = await listenForRequests(address, serve, options.door, host.#failed.reject);
+    host.#server = await listenForRequests(
+      address,
+      serve,
+      options.authenticator,
+      host.#failed.reject,
+    );
     return host;
   }
 
@@ -114,11 +119,11 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     const name = crypto.randomUUID();
     const seed = crypto.getRandomValues(new Uint32Array(1))[0]!;
     this.#advertised = advertise(this.address);
-    const options = { ...PUSHING, tdMs, name, seed, address: this.#advertised };
-    jetStream.room.ask = () => findRoom(jetStream, this.#options.monitors);
+    const options = { ...PUSH_OPTIONS, tdMs, name, seed, address: this.#advertised };
+    jetStream.quota.query = () => findFreeSpace(jetStream, this.#options.monitors);
     jetStream.answerPings(name, () => replica.pinged(this.#clock.now()));
     const replica = this.#replica = new Replica(options, this, this.#clock.now());
-    this.#clock.follow(null, ({ at }, aheadMs) => replica.clockSetAhead(aheadMs, at));
+    this.#clock.subscribe(null, ({ at }, aheadMs) => replica.clockSetAhead(aheadMs, at));
     this.#background = this.#watchServers();
     jetStream.onProblem = () => this.#reportStore();
     jetStream.forbidden.catch(this.#failed.reject);
@@ -141,7 +146,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     return this.#failed.promise;
   }
 
-  get figures(): CoordinatorFigures {
+  get stats(): CoordinatorStats {
     return {
       ...this.#server.counters,
       status: this.#active?.status() ?? null,
@@ -171,15 +176,15 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     }).catch(this.#failed.reject);
   }
 
-  lead(begin: (outbox: CoordinatorOutbox) => Term): void {
-    const { tdMs, door, onEvent, location } = this.#options;
+  lead(createCore: (outbox: CoordinatorOutbox) => Term): void {
+    const { tdMs, authenticator, onEvent, location } = this.#options;
     this.#changeRole(null);
     onEvent({ type: "leading" });
     const leader = formatAddress(this.#advertised);
-    this.#active = new ActingCoordinator({
+    this.#active = new ActiveCoordinator({
       tdMs,
-      door,
-      begin,
+      authenticator,
+      createCore,
       onEvent,
       onError: this.#failed.reject,
       now: () => this.#clock.now(),
@@ -200,7 +205,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     );
   }
 
-  trouble(failure: string | null): void {
+  reportFailure(failure: string | null): void {
     this.#callFailure = failure;
     this.#reportStore();
   }
@@ -239,7 +244,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
     const isLoop = this.#relaying.has(formatAddress(connection.remote));
     const reason = isLoop ? this.#reportLoop() : await this.#serveOrRelay(connection, first);
     if (reason === null) return;
-    if (typed(connection.decode(bodiesOf(first)[0]!), "").type !== "status") return;
+    if (parseRequest(connection.decode(splitFrames(first)[0]!), "").type !== "status") return;
     await connection.send(noLeaderReply(reason));
   }
 
@@ -253,7 +258,11 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
       if (this.#closing.signal.aborted) return null;
       if (this.#active !== null) return this.#active.serve(connection, first).then(() => null);
       const { signal } = this.#role;
-      const options = { door: this.#options.door, signal, ends: this.#relaying };
+      const options = {
+        authenticator: this.#options.authenticator,
+        signal,
+        localAddresses: this.#relaying,
+      };
       try {
         if (this.#leader !== null) {
           return await relay(connection, first, this.#leader.address, options).then(() => null);
@@ -298,7 +307,7 @@ export class ReplicaHost implements RunningCoordinator, ReplicaOutbox {
       try {
         const acknowledgement = await findAcknowledgement(jetStream, monitors);
         this.#checkAddress();
-        await jetStream.room.refresh();
+        await jetStream.quota.refresh();
         // A server that has just exited is still counted for a few seconds.
         uncertainPolls = isUncertain(acknowledgement) ? uncertainPolls + 1 : 0;
         const hasChanged = acknowledgement.means !== this.#acknowledgement.means ||

@@ -12,22 +12,22 @@
 const RECORD_BYTES = 256;
 
 /** The remaining space, and the server's error for the tightest limit. */
-export interface Room {
+export interface FreeSpace {
   readonly bytes: number;
   readonly refusal: string;
 }
 
 /** Counts writes against the remaining space. */
-export class ServerRoom {
+export class ServerQuota {
   /** Queries the remaining space, which is Infinity if it is unknown. */
-  ask: () => Promise<Room> = () => Promise.resolve({ bytes: Infinity, refusal: "" });
+  query: () => Promise<FreeSpace> = () => Promise.resolve({ bytes: Infinity, refusal: "" });
   #refusal = "";
   /** The bytes written so far, and their limit as of the latest query. */
   #writtenBytes = 0;
   #limitBytes = -Infinity;
 
   /** Counts a write and returns true if it is known to fit. */
-  take(bytes: number): boolean {
+  tryReserve(bytes: number): boolean {
     if (this.#writtenBytes + bytes + RECORD_BYTES > this.#limitBytes) return false;
     this.#writtenBytes += bytes + RECORD_BYTES;
     return true;
@@ -38,15 +38,15 @@ export class ServerRoom {
    *
    * @throws {Error} as a server would, if the write doesn't fit.
    */
-  async require(bytes: number): Promise<void> {
+  async reserve(bytes: number): Promise<void> {
     await this.refresh();
-    if (!this.take(bytes)) throw new Error(this.#refusal);
+    if (!this.tryReserve(bytes)) throw new Error(this.#refusal);
   }
 
   /** Queries the servers. Writes during the query count against the result. */
   async refresh(): Promise<void> {
     const before = this.#writtenBytes;
-    const { bytes, refusal } = await this.ask();
+    const { bytes, refusal } = await this.query();
     this.#limitBytes = before + bytes;
     this.#refusal = refusal;
   }

@@ -19,13 +19,13 @@ import { Kvm } from "@nats-io/kv";
 import type { NatsConnection } from "@nats-io/transport-node";
 import { pause } from "../../../core/host/pause.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
-import type { NatsPlace } from "./nats_connection.ts";
+import type { NatsLocation } from "./nats_connection.ts";
 import {
-  codeOf,
-  explain,
+  apiErrorCode,
+  describeNatsError,
+  findPermissionError,
   isAccountWithoutJetStream,
-  permissionErrorOf,
-  Unusable,
+  UnusableStoreError,
 } from "./nats_errors.ts";
 import { requireDeleteAccess, requireWriteAccess } from "./nats_permissions.ts";
 import {
@@ -69,7 +69,7 @@ export function isOptionalSubject(subject: string): boolean {
  * succeed.
  */
 export class StreamAdmin {
-  readonly #location: NatsPlace;
+  readonly #location: NatsLocation;
   readonly #connection: NatsConnection;
   readonly #client: JetStreamClient;
   readonly #manager: JetStreamManager;
@@ -87,7 +87,7 @@ export class StreamAdmin {
 
   /** @param onChecked Called whenever {@linkcode unsafeSettings} may have changed. */
   constructor(
-    location: NatsPlace,
+    location: NatsLocation,
     connection: NatsConnection,
     client: JetStreamClient,
     manager: JetStreamManager,
@@ -166,7 +166,7 @@ export class StreamAdmin {
    * Returns how much more the account may store in a stream with this many replicas, or Infinity if
    * that is unknown.
    */
-  async accountRoom(replicas = 1): Promise<number> {
+  async accountFreeBytes(replicas = 1): Promise<number> {
     const account = await ifPermitted(() => this.#manager.getAccountInfo());
     if (account === null) return Infinity;
     const tier = findTier(account, replicas);
@@ -186,7 +186,7 @@ export class StreamAdmin {
     for (const part of PARTS) {
       const reason = parts[part] &&
         whyForeign(this.#location.name, part, { ...parts[part].config });
-      if (reason !== null) throw new Unusable(reason);
+      if (reason !== null) throw new UnusableStoreError(reason);
     }
     this.#hasExisted ||= stream !== null || bucket !== null;
     return parts;
@@ -272,7 +272,7 @@ export class StreamAdmin {
   async #requireSpace(bytes: number, old: StreamInfo | null): Promise<void> {
     const replicas = this.newReplicas;
     const freed = old === null ? 0 : old.state.bytes * old.config.num_replicas / replicas;
-    const freeBytes = await this.accountRoom(replicas) + freed;
+    const freeBytes = await this.accountFreeBytes(replicas) + freed;
     if (bytes > freeBytes) {
       throw new Error(
         `nothing is deleted, since the copy needs ${
@@ -348,7 +348,7 @@ export class StreamAdmin {
       await pause(SHUTDOWN_MS);
       return await fetchInfo();
     }).catch((error) => {
-      if (codeOf(error) === JetStreamApiCodes.StreamNotFound) return null;
+      if (apiErrorCode(error) === JetStreamApiCodes.StreamNotFound) return null;
       throw toAdminError(error);
     });
     if (token === this.#stale.get(part)) {
@@ -380,7 +380,7 @@ export class StreamAdmin {
       own.some((one) => one !== name && one.toLowerCase() === name.toLowerCase())
     );
     if (similar === undefined) return;
-    throw new Unusable(
+    throw new UnusableStoreError(
       `the name differs only in case from that of the stream ${similar}, so a server's disk may ` +
         "confuse the two: end the URL with another /NAME",
     );
@@ -400,7 +400,7 @@ export class StreamAdmin {
     try {
       // A killed command may have left it behind. This also tests the permission to delete it.
       await streams.delete(name).catch((error) => {
-        if (codeOf(error) !== JetStreamApiCodes.StreamNotFound) throw error;
+        if (apiErrorCode(error) !== JetStreamApiCodes.StreamNotFound) throw error;
       });
       await streams.add({ name, description: DESCRIPTION, subjects, num_replicas: replicas });
       try {
@@ -411,7 +411,9 @@ export class StreamAdmin {
       }
     } catch (error) {
       // Neither error applies to the store's own streams.
-      if (permissionErrorOf(error) !== undefined || codeOf(error) === TOO_MANY_STREAMS) return;
+      if (findPermissionError(error) !== undefined || apiErrorCode(error) === TOO_MANY_STREAMS) {
+        return;
+      }
       const where = replicas > 1 ? ` on ${replicas} servers` : "";
       throw toAdminError(error, `nothing is deleted, since ${what} can be made${where}: `);
     }
@@ -419,7 +421,7 @@ export class StreamAdmin {
 
   async #delete(stream: string): Promise<void> {
     await this.#manager.streams.delete(stream).catch((error) => {
-      if (codeOf(error) !== JetStreamApiCodes.StreamNotFound) throw toAdminError(error);
+      if (apiErrorCode(error) !== JetStreamApiCodes.StreamNotFound) throw toAdminError(error);
     });
   }
 
@@ -433,7 +435,7 @@ export class StreamAdmin {
     if (account === null) return;
     const { limits, streams } = findTier(account, replicas) ?? account;
     if (limits.max_bytes_required) {
-      throw new Unusable(
+      throw new UnusableStoreError(
         "the NATS account demands a size limit for every new stream (max_bytes_required), and " +
           "mpcomm sets none: remove that requirement",
       );
@@ -441,7 +443,7 @@ export class StreamAdmin {
     if (!isNew || limits.max_streams <= 0 || streams + PARTS.length <= limits.max_streams) return;
     // Another coordinator may be creating this same store.
     if (await this.#info("stream") !== null) return;
-    throw new Unusable(
+    throw new UnusableStoreError(
       `the NATS account has ${streams} of its ${limits.max_streams} streams (max_streams), and a ` +
         `store needs ${PARTS.length}: raise that limit`,
     );
@@ -473,12 +475,12 @@ async function ifPermitted<T>(call: () => Promise<T>): Promise<T | null> {
   try {
     return await call();
   } catch (error) {
-    if (permissionErrorOf(error) !== undefined) return null;
+    if (findPermissionError(error) !== undefined) return null;
     throw toAdminError(error);
   }
 }
 
 function toAdminError(error: unknown, prefix = ""): Error {
-  const message = prefix + explain(error);
-  return isAccountWithoutJetStream(error) ? new Unusable(message) : new Error(message);
+  const message = prefix + describeNatsError(error);
+  return isAccountWithoutJetStream(error) ? new UnusableStoreError(message) : new Error(message);
 }

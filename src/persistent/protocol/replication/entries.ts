@@ -18,7 +18,7 @@ import type { MemberId, Message } from "../messages.ts";
 import type { StoreHistory } from "../store_history.ts";
 
 /** The store's position after an entry. None of these numbers ever decreases. */
-export interface Mark {
+export interface StreamPosition {
   /** The entry's index in the stream, from 1. */
   readonly index: number;
   /** The latest message's sequence number and time, or 0 before the first. */
@@ -41,7 +41,7 @@ export interface Leader {
   readonly tdMs: Millis;
 }
 
-export interface Entry extends Mark {
+export interface Entry extends StreamPosition {
   /** Identifies the writer's term as leader. A term writes at most one entry per index. */
   readonly term: string;
   /** The last message has the sequence number `lastSeq`. */
@@ -75,7 +75,7 @@ export interface Entry extends Mark {
 }
 
 /** The state that results from the entries up to a position, without messages and answers. */
-export interface Checkpoint extends Mark {
+export interface Checkpoint extends StreamPosition {
   readonly term: string;
   /** Identifies the store. Empty until a migration to it has finished. */
   readonly store: string;
@@ -98,7 +98,7 @@ export interface Pong {
 }
 
 /** The position before the first entry. */
-export const BEGINNING: Mark = {
+export const INITIAL_POSITION: StreamPosition = {
   index: 0,
   lastSeq: 0,
   lastAt: 0,
@@ -108,7 +108,7 @@ export const BEGINNING: Mark = {
 };
 
 export const UNKNOWN_STATE: Checkpoint = {
-  ...BEGINNING,
+  ...INITIAL_POSITION,
   term: "",
   store: "",
   leader: null,
@@ -119,19 +119,21 @@ export const UNKNOWN_STATE: Checkpoint = {
  * Whether one position was written after another. Indexes alone don't decide this, since a restore
  * reuses them.
  */
-export function isLater(one: Mark, other: Mark): boolean {
+export function isLater(one: StreamPosition, other: StreamPosition): boolean {
   return one.time === other.time ? one.index > other.index : one.time > other.time;
 }
 
 /** Copies only the position, so that holding it doesn't retain the entry's messages. */
-export function markOf({ index, lastSeq, lastAt, time, answered, prunedUpTo }: Mark): Mark {
+export function copyPosition(
+  { index, lastSeq, lastAt, time, answered, prunedUpTo }: StreamPosition,
+): StreamPosition {
   return { index, lastSeq, lastAt, time, answered, prunedUpTo };
 }
 
 /** Returns an entry that follows `before` and changes nothing. */
-export function emptyEntry(before: Mark, term: string, time: Millis): Entry {
+export function emptyEntry(before: StreamPosition, term: string, time: Millis): Entry {
   return {
-    ...markOf(before),
+    ...copyPosition(before),
     index: before.index + 1,
     time: Math.max(before.time, time),
     term,

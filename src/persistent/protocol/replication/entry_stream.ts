@@ -5,11 +5,11 @@
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
-import { REPLICATION_LANDMARKS } from "../landmarks.ts";
+import { REPLICATION_COVERAGE_POINTS } from "../landmarks.ts";
 import { LOAD_BYTES, LOAD_MESSAGES } from "../loaded_messages.ts";
 import type { Message } from "../messages.ts";
 import type { Deletion } from "../store_history.ts";
-import { type Entry, type Mark, markOf } from "./entries.ts";
+import { copyPosition, type Entry, type StreamPosition } from "./entries.ts";
 import type { ReplicationLimits } from "./limits.ts";
 import {
   attempt,
@@ -27,28 +27,28 @@ import {
  */
 const MAX_READ_ENTRIES = 24;
 
-export interface StreamWorld {
+export interface StreamContext {
   readonly limits: ReplicationLimits;
   /** The host's clock at the latest input. */
   now(): Millis;
   /** Reports why the store is unavailable, or null once it is available again. */
-  trouble(reason: string | null): void;
+  reportFailure(reason: string | null): void;
 }
 
 /** The result of a read: either consecutive messages, or the range that the stream has lost. */
-export interface Following {
+export interface ReadResult {
   readonly messages: readonly Message[];
   readonly missing: Deletion | null;
 }
 
 /** Its tasks throw a {@linkcode StreamFailure} once they have retried for the failure timeout. */
 export class EntryStream {
-  readonly #context: StreamWorld;
+  readonly #context: StreamContext;
   readonly #batchMessages: number;
   /**
    * The positions of a sample of entries, sorted by index. Recent entries are sampled more densely.
    */
-  #positions: Mark[] = [];
+  #positions: StreamPosition[] = [];
   /** Entries before this one are known to be deleted. */
   #first = 1;
   #holes = 0;
@@ -63,7 +63,7 @@ export class EntryStream {
   #batchLength = 2;
 
   /** @param batchMessages The approximate number of messages or answers per read. */
-  constructor(context: StreamWorld, batchMessages: number = LOAD_MESSAGES) {
+  constructor(context: StreamContext, batchMessages: number = LOAD_MESSAGES) {
     this.#context = context;
     this.#batchMessages = batchMessages;
   }
@@ -118,7 +118,7 @@ export class EntryStream {
         continue;
       }
       const isOwn = typeof found === "object" && found.term === entry.term;
-      if (isOwn) REPLICATION_LANDMARKS.appendedUnheard.pass();
+      if (isOwn) REPLICATION_COVERAGE_POINTS.appendAckLost.hit();
       return isOwn;
     }
   }
@@ -152,7 +152,7 @@ export class EntryStream {
     let since = this.#context.now();
     for (let index = Math.max(from, this.#first); index <= last;) {
       const outcome = yield* attempt("get", { index });
-      if (isEntry(outcome)) return this.note(outcome);
+      if (isEntry(outcome)) return this.track(outcome);
       if (outcome === "foreign") this.#foreign.add(index);
       let next = typeof outcome === "string" ? index + 1 : index;
       if (outcome === null) next = yield* this.skipDeleted(index, since);
@@ -194,7 +194,7 @@ export class EntryStream {
    * Reads the next few remaining entries from `from` to `last`. The result is empty if none
    * remains.
    */
-  *run(from: number, last: number): Task<Entry[]> {
+  *readBatch(from: number, last: number): Task<Entry[]> {
     from = Math.max(from, this.#first);
     if (from > last) return [];
     const length = Math.min(this.#batchLength, last - from + 1);
@@ -203,7 +203,7 @@ export class EntryStream {
     let load = 0;
     for (const [i, outcome] of outcomes.entries()) {
       if (from + i <= (entries.at(-1)?.index ?? 0)) continue; // Skipped as deleted.
-      const entry = isEntry(outcome) ? this.note(outcome) : yield* this.next(from + i, last);
+      const entry = isEntry(outcome) ? this.track(outcome) : yield* this.next(from + i, last);
       if (entry === null) break;
       entries.push(entry);
       // Entries written by a store copy have answers without their messages.
@@ -217,13 +217,13 @@ export class EntryStream {
   }
 
   /** Reads the messages that follow `after`, which must be less than `end.lastSeq`. */
-  *messagesAfter(after: number, end: Mark): Task<Following> {
-    const isBeyond = (position: Mark) => position.lastSeq > after;
+  *messagesAfter(after: number, end: StreamPosition): Task<ReadResult> {
+    const isBeyond = (position: StreamPosition) => position.lastSeq > after;
     // A member that is catching up usually needs the entries right after its last read.
     const previous = this.#endingWith(after);
-    let entries = previous === undefined ? [] : yield* this.run(previous + 1, end.index);
+    let entries = previous === undefined ? [] : yield* this.readBatch(previous + 1, end.index);
     if (!entries.some(isBeyond)) {
-      entries = yield* this.run(yield* this.find(isBeyond, end.index), end.index);
+      entries = yield* this.readBatch(yield* this.find(isBeyond, end.index), end.index);
     }
     const messages: Message[] = [];
     for (const entry of entries.filter(isBeyond)) {
@@ -253,14 +253,14 @@ export class EntryStream {
    * Finds by binary search the index from which all remaining entries satisfy `hasReached`. The
    * entry `last` must satisfy it.
    */
-  *find(hasReached: (position: Mark) => boolean, last: number): Task<number> {
+  *find(hasReached: (position: StreamPosition) => boolean, last: number): Task<number> {
     const before = this.#countWhile((position) => !hasReached(position));
     let low = this.#positions[before - 1]?.index ?? 0;
     let high = Math.min(last, this.#positions[before]?.index ?? last);
     for (;;) {
       low = Math.max(low, this.#first - 1);
       if (high <= low + 1) return low + 1;
-      REPLICATION_LANDMARKS.bisected.pass();
+      REPLICATION_COVERAGE_POINTS.bisected.hit();
       const middle = Math.floor((low + high) / 2);
       const entry = yield* this.next(middle, high - 1);
       if (entry === null || hasReached(entry)) high = middle;
@@ -275,19 +275,21 @@ export class EntryStream {
   }
 
   /** Records the position of an entry that is in the stream. */
-  note(entry: Entry): Entry {
+  track(entry: Entry): Entry {
     this.#wasDeleted = false;
     if (this.#foreign.size > 0) this.#foreign.delete(entry.index);
     if (this.#positions.length >= this.#context.limits.marksKept) {
       this.#positions = this.#positions.filter((_, i) => i % 2 === 0);
     }
     const at = this.#countWhile(({ index }) => index < entry.index);
-    if (this.#positions[at]?.index !== entry.index) this.#positions.splice(at, 0, markOf(entry));
+    if (this.#positions[at]?.index !== entry.index) {
+      this.#positions.splice(at, 0, copyPosition(entry));
+    }
     return entry;
   }
 
   /** Returns the number of leading positions that satisfy a predicate. */
-  #countWhile(predicate: (position: Mark) => boolean): number {
+  #countWhile(predicate: (position: StreamPosition) => boolean): number {
     let low = 0;
     let high = this.#positions.length;
     while (low < high) {
@@ -299,10 +301,10 @@ export class EntryStream {
   }
 
   *#waitToRetry(failure: StreamFailure, since: Millis): Task<void> {
-    const { patienceMs, retryMs, silenceMs } = this.#context.limits;
+    const { patienceMs: failureTimeoutMs, retryMs, silenceMs } = this.#context.limits;
     const waitedMs = this.#context.now() - since;
-    if (this.#missing !== null || waitedMs >= patienceMs) throw this.#missing ?? failure;
-    if (waitedMs >= silenceMs) this.#context.trouble(failure.message);
+    if (this.#missing !== null || waitedMs >= failureTimeoutMs) throw this.#missing ?? failure;
+    if (waitedMs >= silenceMs) this.#context.reportFailure(failure.message);
     yield* call("pause", { ms: retryMs });
   }
 }

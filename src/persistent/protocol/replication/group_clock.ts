@@ -27,7 +27,7 @@ export class GroupClock {
    * the sample allows the clocks to be equal, they are assumed to be. The error is at most one
    * round trip.
    */
-  heard(time: Millis, askedAt: Millis, now: Millis): void {
+  addSample(time: Millis, askedAt: Millis, now: Millis): void {
     const minOffsetMs = time - now;
     const maxOffsetMs = time - askedAt;
     // Ignore a slow sample unless it contradicts the current estimate.
@@ -39,7 +39,7 @@ export class GroupClock {
   }
 
   /** Starts a term in a store whose latest timestamp is `latest`. */
-  begin(latest: Millis, now: Millis): void {
+  startTerm(latest: Millis, now: Millis): void {
     this.#offsetMs = Math.max(this.#offsetMs, latest - now);
     this.#latest = latest;
   }

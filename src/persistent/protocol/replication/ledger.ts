@@ -8,7 +8,13 @@ import { AnswerIndex } from "../answer_index.ts";
 import type { MemberRecord } from "../message_log.ts";
 import type { MemberId } from "../messages.ts";
 import { EMPTY_HISTORY, type StoreHistory } from "../store_history.ts";
-import { type Checkpoint, type Entry, type Leader, type Mark, markOf } from "./entries.ts";
+import {
+  type Checkpoint,
+  copyPosition,
+  type Entry,
+  type Leader,
+  type StreamPosition,
+} from "./entries.ts";
 import { MAX_ENTRY_BYTES, type ReplicationLimits } from "./limits.ts";
 
 /**
@@ -39,7 +45,7 @@ export class Ledger {
   #recent: Entry[] = [];
   #previousRecent: Entry[] = [];
   #recentBytes = 0;
-  #position!: Mark;
+  #position!: StreamPosition;
   #term!: string;
   #store!: string;
   #history!: StoreHistory;
@@ -60,7 +66,7 @@ export class Ledger {
   }
 
   /** The position of the latest entry. */
-  get mark(): Mark {
+  get position(): StreamPosition {
     return this.#position;
   }
 
@@ -119,7 +125,7 @@ export class Ledger {
 
   /** The state without the answers. */
   get state(): Checkpoint {
-    const { mark: position, term, store, history, leader, reserve } = this;
+    const { position, term, store, history, leader, reserve } = this;
     return { ...position, term, store, history, leader, reserve, members: [...this.members()] };
   }
 
@@ -152,7 +158,7 @@ export class Ledger {
     for (const { request, seq } of entry.answers) this.#answers.add(request, seq);
     for (const record of entry.members) this.#members.set(record.id, record);
     for (const id of entry.removed) this.#members.delete(id);
-    this.#position = markOf(entry);
+    this.#position = copyPosition(entry);
     this.#leader = entry.leader ?? (entry.term === this.#term ? this.#leader : null);
     this.#term = entry.term;
     this.#store = entry.store ?? this.#store;
@@ -173,7 +179,7 @@ export class Ledger {
   adopt(state: Checkpoint): void {
     this.#members.clear();
     for (const record of state.members) this.#members.set(record.id, record);
-    this.#position = markOf(state);
+    this.#position = copyPosition(state);
     this.#term = state.term;
     this.#store = state.store;
     this.#history = state.history ?? EMPTY_HISTORY;
@@ -232,7 +238,7 @@ export class Ledger {
    * Makes the current state a checkpoint immediately. Called when the latest entry is a snapshot
    * and the first entry in the stream.
    */
-  ripen(): void {
+  checkpointNow(): void {
     this.#candidates = [this.#eligible = this.state];
   }
 

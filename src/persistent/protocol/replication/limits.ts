@@ -26,12 +26,12 @@ export interface ReplicationLimits {
    * How often a coordinator reads its clock. A gap of twice this interval means that it was paused.
    * That gap must be shorter than the time after which clients fail over.
    */
-  readonly pulseMs: Millis;
+  readonly pauseCheckMs: Millis;
   /**
    * How long a coordinator neither follows nor takes over after a pause. It must exceed the time
    * for which its host keeps a connection waiting for a leader.
    */
-  readonly aloofMs: Millis;
+  readonly quarantineMs: Millis;
   /** How often the leader looks for entries to delete. */
   readonly upkeepMs: Millis;
   /**
@@ -63,8 +63,8 @@ export const REPLICATION_LIMITS: ReplicationLimits = {
   silenceMs: 2500,
   retryMs: 100,
   patienceMs: 12_000,
-  pulseMs: 1000,
-  aloofMs: 2500,
+  pauseCheckMs: 1000,
+  quarantineMs: 2500,
   upkeepMs: 5000,
   recreateMs: 5000,
   entryBytes: 256 * 1024,

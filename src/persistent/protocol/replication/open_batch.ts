@@ -9,7 +9,7 @@ import type { Millis } from "../../../core/protocol/process.ts";
 import type { Answer, MemberRecord } from "../message_log.ts";
 import { MAX_ID, MAX_REQUEST, type MemberId, type Message } from "../messages.ts";
 import type { StoreHistory } from "../store_history.ts";
-import { emptyEntry, type Entry, type Mark } from "./entries.ts";
+import { emptyEntry, type Entry, type StreamPosition } from "./entries.ts";
 import { MAX_ENTRY_BYTES } from "./limits.ts";
 
 /** Upper bounds on the encoded sizes, excluding strings and payloads. */
@@ -36,7 +36,7 @@ interface Part {
   readonly answers: Answer[];
   /** Null for a removed member. */
   readonly changes: Map<MemberId, MemberRecord | null>;
-  naming: StoreIdentity | null;
+  identity: StoreIdentity | null;
   bytes: number;
 }
 
@@ -48,7 +48,7 @@ interface StoreIdentity {
 /** The writes since the last commit. */
 export class OpenBatch {
   /** The most recently saved name and history, if any. */
-  naming: StoreIdentity | null = null;
+  identity: StoreIdentity | null = null;
   prunedUpTo = 0;
   readonly messages: Message[] = [];
   readonly #seqs = new Map<string, number>();
@@ -68,7 +68,7 @@ export class OpenBatch {
   }
 
   /** Whether the batch changes anything relative to this position. */
-  changes({ prunedUpTo }: Mark): boolean {
+  changes({ prunedUpTo }: StreamPosition): boolean {
     return this.#parts[0]!.bytes > HEAD_BYTES || this.prunedUpTo > prunedUpTo;
   }
 
@@ -104,11 +104,11 @@ export class OpenBatch {
    * Replaces the store's name and history. The change is stored no later than subsequent writes.
    */
   saveHistory(store: string, history: StoreHistory): void {
-    const bytes = this.#parts.at(-1)!.naming === null ? HISTORY_BYTES : 0;
+    const bytes = this.#parts.at(-1)!.identity === null ? HISTORY_BYTES : 0;
     const part = bytes === 0
       ? this.#parts.at(-1)!
       : this.#partFor(bytes, MAX_ENTRY_BYTES - ANSWER_MAX_BYTES);
-    this.naming = part.naming = { store, history };
+    this.identity = part.identity = { store, history };
   }
 
   /** Returns the sequence number that answered a request in this batch, if any. */
@@ -120,7 +120,7 @@ export class OpenBatch {
    * Returns the batch's entries, at least one, to follow `before`. Only the last entry prunes
    * messages, because it has the cursors that allow it.
    */
-  entries(before: Mark, term: string, time: Millis): Entry[] {
+  entries(before: StreamPosition, term: string, time: Millis): Entry[] {
     return this.#parts.map((part) => {
       const { messages, answers, changes } = part;
       const isLast = part === this.#parts.at(-1);
@@ -132,7 +132,7 @@ export class OpenBatch {
         prunedUpTo: Math.max(before.prunedUpTo, isLast ? this.prunedUpTo : 0),
         messages,
         answers,
-        ...part.naming,
+        ...part.identity,
         members: [...changes.values()].filter((record) => record !== null),
         removed: [...changes.keys()].filter((id) => changes.get(id) === null),
       };
@@ -198,7 +198,7 @@ function recordBytes(id: MemberId, record: MemberRecord | null): number {
 }
 
 function emptyPart(): Part {
-  return { messages: [], answers: [], changes: new Map(), naming: null, bytes: HEAD_BYTES };
+  return { messages: [], answers: [], changes: new Map(), identity: null, bytes: HEAD_BYTES };
 }
 
 /** Returns an upper bound on a string's size in UTF-8. */

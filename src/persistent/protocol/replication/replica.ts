@@ -19,32 +19,32 @@ import { type Address, formatAddress } from "../../../core/protocol/address.ts";
 import type { Millis } from "../../../core/protocol/process.ts";
 import { ReconnectBackoff } from "../reconnect_backoff.ts";
 import { Coordinator, type CoordinatorOptions } from "../coordinator.ts";
-import { REPLICATION_LANDMARKS } from "../landmarks.ts";
+import { REPLICATION_COVERAGE_POINTS } from "../landmarks.ts";
 import type { CoordinatorOutbox } from "../message_log.ts";
 import { describeRange } from "../messages.ts";
 import type { Deletion } from "../store_history.ts";
 import { latestTime } from "../td_rule.ts";
 import { type Leader, type Pong, UNKNOWN_STATE } from "./entries.ts";
-import { EntryStream, type StreamWorld } from "./entry_stream.ts";
+import { EntryStream, type StreamContext } from "./entry_stream.ts";
 import { GroupClock } from "./group_clock.ts";
 import type { Ledger } from "./ledger.ts";
 import { REPLICATION_LIMITS, type ReplicationLimits } from "./limits.ts";
 import { ReplicatedLog } from "./replicated_log.ts";
 import { type Salvage, StoreReader } from "./store_reader.ts";
-import { type Fullness, releaseReserve, StoreSpace } from "./store_space.ts";
-import { StoreUpkeep, type UpkeepWorld } from "./store_upkeep.ts";
+import { type LastFull, releaseReserve, StoreSpace } from "./store_space.ts";
+import { type MaintenanceContext, StoreMaintenance } from "./store_upkeep.ts";
 import {
   attempt,
   type Call,
   call,
-  failureOf,
+  catchFailure,
   FullFailure,
   MissingFailure,
   StreamFailure,
   type Task,
-  Tasks,
+  TaskRunner,
 } from "./tasks.ts";
-import { Term, type TermWorld } from "./term.ts";
+import { Term, type TermContext } from "./term.ts";
 
 /** The maximum number of lost ranges listed in one warning. */
 const MAX_LISTED_GAPS = 8;
@@ -79,7 +79,7 @@ export interface ReplicaOutbox {
    */
   follow(leader: Leader | null): void;
   /** Reports why the store is unavailable, or null once it is available again. */
-  trouble(reason: string | null): void;
+  reportFailure(reason: string | null): void;
   /** Reports that the store was found damaged or has been repaired. */
   warn(reason: string): void;
 }
@@ -87,7 +87,7 @@ export interface ReplicaOutbox {
 /** The parts of a replica that the simulator replaces to inject bugs. */
 export interface ReplicaParts {
   makeCoordinator(options: CoordinatorOptions, outbox: CoordinatorOutbox, now: Millis): Coordinator;
-  makeStream(context: StreamWorld): EntryStream;
+  makeStream(context: StreamContext): EntryStream;
   makeLog(
     ledger: Ledger,
     stream: EntryStream,
@@ -96,7 +96,7 @@ export interface ReplicaParts {
   ): ReplicatedLog;
   makeSpace(...args: ConstructorParameters<typeof StoreSpace>): StoreSpace;
   makeClock(): GroupClock;
-  makeUpkeep(context: UpkeepWorld): StoreUpkeep;
+  makeMaintenance(context: MaintenanceContext): StoreMaintenance;
   salvage(reader: StoreReader, ownTerm: string | null): Salvage;
 }
 
@@ -107,7 +107,7 @@ export const REPLICA_PARTS: ReplicaParts = {
   makeLog: (...args) => new ReplicatedLog(...args),
   makeSpace: (...args) => new StoreSpace(...args),
   makeClock: () => new GroupClock(),
-  makeUpkeep: (context) => new StoreUpkeep(context),
+  makeMaintenance: (context) => new StoreMaintenance(context),
   salvage: (reader, ownTerm) => reader.salvage(ownTerm),
 };
 
@@ -116,8 +116,8 @@ export class Replica {
   readonly #options: ReplicaOptions;
   readonly #outbox: ReplicaOutbox;
   readonly #parts: ReplicaParts;
-  readonly #context: StreamWorld;
-  readonly #tasks: Tasks;
+  readonly #context: StreamContext;
+  readonly #tasks: TaskRunner;
   readonly #clock: GroupClock;
   #address: Address;
   /** Null until the store has been opened, and whenever it must be reopened. */
@@ -135,7 +135,7 @@ export class Replica {
   /** This coordinator's latest term as leader, and the earliest time for its next takeover. */
   #ledTerm: string | null = null;
   #nextTermAt: Millis = -Infinity;
-  readonly #lastFull: Fullness = { at: -Infinity, reason: "" };
+  readonly #lastFull: LastFull = { at: -Infinity, reason: "" };
   readonly #backoff = new ReconnectBackoff();
   /** This coordinator's term, from the start of a takeover attempt. Null while it is a follower. */
   #term: string | null = null;
@@ -167,9 +167,9 @@ export class Replica {
     this.#context = {
       limits: { ...REPLICATION_LIMITS, ...options.replication },
       now: () => this.#now,
-      trouble: (reason) => this.#reportFailure(reason),
+      reportFailure: (reason) => this.#reportFailure(reason),
     };
-    this.#tasks = new Tasks((number, call) => outbox.call(number, call));
+    this.#tasks = new TaskRunner((number, call) => outbox.call(number, call));
     this.#tasks.run(this.#runFollower());
     this.#tasks.run(this.#runPauseCheck());
   }
@@ -184,7 +184,11 @@ export class Replica {
 
   /** Answers a follower's ping. */
   pinged(now: Millis): Pong {
-    return { term: this.#term, index: this.#reader?.ledger.mark.index ?? 0, time: this.#time(now) };
+    return {
+      term: this.#term,
+      index: this.#reader?.ledger.position.index ?? 0,
+      time: this.#time(now),
+    };
   }
 
   /** Changes the address at which other coordinators reach this one. */
@@ -206,9 +210,9 @@ export class Replica {
   // --- pause detection
 
   #advance(now: Millis): void {
-    const { pulseMs: pauseCheckMs, aloofMs: quarantineMs } = this.#context.limits;
+    const { pauseCheckMs, quarantineMs } = this.#context.limits;
     if (now - this.#now > 2 * pauseCheckMs) {
-      REPLICATION_LANDMARKS.wasStopped.pass();
+      REPLICATION_COVERAGE_POINTS.replicaPaused.hit();
       this.#quarantinedUntil = now + quarantineMs;
     }
     this.#now = now;
@@ -216,7 +220,7 @@ export class Replica {
 
   /** Generates regular input, so that a long gap between inputs can only be a pause. */
   *#runPauseCheck(): Task<void> {
-    for (;;) yield* call("pause", { ms: this.#context.limits.pulseMs });
+    for (;;) yield* call("pause", { ms: this.#context.limits.pauseCheckMs });
   }
 
   get #isQuarantined(): boolean {
@@ -234,7 +238,7 @@ export class Replica {
   /** Follows the current leader until this coordinator takes over. */
   *#runFollower(): Task<void> {
     for (;;) {
-      const failure = yield* failureOf(this.#followAndTakeOver());
+      const failure = yield* catchFailure(this.#followAndTakeOver());
       yield* this.#waitOutQuarantine();
       // Each deletion restarts the grace periods of the operator and then of the previous leader.
       if (failure instanceof MissingFailure) this.#damagedSince = null;
@@ -245,7 +249,7 @@ export class Replica {
       this.#reportLeader(null);
       if (failure instanceof MissingFailure) yield* this.#recreate(failure);
       else this.#reportFailure(failure.message);
-      if (failure instanceof FullFailure) yield* failureOf(this.#freeSpace(failure));
+      if (failure instanceof FullFailure) yield* catchFailure(this.#freeSpace(failure));
       yield* call("pause", { ms: this.#context.limits.pingMs });
     }
   }
@@ -275,7 +279,7 @@ export class Replica {
     }
     const outcome = yield* attempt("create", {});
     if (outcome instanceof StreamFailure) this.#reportFailure(`${message}, and ${outcome.message}`);
-    else REPLICATION_LANDMARKS.recreated.pass();
+    else REPLICATION_COVERAGE_POINTS.recreated.hit();
   }
 
   *#followAndTakeOver(): Task<void> {
@@ -285,9 +289,9 @@ export class Replica {
     const { term, leader } = reader.ledger;
     if (leader !== null && leader.name !== this.#options.name) {
       yield* this.#follow(reader, leader, term);
-      const { index } = reader.ledger.mark;
+      const { index } = reader.ledger.position;
       yield* this.#readOrReopen(reader.readToEnd());
-      if (reader.ledger.mark.index > index) return; // The leader is alive after all, or has already been replaced.
+      if (reader.ledger.position.index > index) return; // The leader is alive after all, or has already been replaced.
     }
     this.#reportLeader(null);
     if (!this.#isQuarantined) yield* this.#takeOver(reader);
@@ -310,7 +314,7 @@ export class Replica {
         if (wasAbsent) return;
       } else {
         if (pong.term !== term) return;
-        this.#clock.heard(pong.time, askedAt, this.#now);
+        this.#clock.addSample(pong.time, askedAt, this.#now);
         this.#reportLeader(reader.ledger);
         this.#missingSince = null;
         this.#damagedSince = null;
@@ -331,11 +335,14 @@ export class Replica {
     const { name, tdMs } = this.#options;
     const term = this.#term = `${name}-${++this.#terms}`;
     const { lastAt, time, members } = salvage.state;
-    this.#clock.begin(Math.max(time, latestTime({ lastAt, members: () => members })), this.#now);
+    this.#clock.startTerm(
+      Math.max(time, latestTime({ lastAt, members: () => members })),
+      this.#now,
+    );
     const leader = { name, address: this.#address, tdMs };
     const start = { term, leader, time: Math.floor(this.#time()), name: this.#epoch };
     if (yield* reader.beginTerm(salvage, start)) {
-      if (salvage.loss !== null) REPLICATION_LANDMARKS.restoreRecorded.pass();
+      if (salvage.loss !== null) REPLICATION_COVERAGE_POINTS.restoreRecorded.hit();
       this.#ledTerm = term;
       this.#damagedSince = null;
       if (salvage.problems.length > 0) {
@@ -343,7 +350,7 @@ export class Replica {
       }
       return;
     }
-    REPLICATION_LANDMARKS.raceLost.pass();
+    REPLICATION_COVERAGE_POINTS.raceLost.hit();
     this.#term = null;
     yield* call("pause", { ms: retryMs });
   }
@@ -375,7 +382,7 @@ export class Replica {
    */
   *#open(): Task<StoreReader | null> {
     const { name, seed } = this.#options;
-    const options = { limits: this.#context.limits, seed, former: this.#previousLedger };
+    const options = { limits: this.#context.limits, seed, previousLedger: this.#previousLedger };
     const reader = yield* StoreReader.open(this.#parts.makeStream(this.#context), options);
     this.#previousLedger = undefined;
     if (!reader.isBlank) return reader;
@@ -390,7 +397,7 @@ export class Replica {
    */
   *#readOrReopen(reading: Task<boolean>): Task<void> {
     if (yield* reading) return;
-    REPLICATION_LANDMARKS.readAnew.pass();
+    REPLICATION_COVERAGE_POINTS.reopened.hit();
     this.#previousLedger = this.#reader!.latestLedger;
     this.#reader = null;
     throw new StreamFailure("the stream lacks entries that it had; reading it again");
@@ -404,7 +411,7 @@ export class Replica {
     const space = this.#parts.makeSpace(this.#context, ledger, stream, this.#lastFull);
     const log = this.#parts.makeLog(ledger, stream, space, this.#context.limits.entryBytes);
     const address = formatAddress(ledger.leader!.address);
-    const context: TermWorld = {
+    const context: TermContext = {
       ...this.#context,
       tdMs: this.#options.tdMs,
       ledger,
@@ -413,7 +420,7 @@ export class Replica {
       space,
       warn: (reason) => this.#outbox.warn(reason),
       time: (now) => this.#time(now),
-      isTroubled: () => this.#failure !== null,
+      isStoreFailing: () => this.#failure !== null,
       hasMoved: () => formatAddress(this.#address) !== address,
       run: (task) => this.#tasks.run(task),
       end: () => {
@@ -432,7 +439,7 @@ export class Replica {
       new Term(
         context,
         this.#parts.makeCoordinator({ ...this.#options, log, epoch }, outbox, this.#time()),
-        this.#parts.makeUpkeep(context),
+        this.#parts.makeMaintenance(context),
       )
     );
   }
@@ -452,7 +459,7 @@ export class Replica {
   #reportFailure(reason: string | null): void {
     if (reason === this.#failure) return;
     this.#failure = reason;
-    this.#outbox.trouble(reason);
+    this.#outbox.reportFailure(reason);
   }
 }
 

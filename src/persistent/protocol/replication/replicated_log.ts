@@ -7,7 +7,7 @@
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
-import { REPLICATION_LANDMARKS } from "../landmarks.ts";
+import { REPLICATION_COVERAGE_POINTS } from "../landmarks.ts";
 import { LoadedMessages } from "../loaded_messages.ts";
 import type { MemberRecord, MessageLog } from "../message_log.ts";
 import type { MemberId, Message } from "../messages.ts";
@@ -32,7 +32,7 @@ const MAX_LOOKUPS = 4;
 /** The log of one term. */
 export class ReplicatedLog implements MessageLog {
   /** The positions after which reads missed the cache, oldest first. */
-  readonly wanted = new Set<number>();
+  readonly cacheMisses = new Set<number>();
   readonly #ledger: Ledger;
   readonly #stream: EntryStream;
   readonly #space: StoreSpace;
@@ -66,20 +66,20 @@ export class ReplicatedLog implements MessageLog {
   }
 
   get #identity(): Pick<Ledger, "store" | "history"> {
-    return this.#batch.naming ?? this.#ledger;
+    return this.#batch.identity ?? this.#ledger;
   }
 
   get lastSeq(): number {
-    return this.#ledger.mark.lastSeq + this.#batch.messages.length;
+    return this.#ledger.position.lastSeq + this.#batch.messages.length;
   }
 
   get lastAt(): Millis {
-    return this.#batch.messages.at(-1)?.at ?? this.#ledger.mark.lastAt;
+    return this.#batch.messages.at(-1)?.at ?? this.#ledger.position.lastAt;
   }
 
   /** The number of messages that members may still need. */
   get kept(): number {
-    const { lastSeq, prunedUpTo } = this.#ledger.mark;
+    const { lastSeq, prunedUpTo } = this.#ledger.position;
     return lastSeq - prunedUpTo;
   }
 
@@ -114,9 +114,9 @@ export class ReplicatedLog implements MessageLog {
     const recorded: Deletion[] = [];
     for (const missing of this.#missing.splice(0)) {
       const { last } = missing;
-      const first = Math.max(missing.first, this.#ledger.mark.prunedUpTo + 1);
+      const first = Math.max(missing.first, this.#ledger.position.prunedUpTo + 1);
       if (first > last || isRecorded(this.history, { first, last })) continue;
-      REPLICATION_LANDMARKS.deletionRecorded.pass();
+      REPLICATION_COVERAGE_POINTS.deletionRecorded.hit();
       recordDeletion(this, { first, last });
       recorded.push({ first, last });
     }
@@ -127,8 +127,8 @@ export class ReplicatedLog implements MessageLog {
     this.#batch.saveHistory(store, history);
   }
 
-  makeRoom(payloadBytes: number): string | null {
-    return this.#space.take(payloadBytes);
+  reserveSpace(payloadBytes: number): string | null {
+    return this.#space.allocate(payloadBytes);
   }
 
   append(message: Message, request: string): void {
@@ -161,9 +161,9 @@ export class ReplicatedLog implements MessageLog {
    * still the leader.
    */
   *write(time: Millis, isForced: boolean): Task<void> {
-    const { mark: position } = this.#ledger;
+    const { position } = this.#ledger;
     if (isForced || this.#batch.changes(position)) {
-      if (this.#batch.isLarge) REPLICATION_LANDMARKS.batchCut.pass();
+      if (this.#batch.isLarge) REPLICATION_COVERAGE_POINTS.batchCut.hit();
       const entries = this.#batch.entries(position, this.#term, time);
       this.#batch = new OpenBatch(this.#entryBytes);
       for (const entry of entries) yield* this.#space.append(entry);
@@ -194,18 +194,18 @@ export class ReplicatedLog implements MessageLog {
 
   /** Returns only committed messages that are cached. */
   read(after: number, maxMessages: number, maxBytes: number): readonly Message[] {
-    const { lastSeq, prunedUpTo } = this.#ledger.mark;
+    const { lastSeq, prunedUpTo } = this.#ledger.position;
     const from = Math.max(after, prunedUpTo);
     const messages = this.#loaded.after(from, maxMessages, maxBytes);
     const isMiss = messages === null && from < lastSeq &&
       !isRecorded(this.history, { first: from + 1, last: from + 1 });
-    if (isMiss) this.wanted.add(from);
+    if (isMiss) this.cacheMisses.add(from);
     return messages ?? [];
   }
 
   /** Fetches the messages after `after`, unless they are cached or pruned. */
   *load(after: number): Task<void> {
-    const { mark: position } = this.#ledger;
+    const { position } = this.#ledger;
     if (after < position.prunedUpTo || after >= position.lastSeq) return;
     if (this.#loaded.after(after, 1, 0) !== null) return;
     const { messages, missing } = yield* this.#stream.messagesAfter(after, position);
@@ -215,18 +215,18 @@ export class ReplicatedLog implements MessageLog {
 
   /** Checks whether the oldest messages that members may need are missing. */
   *checkOldest(): Task<void> {
-    const oldest = yield* this.#stream.next(1, this.#ledger.mark.index);
+    const oldest = yield* this.#stream.next(1, this.#ledger.position.index);
     if (oldest !== null) yield* this.#checkBefore(oldest);
   }
 
   *#checkBefore(entry: Entry): Task<void> {
     const missing = yield* this.#stream.missingBefore(entry);
-    if (missing === null || missing.last <= this.#ledger.mark.prunedUpTo) return;
+    if (missing === null || missing.last <= this.#ledger.position.prunedUpTo) return;
     this.#missing.push(missing);
   }
 
   firstSince(at: Millis): number {
-    const { lastSeq, lastAt, prunedUpTo } = this.#ledger.mark;
+    const { lastSeq, lastAt, prunedUpTo } = this.#ledger.position;
     if (lastSeq === 0 || at > lastAt) {
       return this.#batch.messages.find((message) => message.at >= at)?.seq ?? this.lastSeq + 1;
     }
@@ -236,7 +236,7 @@ export class ReplicatedLog implements MessageLog {
 
   /** Finds the first message at or after `at`, so that `firstSince` is exact for that time. */
   *lookUp(at: Millis): Task<void> {
-    const { index, lastSeq, lastAt } = this.#ledger.mark;
+    const { index, lastSeq, lastAt } = this.#ledger.position;
     if (lastSeq === 0 || at > lastAt) return;
     let lookup = this.#lookups.find(({ from, to }) => from <= at && at <= to);
     if (lookup === undefined) {

@@ -37,8 +37,8 @@ import {
   attempt,
   type Bounds,
   call,
+  catchFailure,
   type CheckpointKey,
-  failureOf,
   MissingFailure,
   StreamFailure,
   type Task,
@@ -49,7 +49,7 @@ export interface ReaderOptions {
   /** Any 32 bits. */
   readonly seed: number;
   /** This coordinator's ledger from before the store had to be reopened. */
-  readonly former?: Ledger | undefined;
+  readonly previousLedger?: Ledger | undefined;
   /** Called for each entry after the checkpoint. These entries hold the answers. */
   readonly onEntry?: (entry: Entry) => void;
 }
@@ -107,8 +107,8 @@ export class StoreReader {
 
   private constructor(stream: EntryStream, options: ReaderOptions) {
     this.stream = stream;
-    this.#options = { ...options, former: undefined };
-    this.#previousLedger = options.former;
+    this.#options = { ...options, previousLedger: undefined };
+    this.#previousLedger = options.previousLedger;
     this.#ledger = new Ledger(UNKNOWN_STATE, options.limits, options.seed);
   }
 
@@ -120,7 +120,7 @@ export class StoreReader {
   /** The most advanced ledger, to be kept as a witness if the store must be reopened. */
   get latestLedger(): Ledger {
     const previousLedger = this.#previousLedger;
-    return previousLedger !== undefined && isLater(previousLedger.mark, this.#ledger.mark)
+    return previousLedger !== undefined && isLater(previousLedger.position, this.#ledger.position)
       ? previousLedger
       : this.#ledger;
   }
@@ -166,8 +166,8 @@ export class StoreReader {
     const { last } = this.#bounds = yield* this.stream.bounds();
     this.#openedTo = last;
     if (checkpoint !== undefined) yield* this.#beginAt(checkpoint);
-    for (let from = this.#ledger.mark.index + 1; from <= last;) {
-      const entries = yield* this.stream.run(from, last);
+    for (let from = this.#ledger.position.index + 1; from <= last;) {
+      const entries = yield* this.stream.readBatch(from, last);
       for (const entry of entries) this.#applyEntry(entry);
       from = (entries.at(-1)?.index ?? last) + 1;
     }
@@ -199,7 +199,7 @@ export class StoreReader {
   /** Applies the next remaining entry, even if entries before it are missing. */
   #applyEntry(entry: Entry): void {
     const ledger = this.#ledger;
-    const { index } = ledger.mark;
+    const { index } = ledger.position;
     if (index === 0 && entry.index === 1 && !ledger.isComplete && entry.leader !== null) {
       // Earlier versions have the name only in the bucket, and took it from their first leader.
       ledger.adopt({ ...UNKNOWN_STATE, store: entry.leader.name });
@@ -221,7 +221,7 @@ export class StoreReader {
       // The snapshot's writer has already handled the earlier problems.
       this.#hasSkipped = false;
       this.#problems = [];
-      if (entry.index === this.#bounds.first) ledger.ripen();
+      if (entry.index === this.#bounds.first) ledger.checkpointNow();
     }
     if (!this.#hasSkipped && ledger.isComplete) return;
     const same = [...this.#bucket.values()]
@@ -238,7 +238,7 @@ export class StoreReader {
   }
 
   #skipTo(entry: Entry): void {
-    const { mark: position, isComplete } = this.#ledger;
+    const { position, isComplete } = this.#ledger;
     if (isComplete) this.#problems.push(describeMissing(position.index + 1, entry.index - 1));
     this.#adoptWitnessBefore(entry);
     this.#hasSkipped = true;
@@ -248,7 +248,7 @@ export class StoreReader {
    * Continues from the latest witness between the current position and this entry, if there is one.
    */
   #adoptWitnessBefore(entry: Entry): void {
-    const { mark: position } = this.#ledger;
+    const { position } = this.#ledger;
     const witness = findLatest(
       this.#witnesses.filter((witness) =>
         position.index < witness.index && witness.index < entry.index &&
@@ -269,9 +269,9 @@ export class StoreReader {
    */
   *readTo(last: number): Task<boolean> {
     const ledger = this.#ledger;
-    while (Math.max(ledger.mark.index, this.#openedTo) < last) {
-      const from = Math.max(ledger.mark.index, this.#openedTo) + 1;
-      const entries = yield* this.stream.run(from, last);
+    while (Math.max(ledger.position.index, this.#openedTo) < last) {
+      const from = Math.max(ledger.position.index, this.#openedTo) + 1;
+      const entries = yield* this.stream.readBatch(from, last);
       if (entries.length === 0) break;
       for (const entry of entries) {
         if (!ledger.isNext(entry)) return false;
@@ -291,7 +291,7 @@ export class StoreReader {
     const { silenceMs, retryMs } = this.#options.limits;
     for (let waitedMs = 0; waitedMs < silenceMs; waitedMs += retryMs) {
       const { last } = this.#bounds = yield* this.stream.bounds();
-      if (last >= Math.max(this.#ledger.mark.index, this.#openedTo)) {
+      if (last >= Math.max(this.#ledger.position.index, this.#openedTo)) {
         return yield* this.readTo(last);
       }
       if (this.stream.wasDeleted) break;
@@ -305,9 +305,9 @@ export class StoreReader {
    * be reopened.
    */
   *verify(): Task<boolean> {
-    const { index } = this.#ledger.mark;
+    const { index } = this.#ledger.position;
     const known = this.#bucket.get("latest");
-    const failure = yield* failureOf(this.#readBucket("latest"));
+    const failure = yield* catchFailure(this.#readBucket("latest"));
     // A takeover doesn't wait for the bucket unless the stream's tail is missing.
     if (failure !== null && index < this.#bounds.last) throw failure;
     const latest = this.#bucket.get("latest");
@@ -391,16 +391,16 @@ export class StoreReader {
     if (loss !== null) recordRestore(log, name, loss, time);
     const snapshot = snapshotEntry({ ...state, store: store || name, history }, term, time);
     // The previous ledger has the answers, unless the store continues from an earlier state.
-    const { mark: position } = this.latestLedger;
+    const { position } = this.latestLedger;
     const ledger = position.answered <= state.answered ? this.latestLedger : this.#ledger;
     const lost = yield* this.#lostEntries(ledger);
     const entry = withCopies({ ...snapshot, leader }, lost);
     if (!(yield* this.stream.append(entry))) return false;
-    const { index, lastSeq } = this.#ledger.mark;
+    const { index, lastSeq } = this.#ledger.position;
     if (this.#isEmpty) this.#gaps = [];
     this.#recordGap(this.#isEmpty ? 0 : index > this.#openedTo ? lastSeq : this.#openedSeq, entry);
-    ledger.apply(this.stream.note(entry));
-    if (this.#isEmpty) ledger.ripen();
+    ledger.apply(this.stream.track(entry));
+    if (this.#isEmpty) ledger.checkpointNow();
     this.#ledger = ledger;
     this.#previousLedger = undefined;
     this.#problems = [];
@@ -429,7 +429,7 @@ export class StoreReader {
     if (this.#isEmpty) return recent;
     if (ledger !== this.#ledger) return recent.filter(({ index }) => index > last);
     // Messages must stay in order, so only those after the last remaining entry can be rewritten.
-    let { index } = ledger.mark;
+    let { index } = ledger.position;
     if (holes > 0) {
       while (index >= first && (yield* this.stream.get(index)) === null) index--;
     }

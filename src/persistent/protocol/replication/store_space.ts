@@ -11,9 +11,9 @@
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
-import { REPLICATION_LANDMARKS } from "../landmarks.ts";
+import { REPLICATION_COVERAGE_POINTS } from "../landmarks.ts";
 import { emptyEntry, type Entry, snapshotEntry } from "./entries.ts";
-import type { EntryStream, StreamWorld } from "./entry_stream.ts";
+import type { EntryStream, StreamContext } from "./entry_stream.ts";
 import type { Ledger } from "./ledger.ts";
 import { MAX_ENTRY_BYTES } from "./limits.ts";
 import { withCopies } from "./open_batch.ts";
@@ -62,7 +62,7 @@ function* paddingAt(stream: EntryStream, indexes: readonly number[]): Task<Map<n
 }
 
 /** When and why the servers last refused a write because they were full. Kept across terms. */
-export interface Fullness {
+export interface LastFull {
   at: Millis;
   reason: string;
 }
@@ -73,10 +73,10 @@ export class Superseded extends StreamFailure {}
 /** Appends the entries of one term, and accounts for their space. Its tasks run during turns, and throw
  * {@linkcode Superseded} if an entry is refused. */
 export class StoreSpace {
-  readonly #context: StreamWorld;
+  readonly #context: StreamContext;
   readonly #ledger: Ledger;
   readonly #stream: EntryStream;
-  readonly #lastFull: Fullness;
+  readonly #lastFull: LastFull;
   #snapshotIndex: number;
   /**
    * The sizes of the padding entries by index. Null until those of earlier terms have been looked
@@ -97,12 +97,12 @@ export class StoreSpace {
   #writtenBytes = 0;
 
   /** Creates the accounting for the term that the ledger's latest entry started. */
-  constructor(context: StreamWorld, ledger: Ledger, stream: EntryStream, lastFull: Fullness) {
+  constructor(context: StreamContext, ledger: Ledger, stream: EntryStream, lastFull: LastFull) {
     this.#context = context;
     this.#ledger = ledger;
     this.#stream = stream;
     this.#lastFull = lastFull;
-    this.#snapshotIndex = ledger.mark.index;
+    this.#snapshotIndex = ledger.position.index;
   }
 
   /** The index of the latest snapshot entry. */
@@ -111,12 +111,12 @@ export class StoreSpace {
   }
 
   /** Why the latest messages were refused, or null if they were accepted. */
-  get whyFull(): string | null {
+  get fullReason(): string | null {
     return this.#isFull ? this.#lastFull.reason : null;
   }
 
   /** Whether the servers have refused a write recently. */
-  get isTight(): boolean {
+  get isNearlyFull(): boolean {
     return this.#isFull ||
       this.#context.now() - this.#lastFull.at < this.#context.limits.patienceMs;
   }
@@ -146,7 +146,8 @@ export class StoreSpace {
       this.#reservedBytes -= bytes;
     }
     this.#refusedBytes = Infinity;
-    this.#isCheckDue ||= this.#isFull || this.#ledger.mark.lastSeq > 0 && this.#reservedBytes === 0;
+    this.#isCheckDue ||= this.#isFull ||
+      this.#ledger.position.lastSeq > 0 && this.#reservedBytes === 0;
   }
 
   // --- appending
@@ -177,7 +178,7 @@ export class StoreSpace {
   *#append(contents: Entry): Task<void> {
     const entry = { ...contents, rosterIndex: this.#ledger.rosterIndex };
     if (!(yield* this.#stream.append(entry))) throw new Superseded("an entry was refused");
-    this.#ledger.apply(this.#stream.note(entry));
+    this.#ledger.apply(this.#stream.track(entry));
     if (entry.isSnapshot) this.#snapshotIndex = entry.index;
     const { members, answers, history } = entry;
     this.#writtenBytes += ENTRY_BYTES + ITEM_BYTES * (members.length + answers.length);
@@ -185,7 +186,7 @@ export class StoreSpace {
   }
 
   #emptyEntry(): Entry {
-    const { mark: position, term } = this.#ledger;
+    const { position, term } = this.#ledger;
     return emptyEntry(position, term, position.time);
   }
 
@@ -205,11 +206,11 @@ export class StoreSpace {
     }
     this.#isCheckDue = false;
     this.#allowedBytes = Infinity;
-    if (!this.isTight) {
+    if (!this.isNearlyFull) {
       if (this.#reservedBytes >= this.#baseBytes + Math.min(totalBytes, MAX_ENTRY_BYTES)) return;
       if (yield* this.#fits(this.#grow(GROWTH * totalBytes))) return;
     }
-    if (this.#ledger.mark.prunedUpTo > this.#compactedUpTo) {
+    if (this.#ledger.position.prunedUpTo > this.#compactedUpTo) {
       yield* this.#compact();
       this.#refusedBytes = Infinity;
     }
@@ -229,7 +230,7 @@ export class StoreSpace {
    * Allocates space for a message from what `prepare` allowed. Returns the reason if it doesn't
    * fit, otherwise null.
    */
-  take(payloadBytes: number): string | null {
+  allocate(payloadBytes: number): string | null {
     if (spaceFor(payloadBytes) > this.#allowedBytes) return this.#lastFull.reason;
     this.#allowedBytes -= spaceFor(payloadBytes);
     return null;
@@ -268,7 +269,7 @@ export class StoreSpace {
       const size = Math.min(Math.ceil(bytes - this.#reservedBytes), PADDING_MAX_BYTES);
       const reserve = [...this.#reserve!.keys()];
       yield* this.#append({ ...this.#emptyEntry(), padding: new Uint8Array(size), reserve });
-      this.#reserve!.set(this.#ledger.mark.index, size);
+      this.#reserve!.set(this.#ledger.position.index, size);
       this.#reservedBytes += size;
     }
   }
@@ -276,7 +277,7 @@ export class StoreSpace {
   /** Tests whether `bytes` fit in addition to the reserve. */
   *#probe(bytes: number): Task<void> {
     yield* this.#grow(bytes);
-    const { index } = this.#ledger.mark;
+    const { index } = this.#ledger.position;
     // Include the overhead of the messages' entry and of the empty entry below.
     yield* this.#pad(this.#reservedBytes + bytes + 2 * ENTRY_BYTES);
     const probes = [...this.#reserve!.keys()].filter((other) => other > index);
@@ -307,14 +308,14 @@ export class StoreSpace {
    * with copies of the latest answers replaces them.
    */
   *#compact(): Task<void> {
-    REPLICATION_LANDMARKS.compacted.pass();
+    REPLICATION_COVERAGE_POINTS.compacted.hit();
     const ledger = this.#ledger;
-    const { index, lastSeq, prunedUpTo } = ledger.mark;
+    const { index, lastSeq, prunedUpTo } = ledger.position;
     const needed = yield* this.#stream.find((position) => position.lastSeq > prunedUpTo, index);
     const unneeded: number[] = [];
     let from = yield* this.#stream.find((position) => position.lastSeq >= lastSeq, index);
     while (from <= index && unneeded.length < DELETIONS_MAX) {
-      const entries = yield* this.#stream.run(from, index);
+      const entries = yield* this.#stream.readBatch(from, index);
       for (const { index, term, leader, messages, padding } of entries) {
         // Keep a term's first entry, from which followers learn the leader.
         const isOwnFirst = leader !== null && term === ledger.term;

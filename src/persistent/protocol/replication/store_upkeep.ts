@@ -4,15 +4,15 @@
  */
 
 import type { Millis } from "../../../core/protocol/process.ts";
-import { REPLICATION_LANDMARKS } from "../landmarks.ts";
+import { REPLICATION_COVERAGE_POINTS } from "../landmarks.ts";
 import { type Checkpoint, isLater } from "./entries.ts";
-import type { EntryStream, StreamWorld } from "./entry_stream.ts";
+import type { EntryStream, StreamContext } from "./entry_stream.ts";
 import type { Ledger } from "./ledger.ts";
 import type { ReplicatedLog } from "./replicated_log.ts";
 import type { StoreSpace } from "./store_space.ts";
-import { call, type CheckpointKey, failureOf, MissingFailure, type Task } from "./tasks.ts";
+import { call, catchFailure, type CheckpointKey, MissingFailure, type Task } from "./tasks.ts";
 
-export interface UpkeepWorld extends StreamWorld {
+export interface MaintenanceContext extends StreamContext {
   readonly ledger: Ledger;
   readonly stream: EntryStream;
   readonly log: ReplicatedLog;
@@ -25,8 +25,8 @@ export interface UpkeepWorld extends StreamWorld {
  * The maintenance during one term. It is safe even after a takeover, because the new leader needs
  * no entry that this one doesn't.
  */
-export class StoreUpkeep {
-  readonly #context: UpkeepWorld;
+export class StoreMaintenance {
+  readonly #context: MaintenanceContext;
   /** The bucket is known to have the roster as of this entry. */
   #savedIndex = 0;
   /** Turns don't wait for the bucket while it is failing. */
@@ -37,7 +37,7 @@ export class StoreUpkeep {
   #checkedFirst = 1;
   #holes: number | null = null;
 
-  constructor(context: UpkeepWorld) {
+  constructor(context: MaintenanceContext) {
     this.#context = context;
   }
 
@@ -47,7 +47,7 @@ export class StoreUpkeep {
    */
   *saveRoster(): Task<void> {
     if (this.#isBucketFailing || this.#context.ledger.rosterIndex <= this.#savedIndex) return;
-    this.#isBucketFailing = (yield* failureOf(this.#saveLatest())) !== null;
+    this.#isBucketFailing = (yield* catchFailure(this.#saveLatest())) !== null;
   }
 
   /**
@@ -58,11 +58,11 @@ export class StoreUpkeep {
    */
   *run(): Task<boolean> {
     const { stream, ledger, log, space, warn } = this.#context;
-    const { index } = ledger.mark;
+    const { index } = ledger.position;
     const { first, last, holes } = yield* stream.bounds();
-    if (last < index || last > ledger.mark.index || first > ledger.mark.index) return false;
-    if (first > space.snapshotIndex || holes > (this.#holes ?? holes) && !space.isTight) {
-      REPLICATION_LANDMARKS.trimNoticed.pass();
+    if (last < index || last > ledger.position.index || first > ledger.position.index) return false;
+    if (first > space.snapshotIndex || holes > (this.#holes ?? holes) && !space.isNearlyFull) {
+      REPLICATION_COVERAGE_POINTS.trimNoticed.hit();
       warn("entries have been deleted from the stream: storing the members again");
       log.requestSnapshot(holes > 0 ? Infinity : first);
     }
@@ -108,7 +108,7 @@ export class StoreUpkeep {
   /** The stream keeps a snapshot, so that it can be read without the bucket. */
   *#purge(checkpoint: Checkpoint, first: number): Task<void> {
     const { stream, ledger, log, space } = this.#context;
-    const { index, lastSeq, prunedUpTo } = ledger.mark;
+    const { index, lastSeq, prunedUpTo } = ledger.position;
     const needed = lastSeq === 0
       ? index
       : yield* stream.find((mark) => mark.lastSeq > prunedUpTo, index);
@@ -116,7 +116,7 @@ export class StoreUpkeep {
     if (unneeded > space.snapshotIndex) log.requestSnapshot();
     const before = Math.min(unneeded, space.snapshotIndex);
     if (before <= Math.max(1, first)) return;
-    REPLICATION_LANDMARKS.purged.pass();
+    REPLICATION_COVERAGE_POINTS.purged.hit();
     this.#checkedFirst = before;
     yield* call("purge", { before });
     space.check(before);

@@ -17,28 +17,28 @@ export interface Calls {
    * the previous entry. Returns false if the condition doesn't appear to hold.
    */
   append: {
-    readonly words: { readonly entry: Entry; readonly needsPrevious?: boolean };
+    readonly args: { readonly entry: Entry; readonly needsPrevious?: boolean };
     readonly outcome: boolean;
   };
   /** Reads an entry. Returns null if the responding server doesn't have it. */
-  get: { readonly words: { readonly index: number }; readonly outcome: Entry | Unreadable | null };
+  get: { readonly args: { readonly index: number }; readonly outcome: Entry | Unreadable | null };
   /** Returns the lowest index at or after this one that the stream's leader can read, or null. */
-  locate: { readonly words: { readonly index: number }; readonly outcome: number | null };
+  locate: { readonly args: { readonly index: number }; readonly outcome: number | null };
   /** Returns the stream's first and last index. */
-  bounds: { readonly words: unknown; readonly outcome: Bounds };
+  bounds: { readonly args: unknown; readonly outcome: Bounds };
   /** Deletes the entries before an index. */
-  purge: { readonly words: { readonly before: number }; readonly outcome: null };
+  purge: { readonly args: { readonly before: number }; readonly outcome: null };
   /** Deletes one entry, if it exists. */
-  delete: { readonly words: { readonly index: number }; readonly outcome: null };
+  delete: { readonly args: { readonly index: number }; readonly outcome: null };
   /** Reads a checkpoint. Returns null if it is missing or damaged. */
-  getCheckpoint: { readonly words: Keyed; readonly outcome: StoredCheckpoint | null };
+  getCheckpoint: { readonly args: Keyed; readonly outcome: StoredCheckpoint | null };
   /** Replaces the checkpoint if it has this revision (0 if absent). Returns false on a conflict. */
-  putCheckpoint: { readonly words: Keyed & StoredCheckpoint; readonly outcome: boolean };
+  putCheckpoint: { readonly args: Keyed & StoredCheckpoint; readonly outcome: boolean };
   /** Creates the stream and the bucket, unless they exist. */
-  create: { readonly words: unknown; readonly outcome: null };
+  create: { readonly args: unknown; readonly outcome: null };
   /** Pings another coordinator. Returns null if it isn't connected to the servers. */
-  ping: { readonly words: { readonly name: string }; readonly outcome: Pong | null };
-  pause: { readonly words: { readonly ms: Millis }; readonly outcome: null };
+  ping: { readonly args: { readonly name: string }; readonly outcome: Pong | null };
+  pause: { readonly args: { readonly ms: Millis }; readonly outcome: null };
 }
 
 /** The first and last index. In an empty stream, `first` isn't above `last + 1`. */
@@ -71,7 +71,7 @@ export interface StoredCheckpoint {
   readonly revision: number;
 }
 
-export type Call = { [Type in keyof Calls]: { readonly type: Type } & Calls[Type]["words"] }[
+export type Call = { [Type in keyof Calls]: { readonly type: Type } & Calls[Type]["args"] }[
   keyof Calls
 ];
 
@@ -90,7 +90,7 @@ export type Task<T> = Generator<readonly Call[], T, readonly unknown[]>;
 /** Makes a call, and returns its outcome or failure. */
 export function* attempt<Type extends keyof Calls>(
   type: Type,
-  args: Calls[Type]["words"] & object,
+  args: Calls[Type]["args"] & object,
 ): Task<Calls[Type]["outcome"] | StreamFailure> {
   const [outcome] = yield [{ type, ...args } as Call];
   return outcome as Calls[Type]["outcome"] | StreamFailure;
@@ -101,7 +101,7 @@ export function* attempt<Type extends keyof Calls>(
  * @throws {StreamFailure} If it fails. */
 export function* call<Type extends keyof Calls>(
   type: Type,
-  args: Calls[Type]["words"] & object,
+  args: Calls[Type]["args"] & object,
 ): Task<Calls[Type]["outcome"]> {
   const outcome = yield* attempt(type, args);
   if (outcome instanceof StreamFailure) throw outcome;
@@ -109,7 +109,7 @@ export function* call<Type extends keyof Calls>(
 }
 
 /** Runs a task, and returns its failure or null. */
-export function* failureOf(task: Task<unknown>): Task<StreamFailure | null> {
+export function* catchFailure(task: Task<unknown>): Task<StreamFailure | null> {
   try {
     yield* task;
     return null;
@@ -126,7 +126,7 @@ interface Waiting {
   missing: number;
 }
 
-export class Tasks {
+export class TaskRunner {
   readonly #send: (number: number, call: Call) => void;
   readonly #waiting = new Map<number, readonly [Waiting, slot: number]>();
   #calls = 0;

@@ -9,20 +9,20 @@
 
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Coordinator, CoordinatorCore, MemberView } from "../coordinator.ts";
-import { REPLICATION_LANDMARKS } from "../landmarks.ts";
-import { describeRange, isStart, type MemberId, type Request } from "../messages.ts";
+import { REPLICATION_COVERAGE_POINTS } from "../landmarks.ts";
+import { describeRange, type MemberId, type Request, startsSession } from "../messages.ts";
 import type { Deletion, LogPosition } from "../store_history.ts";
 import type { ReplicatedLog } from "./replicated_log.ts";
 import { spaceFor, Superseded } from "./store_space.ts";
-import type { StoreUpkeep, UpkeepWorld } from "./store_upkeep.ts";
-import { call, failureOf, type Task } from "./tasks.ts";
+import type { MaintenanceContext, StoreMaintenance } from "./store_upkeep.ts";
+import { call, catchFailure, type Task } from "./tasks.ts";
 
-export interface TermWorld extends UpkeepWorld {
+export interface TermContext extends MaintenanceContext {
   readonly tdMs: Millis;
   /** Returns the group time, optionally after a new reading of the host's clock. */
   time(now?: Millis): Millis;
   /** Whether the store has been reported to the host as unavailable. */
-  isTroubled(): boolean;
+  isStoreFailing(): boolean;
   /** Whether this coordinator's address has changed since the term started. */
   hasMoved(): boolean;
   /** Runs a task concurrently with the others. */
@@ -40,9 +40,9 @@ interface Input {
 
 /** The host calls `endTurn` after any input, and when the deadline is reached. */
 export class Term implements CoordinatorCore {
-  readonly #context: TermWorld;
+  readonly #context: TermContext;
   readonly #core: Coordinator;
-  readonly #maintenance: StoreUpkeep;
+  readonly #maintenance: StoreMaintenance;
   #inputs: Input[] = [];
   /** The space needed for all queued messages, and for the smallest one. */
   #totalBytes = 0;
@@ -61,7 +61,7 @@ export class Term implements CoordinatorCore {
   #isOver = false;
 
   /** @param core Must use the context's log as its store, and the group time as its clock. */
-  constructor(context: TermWorld, core: Coordinator, maintenance: StoreUpkeep) {
+  constructor(context: TermContext, core: Coordinator, maintenance: StoreMaintenance) {
     this.#context = context;
     this.#core = core;
     this.#maintenance = maintenance;
@@ -97,8 +97,8 @@ export class Term implements CoordinatorCore {
     return this.#core.members(this.#isInTurn ? this.#turnTime : time);
   }
 
-  awaits(id: MemberId, session: string): boolean {
-    return this.#core.awaits(id, session);
+  expectsConnection(id: MemberId, session: string): boolean {
+    return this.#core.expectsConnection(id, session);
   }
 
   // --- input
@@ -116,7 +116,7 @@ export class Term implements CoordinatorCore {
       this.#totalBytes += bytes;
       this.#minBytes = Math.min(this.#minBytes, bytes);
     }
-    if (!isStart(request)) return void this.#inputs.push({ handle });
+    if (!startsSession(request)) return void this.#inputs.push({ handle });
     this.#inputs.push({ prepare: (time) => this.#prepareStart(request.position, time), handle });
   }
 
@@ -192,12 +192,12 @@ export class Term implements CoordinatorCore {
   }
 
   *#turnOrEnd(): Task<void> {
-    const failure = yield* failureOf(this.#turn());
+    const failure = yield* catchFailure(this.#turn());
     this.#isInTurn = false;
-    if (failure instanceof Superseded) REPLICATION_LANDMARKS.leaderReplaced.pass();
+    if (failure instanceof Superseded) REPLICATION_COVERAGE_POINTS.leaderReplaced.hit();
     else if (failure !== null) {
-      REPLICATION_LANDMARKS.leaderGaveUp.pass();
-      this.#context.trouble(failure.message);
+      REPLICATION_COVERAGE_POINTS.leaderSteppedDown.hit();
+      this.#context.reportFailure(failure.message);
     }
     this.#isOver ||= failure !== null;
     // Followers relay requests to the address in the term's first entry, so a new address needs a
@@ -216,7 +216,7 @@ export class Term implements CoordinatorCore {
     const prepareSpace = space.prepare(this.#totalBytes, this.#minBytes);
     this.#totalBytes = 0;
     this.#minBytes = Infinity;
-    const { index } = ledger.mark;
+    const { index } = ledger.position;
     yield* prepareSpace;
     for (const { prepare, handle } of inputs) {
       if (prepare !== undefined) yield* prepare(time);
@@ -227,12 +227,12 @@ export class Term implements CoordinatorCore {
     const isForced = this.#isForced;
     this.#isForced = false;
     yield* log.write(Math.floor(this.#context.time()), isForced);
-    if (ledger.mark.index > index) this.#context.trouble(space.whyFull);
+    if (ledger.position.index > index) this.#context.reportFailure(space.fullReason);
     for (const deletion of deletions) this.#context.warn(describeDeletion(deletion));
     yield* this.#maintenance.saveRoster();
     this.#core.endTurn(this.#context.time());
     for (const onConfirmed of this.#confirmations.splice(0)) onConfirmed();
-    if (log.wanted.size > 0 && !this.#isLoading) this.#context.run(this.#load());
+    if (log.cacheMisses.size > 0 && !this.#isLoading) this.#context.run(this.#load());
   }
 
   // --- background tasks
@@ -241,13 +241,13 @@ export class Term implements CoordinatorCore {
   *#load(): Task<void> {
     const { log, limits } = this.#context;
     this.#isLoading = true;
-    const [after] = log.wanted;
-    const failure = yield* failureOf(log.load(after!));
+    const [after] = log.cacheMisses;
+    const failure = yield* catchFailure(log.load(after!));
     if (failure !== null && !this.#isOver) {
-      this.#context.trouble(failure.message);
+      this.#context.reportFailure(failure.message);
       yield* call("pause", { ms: limits.silenceMs });
     }
-    log.wanted.delete(after!);
+    log.cacheMisses.delete(after!);
     this.#isLoading = false;
     this.#inputs.push({ handle: () => this.#core.messagesLoaded() });
   }
@@ -257,8 +257,8 @@ export class Term implements CoordinatorCore {
       yield* call("pause", { ms: this.#context.limits.upkeepMs });
       if (this.#isOver) return;
       // After a current or earlier failure, force a write in the next turn to probe the servers.
-      const failure = yield* failureOf(this.#maintainStream());
-      if (failure !== null || this.#context.isTroubled()) this.#isForced = true;
+      const failure = yield* catchFailure(this.#maintainStream());
+      if (failure !== null || this.#context.isStoreFailing()) this.#isForced = true;
     }
   }
 
@@ -267,7 +267,7 @@ export class Term implements CoordinatorCore {
     // An idle leader wouldn't otherwise notice that it has been deposed or that the stream was
     // purged.
     if (!(yield* this.#maintenance.run())) this.#isForced = true;
-    else if (log.kept > 1) yield* this.#lookUpTd(ledger.mark.lastAt); // Pruning needs this lookup.
+    else if (log.kept > 1) yield* this.#lookUpTd(ledger.position.lastAt); // Pruning needs this lookup.
   }
 }
 

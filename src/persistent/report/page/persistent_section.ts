@@ -6,29 +6,33 @@
 import { plural } from "../../../core/protocol/plural.ts";
 import { formatAt, formatCount, formatSpan } from "../../../report/model/formats.ts";
 import { h, sectionElement } from "../../../report/page/elements.ts";
-import { dataTable, type Figure } from "../../../report/page/figure.ts";
+import { type Chart, dataTable } from "../../../report/page/figure.ts";
 import type { Section } from "../../../report/page/section.ts";
-import { type Choice, choice } from "../../../report/page/simulated/choice.ts";
-import { type Duration, durationsFigure } from "../../../report/page/simulated/durations_figure.ts";
-import { breachLegend, breachLinks, legendOf } from "../../../report/page/simulated/legend.ts";
+import { createDropdown, type Dropdown } from "../../../report/page/simulated/choice.ts";
+import { type Duration, durationsChart } from "../../../report/page/simulated/durations_figure.ts";
+import {
+  createLegend,
+  violationLegend,
+  violationLinks,
+} from "../../../report/page/simulated/legend.ts";
 import { processLegend } from "../../../report/page/simulated/process_shapes.ts";
-import { leftBehind, runVerdict } from "../../../report/page/simulated/run_verdict.ts";
-import { SIGNS } from "../../../report/page/simulated/signs.ts";
-import { faultTable, timeline } from "../../../report/page/simulated/timeline.ts";
+import { omittedNote, runVerdict } from "../../../report/page/simulated/run_verdict.ts";
+import { ICONS } from "../../../report/page/simulated/signs.ts";
+import { createTimeline, faultTable } from "../../../report/page/simulated/timeline.ts";
 import {
   COORDINATOR,
-  persistentBreaches,
   persistentLanes,
+  persistentViolations,
 } from "../model/lanes/persistent_lanes.ts";
 import { persistentSteps } from "../model/steps/persistent_steps.ts";
-import type { MemberStay, MulticastMessage, PersistentReport } from "../persistent_report.ts";
+import type { MemberPeriod, MulticastMessage, PersistentReport } from "../persistent_report.ts";
 
 export const persistentSection: Section = ({ report }) => {
-  const { story: summary } = report;
+  const { summary } = report;
   const persistent = report.persistent as PersistentReport | null;
   if (persistent === null) return null;
   const { messages, members } = persistent;
-  const selector = choice(
+  const selector = createDropdown(
     "Message",
     "none selected",
     messages.map(({ seq, sender, text }) =>
@@ -52,10 +56,10 @@ export const persistentSection: Section = ({ report }) => {
     ...runVerdict(
       persistent.run,
       summary,
-      breachLinks(persistentBreaches(persistent), selector, lanes),
+      violationLinks(persistentViolations(persistent), selector, lanes),
     ),
     h("p", { class: "prose" }, summarizeDeliveries(persistent)),
-    leftBehind(persistent.messagesLeft, "messages"),
+    omittedNote(persistent.messagesOmitted, "messages"),
     messages.length === 0 ? null : h("p", {}, selector.element),
     details,
     lanes.element,
@@ -64,7 +68,7 @@ export const persistentSection: Section = ({ report }) => {
 };
 
 function summarizeDeliveries(
-  { atOnce: immediate, later, momentMs: immediateMs, tdMs }: PersistentReport,
+  { immediate, later, immediateMs, tdMs }: PersistentReport,
 ): string {
   return `${formatCount(immediate)} immediate ${
     immediate === 1 ? "delivery" : "deliveries"
@@ -76,7 +80,7 @@ function summarizeDeliveries(
 
 /** Lists when each participant delivered a message, and its state when the message was stored. */
 function deliveryTable(message: MulticastMessage, report: PersistentReport): HTMLElement {
-  const { members, momentMs: immediateMs } = report;
+  const { members, immediateMs } = report;
   const { seq, storedAt, deliveries } = message;
   const byMember = Map.groupBy(deliveries, ([member]) => member);
   return dataTable(
@@ -96,39 +100,39 @@ function deliveryTable(message: MulticastMessage, report: PersistentReport): HTM
   );
 }
 
-function stateAt({ stays: periods }: PersistentReport, member: number, at: number): string {
+function stateAt({ periods }: PersistentReport, member: number, at: number): string {
   const period = periods.find((each) => each.member === member && each.from <= at && at < each.to);
   return period?.state ?? "not a member";
 }
 
-function describeCatchUp({ to, missesUntil }: MemberStay): string {
+function describeCatchUp({ to, missesUntil }: MemberPeriod): string {
   if (missesUntil === null) return "yes";
   return missesUntil < to ? `from ${formatAt(missesUntil)} on` : "no";
 }
 
-function lanesChart(report: PersistentReport, selector: Choice, linkedCharts: readonly Figure[]) {
-  const { durationMs, members, stays: periods, faults } = report;
-  return timeline({
+function lanesChart(report: PersistentReport, selector: Dropdown, linkedCharts: readonly Chart[]) {
+  const { durationMs, members, periods, faults } = report;
+  return createTimeline({
     title: "Online periods and deliveries",
     durationMs,
-    opensWith: null,
-    items: () => persistentLanes(report, selector.value, (message) => selector.choose(message)),
+    initialWindow: null,
+    items: () => persistentLanes(report, selector.value, (message) => selector.select(message)),
     steps: () => persistentSteps(report, selector.value),
     names: [COORDINATOR, ...members],
-    others: linkedCharts,
+    linkedCharts,
     description:
       `The coordinator and ${plural(members.length, "participant")}, one lane each: online ` +
       "periods, when messages were stored and delivered, and faults",
-    legend: legendOf([
-      { sign: SIGNS.life, text: "online, according to the coordinator" },
-      { sign: SIGNS.offline, text: "offline; will get the messages that it misses" },
-      { sign: SIGNS.missed, text: "offline; will never get the messages that it misses" },
-      { sign: SIGNS.tick, text: "message stored; its height shows the sender's lane" },
-      { sign: SIGNS.dot, text: "delivered immediately" },
-      { sign: SIGNS.diamond, text: "delivered later" },
-      { sign: SIGNS.pause, text: "paused, or the disk is full" },
-      { sign: SIGNS.crash, text: "crashed" },
-      ...breachLegend(persistentBreaches(report)),
+    legend: createLegend([
+      { icon: ICONS.running, text: "online, according to the coordinator" },
+      { icon: ICONS.offline, text: "offline; will get the messages that it misses" },
+      { icon: ICONS.missed, text: "offline; will never get the messages that it misses" },
+      { icon: ICONS.tick, text: "message stored; its height shows the sender's lane" },
+      { icon: ICONS.dot, text: "delivered immediately" },
+      { icon: ICONS.diamond, text: "delivered later" },
+      { icon: ICONS.pause, text: "paused, or the disk is full" },
+      { icon: ICONS.crash, text: "crashed" },
+      ...violationLegend(persistentViolations(report)),
     ]),
     table: () =>
       h(
@@ -151,10 +155,10 @@ function lanesChart(report: PersistentReport, selector: Choice, linkedCharts: re
 }
 
 /** Plots how long each delivery took. */
-function delayChart(report: PersistentReport): Figure {
-  const { momentMs: immediateMs, durationMs } = report;
+function delayChart(report: PersistentReport): Chart {
+  const { immediateMs, durationMs } = report;
   const durations = deliveryDurations(report);
-  return durationsFigure({
+  return durationsChart({
     title: "How long deliveries took",
     durations,
     durationMs,
@@ -167,9 +171,9 @@ function delayChart(report: PersistentReport): Figure {
       "div",
       {},
       processLegend(report.members),
-      legendOf([
-        { sign: SIGNS.dot, text: `filled: immediate, within ${formatSpan(immediateMs)}` },
-        { sign: SIGNS.circle, text: "hollow: later" },
+      createLegend([
+        { icon: ICONS.dot, text: `filled: immediate, within ${formatSpan(immediateMs)}` },
+        { icon: ICONS.circle, text: "hollow: later" },
       ]),
     ),
     table: () => delayTable(report),
@@ -177,7 +181,7 @@ function delayChart(report: PersistentReport): Figure {
 }
 
 function deliveryDurations(
-  { members, messages, momentMs: immediateMs }: PersistentReport,
+  { members, messages, immediateMs }: PersistentReport,
 ): Duration[] {
   return messages.flatMap(({ seq, storedAt, deliveries }) =>
     deliveries.map(([member, at]): Duration => {

@@ -6,7 +6,7 @@ import type { Random } from "../../../core/protocol/random.ts";
 import type { TermRecord } from "../../history/persistent_history.ts";
 import type { MemberView } from "../../protocol/coordinator.ts";
 import type { Reply, Request } from "../../protocol/messages.ts";
-import type { Coordination } from "../coordination.ts";
+import type { CoordinatorGroup } from "../coordination.ts";
 import { CRASH_STEPS } from "../lone_coordination.ts";
 import type { PersistentWorld } from "../persistent_world.ts";
 import type { ConnectionEnd, RequestConnection } from "../simulated_connection.ts";
@@ -14,7 +14,7 @@ import type { Cluster } from "./server_connection.ts";
 import { SimulatedReplica } from "./simulated_replica.ts";
 import { type Outage, SimulatedServers } from "./simulated_servers.ts";
 import { StreamOperator } from "./stream_operator.ts";
-import { TermWatch } from "./term_watch.ts";
+import { TermTracker } from "./term_watch.ts";
 
 /** The initial clock reading, large enough that no clock step makes it negative. */
 const EPOCH_MS: Millis = 1e10;
@@ -22,11 +22,11 @@ const EPOCH_MS: Millis = 1e10;
 /** The share of faults that target the leader. */
 const LEADER_SHARE = 0.6;
 
-export class ReplicatedCoordination implements Coordination {
+export class ReplicatedCoordinators implements CoordinatorGroup {
   readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #cluster: Cluster;
-  readonly #termTracker: TermWatch;
+  readonly #termTracker: TermTracker;
   /** For each machine: its clock offset, and its process unless that is down. */
   readonly #aheadMs: Millis[];
   readonly #processes: (SimulatedReplica | undefined)[] = [];
@@ -42,13 +42,13 @@ export class ReplicatedCoordination implements Coordination {
     const { coordinators = 1, faults: { clockSkewMaxMs } } = world.options;
     this.#world = world;
     this.#random = faultRandom;
-    this.#termTracker = new TermWatch(world);
+    this.#termTracker = new TermTracker(world);
     const servers = new SimulatedServers(world, machineRandom, this.#termTracker);
     this.#cluster = { world, random: machineRandom, servers, clients: new Map() };
     const drawOffset = () => EPOCH_MS + machineRandom.between(0, clockSkewMaxMs);
     this.#aheadMs = Array.from({ length: coordinators }, drawOffset);
     // Disable the latency bounds: they assume a file, and don't account for servers and elections.
-    world.watch.hold(null);
+    world.waitTracker.faultStarted(null);
   }
 
   get members(): MemberView[] | null {
@@ -76,10 +76,10 @@ export class ReplicatedCoordination implements Coordination {
         }, which the leader has left`;
       }
     }
-    const failing = this.#processes.find((process) => process!.trouble !== null);
+    const failing = this.#processes.find((process) => process!.storeError !== null);
     return failing === undefined
       ? null
-      : `coordinator ${failing.coordinator + 1} still reports that ${failing.trouble}`;
+      : `coordinator ${failing.coordinator + 1} still reports that ${failing.storeError}`;
   }
 
   get terms(): readonly TermRecord[] {
@@ -90,14 +90,14 @@ export class ReplicatedCoordination implements Coordination {
   get #leader(): SimulatedReplica | undefined {
     const { current } = this.#termTracker;
     const process = this.#processes[current?.leader ?? 0];
-    return current?.isActing && process?.term?.watched === current ? process : undefined;
+    return current?.isActing && process?.term?.record === current ? process : undefined;
   }
 
   start(): void {
     for (const coordinator of this.#aheadMs.keys()) this.#start(coordinator);
     const world = this.#world;
-    const { faults, inquiries = 0 } = world.options;
-    world.schedule(inquiries, () => this.#sendOperatorRequest());
+    const { faults, adminRequests = 0 } = world.options;
+    world.schedule(adminRequests, () => this.#sendOperatorRequest());
     world.schedule(faults.isolations, () => this.#isolate());
     world.schedule(faults.serverCrashes, () => this.#failServer("crashed"));
     world.schedule(faults.serverCuts, () => {
@@ -119,9 +119,9 @@ export class ReplicatedCoordination implements Coordination {
     const process = this.#processes[coordinator];
     if (process === undefined) return null;
     const answer = (reply: unknown) =>
-      reply === null ? connection.end() : connection.answer(reply as Reply);
+      reply === null ? connection.closeCallee() : connection.sendToCaller(reply as Reply);
     return {
-      receive: (request) => process.awake(() => process.ask({ request, answer })),
+      receive: (request) => process.whenRunning(() => process.handleRequest({ request, answer })),
       closed: () => {}, // The request is executed regardless.
     };
   }
@@ -131,7 +131,7 @@ export class ReplicatedCoordination implements Coordination {
     const answer = (members: unknown) => {
       if (members !== null) onAnswer(members as readonly MemberView[]);
     };
-    process?.awake(() => process.ask({ request: null, answer }));
+    process?.whenRunning(() => process.handleRequest({ request: null, answer }));
   }
 
   /**
@@ -142,7 +142,7 @@ export class ReplicatedCoordination implements Coordination {
     const process = this.#processes[this.#random.below(this.#processes.length)];
     const removal = { type: "deregister", id: "nobody", request: "removal" } as const;
     const request = this.#random.chance(0.5) ? removal : null;
-    process?.awake(() => process.ask({ request, answer: () => {} }));
+    process?.whenRunning(() => process.handleRequest({ request, answer: () => {} }));
   }
 
   #start(coordinator: number): void {
@@ -198,7 +198,7 @@ export class ReplicatedCoordination implements Coordination {
     const isLeader = process === this.#leader;
     counts.coordinatorSleeps++;
     if (isLeader) spans.begin("pause", null);
-    time.at(this.#world.endOf(options.faults.sleepMaxMs), () => {
+    time.at(this.#world.drawFaultEnd(options.faults.sleepMaxMs), () => {
       if (isLeader) spans.end("pause", null);
       process.wake();
     });
@@ -206,7 +206,7 @@ export class ReplicatedCoordination implements Coordination {
 
   failStore(): void {
     const world = this.#world;
-    this.#cluster.servers.fillDisks(world.endOf(world.options.faults.storeFailureMaxMs));
+    this.#cluster.servers.fillDisks(world.drawFaultEnd(world.options.faults.storeFailureMaxMs));
   }
 
   heal(): void {
@@ -240,7 +240,7 @@ export class ReplicatedCoordination implements Coordination {
     if (process === undefined) return;
     const { counts, net, options: { faults } } = this.#world;
     counts.isolations++;
-    const until = this.#world.endOf(faults.outageMaxMs);
+    const until = this.#world.drawFaultEnd(faults.outageMaxMs);
     const isFromServers = this.#random.chance(0.7);
     if (isFromServers) process.connection.cutUntil = until;
     if (!isFromServers || this.#random.chance(0.3)) net.cutOff(process.coordinator, until);
@@ -248,7 +248,9 @@ export class ReplicatedCoordination implements Coordination {
 
   #failServer(outage: Outage): void {
     const { counts, options } = this.#world;
-    if (!this.#cluster.servers.fail(outage, this.#world.endOf(options.faults.outageMaxMs))) return;
+    if (!this.#cluster.servers.fail(outage, this.#world.drawFaultEnd(options.faults.outageMaxMs))) {
+      return;
+    }
     counts[outage === "crashed" ? "serverCrashes" : "serverCuts"]++;
     this.#checkConnections();
   }
@@ -256,7 +258,7 @@ export class ReplicatedCoordination implements Coordination {
   #cutPower(): void {
     const { counts, options } = this.#world;
     counts.powerCuts++;
-    this.#cluster.servers.cutPower(this.#world.endOf(options.faults.outageMaxMs));
+    this.#cluster.servers.cutPower(this.#world.drawFaultEnd(options.faults.outageMaxMs));
     this.#checkConnections();
   }
 

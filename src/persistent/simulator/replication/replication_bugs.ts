@@ -4,14 +4,14 @@ import type { Millis } from "../../../core/protocol/process.ts";
 import { Coordinator, type CoordinatorOptions } from "../../protocol/coordinator.ts";
 import type { CoordinatorOutbox } from "../../protocol/message_log.ts";
 import type { Request } from "../../protocol/messages.ts";
-import type { Mark } from "../../protocol/replication/entries.ts";
-import { EntryStream, type Following } from "../../protocol/replication/entry_stream.ts";
+import type { StreamPosition } from "../../protocol/replication/entries.ts";
+import { EntryStream, type ReadResult } from "../../protocol/replication/entry_stream.ts";
 import { GroupClock } from "../../protocol/replication/group_clock.ts";
 import { StoreSpace } from "../../protocol/replication/store_space.ts";
-import { StoreUpkeep } from "../../protocol/replication/store_upkeep.ts";
+import { StoreMaintenance } from "../../protocol/replication/store_upkeep.ts";
 import { StreamFailure, type Task } from "../../protocol/replication/tasks.ts";
 import type { PersistentBug } from "../planted_bug.ts";
-import { type PersistentMakers, REAL_PROTOCOLS } from "../persistent_simulation_options.ts";
+import { type PersistentFactories, REAL_PROTOCOLS } from "../persistent_simulation_options.ts";
 import type { SendCall, ServerCall } from "./replication_options.ts";
 
 /** Each comment compares the correct behaviour with the bug. */
@@ -25,7 +25,8 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "and two messages get the same number",
     caughtBy: "order",
     ...onServers({
-      between: (send) => (call, onOutcome) => send({ ...call, isUnconditional: true }, onOutcome),
+      interceptCalls: (send) => (call, onOutcome) =>
+        send({ ...call, isUnconditional: true }, onOutcome),
     }),
   },
   {
@@ -36,7 +37,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "the leader replies to requests as soon as it has sent their entry to the servers, so " +
       "messages are lost that their senders believe are safe",
     caughtBy: "durable",
-    ...onServers({ between: withoutWaiting }),
+    ...onServers({ interceptCalls: withoutWaiting }),
   },
   {
     // correct: even a reply that changes nothing waits for an entry, which proves leadership
@@ -97,7 +98,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
       "that the next leader can't deliver",
     caughtBy: "loss",
     ...onServers({
-      between: (send) => (call, onOutcome) =>
+      interceptCalls: (send) => (call, onOutcome) =>
         send(call.type === "append" ? { ...call, needsPrevious: false } : call, onOutcome),
     }),
   },
@@ -108,7 +109,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
     explanation:
       "a registration is acknowledged when only the stream has it, so trimming the stream removes members",
     caughtBy: "loss",
-    ...onServers({ replicaParts: { makeUpkeep: (world) => new LateUpkeep(world) } }),
+    ...onServers({ replicaParts: { makeMaintenance: (world) => new LateUpkeep(world) } }),
   },
   {
     // correct: record the messages that the stream has lost, and let members skip them
@@ -144,7 +145,7 @@ export const REPLICATION_BUGS: readonly PersistentBug[] = [
 ];
 
 function onServers(
-  makers: Partial<PersistentMakers>,
+  makers: Partial<PersistentFactories>,
 ): Pick<PersistentBug, "makers" | "needsServers"> {
   return { makers: { ...REAL_PROTOCOLS, ...makers }, needsServers: true };
 }
@@ -197,7 +198,7 @@ class StaleReadStream extends EntryStream {
 
 /** Treats a deleted message as a failure. */
 class NoSkipStream extends EntryStream {
-  override *messagesAfter(after: number, end: Mark): Task<Following> {
+  override *messagesAfter(after: number, end: StreamPosition): Task<ReadResult> {
     const following = yield* super.messagesAfter(after, end);
     if (following.missing !== null) throw new StreamFailure("a message has been deleted");
     return following;
@@ -210,7 +211,7 @@ class NoSkipStream extends EntryStream {
 }
 
 /** Doesn't write to the bucket before acknowledging. */
-class LateUpkeep extends StoreUpkeep {
+class LateUpkeep extends StoreMaintenance {
   override *saveRoster(): Task<void> {
     // The bug: the roster isn't saved.
   }
@@ -229,7 +230,7 @@ class NoReserveSpace extends StoreSpace {
 
 /** Ignores the time that leaders report. */
 class LocalOnlyClock extends GroupClock {
-  override heard(): void {
+  override addSample(): void {
     // The bug: the time is discarded.
   }
 }

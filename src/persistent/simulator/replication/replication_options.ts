@@ -26,7 +26,10 @@ import type { Term } from "../../protocol/replication/term.ts";
 
 /** The protocol limits that a run can override. */
 export type SimulatedLimits = Partial<
-  Omit<ReplicationLimits, "answersKept" | "pulseMs" | "aloofMs" | "reserveBytes" | "recreateMs">
+  Omit<
+    ReplicationLimits,
+    "answersKept" | "pauseCheckMs" | "quarantineMs" | "reserveBytes" | "recreateMs"
+  >
 >;
 
 /**
@@ -39,10 +42,10 @@ export type ServerCall = Call & { readonly isUnconditional?: true };
 export type SendCall = (call: ServerCall, onOutcome: (outcome: unknown) => void) => void;
 
 /** Variants of the replication protocol. The real protocol applies where they are omitted. */
-export interface ReplicationMakers {
+export interface ReplicationFactories {
   readonly replicaParts?: Partial<Omit<ReplicaParts, "makeCoordinator">>;
   /** Intercepts a coordinator's calls to the servers. */
-  readonly between?: (send: SendCall) => SendCall;
+  readonly interceptCalls?: (send: SendCall) => SendCall;
   /** Replaces the leadership check that a host makes before it reports the status. */
   readonly confirm?: (term: Term, onConfirmed: () => void) => void;
   /** Replaces the host's reaction to a new address of its machine. */
@@ -100,7 +103,7 @@ export const REPLICATION_KNOBS = {
     "Number of servers that keep the store (default: 3 for several coordinators; a single one has " +
       "a file, and the options below do nothing)",
   ),
-  inquiries: optional(
+  adminRequests: optional(
     ["--admin-requests", "--inquiries"],
     TIMES,
     "How often an operator asks a coordinator for the status, or makes a request that is refused " +

@@ -8,8 +8,8 @@ import type {
   PersistentFaults,
   PersistentSimulationOptions,
 } from "../persistent_simulation_options.ts";
-import { DELAY_MEANS, drawPersistentRun } from "../persistent_swarm.ts";
-import { REQUEST_SIGNS } from "../simulated_requests.ts";
+import { DELAY_TAIL_FACTOR, drawPersistentRun } from "../persistent_swarm.ts";
+import { REQUEST_LIFETIME_HEARTBEATS } from "../simulated_requests.ts";
 import type { ReplicationFaults, SimulatedLimits } from "./replication_options.ts";
 
 /** Distinct from the streams that the run itself uses, and from those of the ordinary swarm. */
@@ -45,14 +45,14 @@ export function drawReplicatedRun(seed: number): PersistentSimulationOptions {
     sleepMaxMs: 1 + random.below(isLong ? 4000 : 8000),
   };
   const isSpread = isLong || random.chance(0.8);
-  const { signOfLifeMs = 200 } = run;
+  const { heartbeatMs = 200 } = run;
   return {
     ...run,
     coordinators: random.chance(0.7) ? 3 : 1 + random.below(4),
     servers: random.chance(0.8) ? 3 : random.chance(0.5) ? 1 : 5,
-    ...(random.chance(0.4) ? { inquiries: 1 + random.below(200) } : {}),
+    ...(random.chance(0.4) ? { adminRequests: 1 + random.below(200) } : {}),
     intervalMaxMs: isSpread ? Math.ceil(faultPeriodMs / run.messages) : run.intervalMaxMs,
-    ...(isLong ? { signOfLifeMs, rememberMs: latestRepeatMs(faults, signOfLifeMs) } : {}),
+    ...(isLong ? { heartbeatMs, rememberMs: latestRepeatMs(faults, heartbeatMs) } : {}),
     ...drawLimits(random),
     faults,
     faultPeriodMs,
@@ -96,11 +96,13 @@ function drawFaults(random: Random, isLong: boolean): Omit<ReplicationFaults, Op
  * Returns how long after its answer a retried request may still reach a leader. It may wait in each
  * coordinator on its way.
  */
-function latestRepeatMs(faults: PersistentFaults, signOfLifeMs: number): number {
+function latestRepeatMs(faults: PersistentFaults, heartbeatMs: number): number {
   const { cutMaxMs, coordinatorSleeps, sleepMaxMs, delayMeanMs, repeatRate, isolations } = faults;
   const cutOffMs = repeatRate > 0 && isolations > 0 ? faults.outageMaxMs : 0;
-  const heldMs = cutMaxMs + cutOffMs + coordinatorSleeps * sleepMaxMs + signOfLifeMs;
-  return Math.ceil(REQUEST_SIGNS * signOfLifeMs + heldMs + DELAY_MEANS * delayMeanMs);
+  const heldMs = cutMaxMs + cutOffMs + coordinatorSleeps * sleepMaxMs + heartbeatMs;
+  return Math.ceil(
+    REQUEST_LIFETIME_HEARTBEATS * heartbeatMs + heldMs + DELAY_TAIL_FACTOR * delayMeanMs,
+  );
 }
 
 /**

@@ -33,7 +33,7 @@ export interface Cluster {
 /** The coordinator process that owns a connection. */
 export interface ServerClient {
   /** Runs `action` as soon as the process isn't paused; never, if it has crashed. */
-  awake(action: () => void): void;
+  whenRunning(action: () => void): void;
   pinged(): Pong;
 }
 
@@ -61,14 +61,14 @@ export class ServerConnection {
   send(call: ServerCall, onOutcome: (outcome: unknown) => void): void {
     const { world: { time, counts }, servers, random } = this.#cluster;
     if (call.type === "pause") {
-      return time.after(call.ms, () => this.#client.awake(() => onOutcome(null)));
+      return time.after(call.ms, () => this.#client.whenRunning(() => onOutcome(null)));
     }
     const failsAt = time.nowMs + (call.type === "ping" ? PING_TIMEOUT_MS : CALL_TIMEOUT_MS);
     let isSettled = false;
     const settle = (outcome: unknown) => {
       if (isSettled) return;
       isSettled = true;
-      this.#client.awake(() => {
+      this.#client.whenRunning(() => {
         // A process that was paused may see its timeout before the reply.
         if (time.nowMs > failsAt && random.chance(0.5)) outcome = NO_ANSWER;
         if (outcome instanceof StreamFailure) counts.failedCalls++;
@@ -77,7 +77,7 @@ export class ServerConnection {
     };
     time.at(failsAt, () => settle(NO_ANSWER));
     const answer = (outcome: unknown) => {
-      if (!servers.isUnlucky()) this.#transmit(() => settle(outcome));
+      if (!servers.drawLoss()) this.#transmit(() => settle(outcome));
     };
     this.#transmit((server) => {
       if (call.type === "ping") return this.#ping(server, call.name, answer);
@@ -99,13 +99,13 @@ export class ServerConnection {
     if (other === undefined) return answer(null);
     const isPartitioned = other.#server !== server &&
       [other.#server.outage, server.outage].includes("cut");
-    if (isPartitioned || !other.#isUp || servers.isUnlucky()) {
+    if (isPartitioned || !other.#isUp || servers.drawLoss()) {
       world.counts.missedPings++;
       return answer(null);
     }
     if (other.#server.outage === "stopped") return;
     other.#transmit(() =>
-      other.#client.awake(() => {
+      other.#client.whenRunning(() => {
         const bytes = encodePlain(other.#client.pinged());
         other.#transmit(() => answer(decodePong(bytes)));
       })
@@ -147,7 +147,7 @@ export class ServerConnection {
     this.#isReconnecting = true;
     const { world: { time }, random } = this.#cluster;
     time.after(random.between(0, RECONNECT_MAX_MS), () =>
-      this.#client.awake(() => {
+      this.#client.whenRunning(() => {
         this.#isReconnecting = false;
         this.#server = this.#anyServer();
         this.#crashes = this.#server.crashes;

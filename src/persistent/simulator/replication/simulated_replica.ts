@@ -15,13 +15,16 @@ import { REPLICATION_LIMITS, type ReplicationLimits } from "../../protocol/repli
 import { Replica, REPLICA_PARTS, type ReplicaParts } from "../../protocol/replication/replica.ts";
 import type { Salvage } from "../../protocol/replication/store_reader.ts";
 import type { Call } from "../../protocol/replication/tasks.ts";
-import { USUAL_SIGN_MS } from "../persistent_bounds.ts";
-import { limitsOf, type PersistentSimulationOptions } from "../persistent_simulation_options.ts";
+import { DEFAULT_HEARTBEAT_MS } from "../persistent_bounds.ts";
+import {
+  overriddenLimits,
+  type PersistentSimulationOptions,
+} from "../persistent_simulation_options.ts";
 import type { SendCall, SimulatedLimits } from "./replication_options.ts";
 import { type Cluster, ServerConnection } from "./server_connection.ts";
-import { type Asker, SimulatedTerm, type TermProcess } from "./simulated_term.ts";
-import type { Heard, TermWatch, WatchedTerm } from "./term_watch.ts";
-import { WatchedCoordinator } from "./watched_coordinator.ts";
+import { type Requester, SimulatedTerm, type TermProcess } from "./simulated_term.ts";
+import type { HeardTerm, TermTracker, TrackedTerm } from "./term_watch.ts";
+import { ObservedCoordinator } from "./watched_coordinator.ts";
 
 /**
  * How long a request waits for a leader, in heartbeat intervals. As on real hosts, this is less
@@ -58,26 +61,26 @@ export class SimulatedReplica implements TermProcess {
   /** The leader that the process follows, if any. */
   leader: Leader | null = null;
   /** Why the process can't use the store; null if it can. */
-  trouble: string | null = null;
+  storeError: string | null = null;
   readonly #cluster: Cluster;
-  readonly #termTracker: TermWatch;
+  readonly #termTracker: TermTracker;
   readonly #machine: ReplicaMachine;
   readonly #send: SendCall;
   readonly #replica: Replica;
   #clock = new GroupClock();
   /** The term that the process last tried to start, and the term whose time it last heard. */
-  #proposedTerm: WatchedTerm | null = null;
-  #heard: Heard | null = null;
+  #proposedTerm: TrackedTerm | null = null;
+  #heard: HeardTerm | null = null;
   /** The state that the process last recovered from the store. */
   #salvage: Salvage | null = null;
   /** The requests that were relayed to the leader, and those that wait for a leader. */
-  readonly #relayed = new Set<Asker>();
-  readonly #waiting = new Set<Asker>();
+  readonly #relayed = new Set<Requester>();
+  readonly #waiting = new Set<Requester>();
   readonly #gate = new PauseGate();
   /** The number of steps before a planned crash. */
   #stepsLeft = Infinity;
 
-  constructor(cluster: Cluster, termTracker: TermWatch, machine: ReplicaMachine) {
+  constructor(cluster: Cluster, termTracker: TermTracker, machine: ReplicaMachine) {
     const { options } = cluster.world;
     const { coordinator, name } = machine;
     this.coordinator = coordinator;
@@ -85,11 +88,11 @@ export class SimulatedReplica implements TermProcess {
     this.#termTracker = termTracker;
     this.#machine = machine;
     this.connection = new ServerConnection(cluster, {
-      awake: (action) => this.awake(action),
+      whenRunning: (action) => this.whenRunning(action),
       pinged: () => this.#replica.pinged(this.now()),
     });
     const send: SendCall = (call, onOutcome) => this.connection.send(call, onOutcome);
-    this.#send = options.makers!.between?.(send) ?? send;
+    this.#send = options.makers!.interceptCalls?.(send) ?? send;
     const { tdMs, windowMessages, pushPauseMs } = options;
     this.#replica = new Replica(
       {
@@ -99,7 +102,7 @@ export class SimulatedReplica implements TermProcess {
         windowMessages,
         pushPauseMs,
         seed: cluster.random.uint32(),
-        limits: limitsOf(options),
+        limits: overriddenLimits(options),
         replication: replicationLimits(options),
       },
       {
@@ -112,7 +115,7 @@ export class SimulatedReplica implements TermProcess {
           this.#serveWaiting();
         },
         follow: (leader) => this.#follow(leader),
-        trouble: (reason) => this.trouble = reason,
+        reportFailure: (reason) => this.storeError = reason,
         warn: () => {}, // The checkers only look at what members receive.
       },
       this.now(),
@@ -130,8 +133,8 @@ export class SimulatedReplica implements TermProcess {
       makeCoordinator: (...args) => {
         const host = this.term!;
         const arrivalOf = (connection: number) => host.arrivalOf(connection);
-        const context = { world, watch: this.#termTracker, term: host.watched, arrivalOf };
-        return new WatchedCoordinator(context, ...args).coordinator;
+        const context = { world, termTracker: this.#termTracker, term: host.record, arrivalOf };
+        return new ObservedCoordinator(context, ...args).coordinator;
       },
     };
   }
@@ -142,7 +145,7 @@ export class SimulatedReplica implements TermProcess {
     return this.#cluster.world.time.nowMs + this.#machine.aheadMs;
   }
 
-  awake(action: () => void): void {
+  whenRunning(action: () => void): void {
     this.#gate.run(action);
   }
 
@@ -166,7 +169,7 @@ export class SimulatedReplica implements TermProcess {
   moved(): void {
     const { moved = (replica, address) => replica.moved(address) } = this.#cluster.world.options
       .makers!;
-    this.awake(() => moved(this.#replica, this.#machine.address()));
+    this.whenRunning(() => moved(this.#replica, this.#machine.address()));
   }
 
   /** Pauses the process. Returns false if it is already paused. */
@@ -207,7 +210,7 @@ export class SimulatedReplica implements TermProcess {
     if (call.type !== "pause" && !this.step()) return;
     if (call.type === "append" && call.entry.leader !== null) {
       const time = this.#clock.read(this.now());
-      this.#proposedTerm = this.#termTracker.asked(
+      this.#proposedTerm = this.#termTracker.proposed(
         call.entry.term,
         this.coordinator,
         time,
@@ -221,7 +224,7 @@ export class SimulatedReplica implements TermProcess {
       const { leader } = this;
       this.#replica.answered(number, outcome, this.now());
       if (call.type === "ping") this.#onPong(outcome, leader, this.now() - askedAt);
-      this.term?.watchDeadline();
+      this.term?.scheduleDeadline();
     });
   }
 
@@ -237,24 +240,24 @@ export class SimulatedReplica implements TermProcess {
   // --- requests
 
   /** Handles a participant's request. */
-  ask(requester: Asker): void {
-    if (this.term !== null) return this.term.ask(requester);
+  handleRequest(requester: Requester): void {
+    if (this.term !== null) return this.term.handleRequest(requester);
     if (this.leader !== null) return this.#relay(requester, this.leader);
     this.#waiting.add(requester);
-    const { time, options: { signOfLifeMs = USUAL_SIGN_MS } } = this.#cluster.world;
-    time.after(LEADERLESS_HEARTBEATS * signOfLifeMs, () =>
-      this.awake(() => {
+    const { time, options: { heartbeatMs = DEFAULT_HEARTBEAT_MS } } = this.#cluster.world;
+    time.after(LEADERLESS_HEARTBEATS * heartbeatMs, () =>
+      this.whenRunning(() => {
         if (this.#waiting.delete(requester)) requester.answer(null);
       }));
   }
 
   /** Relays a request to the leader. A request is relayed only once, to avoid loops. */
-  #relay(requester: Asker, { address }: Leader): void {
+  #relay(requester: Requester, { address }: Leader): void {
     if (!this.step()) return;
     const { world: { time }, servers } = this.#cluster;
-    const answer: Asker["answer"] = (answer) =>
+    const answer: Requester["answer"] = (answer) =>
       time.after(servers.delayMs(), () =>
-        this.awake(() => {
+        this.whenRunning(() => {
           if (this.#relayed.delete(requester) && this.step()) requester.answer(answer);
         }));
     this.#relayed.add(requester);
@@ -262,8 +265,8 @@ export class SimulatedReplica implements TermProcess {
       if (!this.#relayed.has(requester)) return; // The connection was closed while connecting.
       const leader = this.#machine.processAt(address);
       if (leader === undefined) return answer(null);
-      leader.awake(() =>
-        leader.term === null ? answer(null) : leader.ask({ ...requester, answer })
+      leader.whenRunning(() =>
+        leader.term === null ? answer(null) : leader.handleRequest({ ...requester, answer })
       );
     });
   }
@@ -281,7 +284,7 @@ export class SimulatedReplica implements TermProcess {
   #serveWaiting(): void {
     const waiting = [...this.#waiting];
     this.#waiting.clear();
-    for (const requester of waiting) this.ask(requester);
+    for (const requester of waiting) this.handleRequest(requester);
   }
 }
 
@@ -292,11 +295,11 @@ export class SimulatedReplica implements TermProcess {
  */
 function replicationLimits(options: PersistentSimulationOptions): ReplicationLimits {
   const answers = Math.max(1024, 8 * options.participants * options.messages);
-  const heartbeatMs = options.signOfLifeMs ?? USUAL_SIGN_MS;
+  const heartbeatMs = options.heartbeatMs ?? DEFAULT_HEARTBEAT_MS;
   const limits = {
     ...REPLICATION_LIMITS,
-    pulseMs: heartbeatMs / 2,
-    aloofMs: heartbeatMs,
+    pauseCheckMs: heartbeatMs / 2,
+    quarantineMs: heartbeatMs,
     recreateMs: 5 * heartbeatMs,
     reserveBytes: RESERVE_BYTES,
   };

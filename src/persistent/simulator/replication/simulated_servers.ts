@@ -29,7 +29,7 @@ export interface Server {
 }
 
 /** A call that has reached a server. */
-export interface Arrived<Type = Write | Read> {
+export interface IncomingCall<Type = Write | Read> {
   readonly call: Type;
   /** Whether the call has already failed at the caller. */
   readonly hasFailed: boolean;
@@ -77,26 +77,26 @@ export class SimulatedServers {
   }
 
   /** Draws whether the next step of a call fails. */
-  isUnlucky(): boolean {
+  drawLoss(): boolean {
     const { callLossRate } = this.#world.options.faults;
     return !this.#isHealed && callLossRate > 0 && this.#random.chance(callLossRate);
   }
 
   /** Handles a call that arrives at `server`. */
-  receive(server: Server, incoming: Arrived): void {
+  receive(server: Server, incoming: IncomingCall): void {
     if (server.outage === "crashed") return;
     const { type } = incoming.call;
-    if (server.outage === "stopped" || this.isUnlucky()) this.#dropOrDelay(server, incoming);
+    if (server.outage === "stopped" || this.drawLoss()) this.#dropOrDelay(server, incoming);
     else if (type === "locate") {
       const hasLeader = this.#leader !== null && server.outage !== "cut";
       if (hasLeader) incoming.answer(read(this.states.latest, incoming.call as Read));
     } else if (type === "get" || type === "bounds" || type === "getCheckpoint") {
       incoming.answer(this.#read(this.#stateFor(server), incoming.call as Read));
-    } else this.#write(server, incoming as Arrived<Write>);
+    } else this.#write(server, incoming as IncomingCall<Write>);
   }
 
   /** Drops the call, or replays it later, when the caller may have timed out. */
-  #dropOrDelay(server: Server, incoming: Arrived): void {
+  #dropOrDelay(server: Server, incoming: IncomingCall): void {
     if (this.#random.chance(0.5)) return;
     const { time, options } = this.#world;
     const delayMs = this.delayMs() + this.#random.between(0, options.faults.lagMaxMs);
@@ -121,7 +121,7 @@ export class SimulatedServers {
 
   // --- writes
 
-  #write(server: Server, incoming: Arrived<Write>): void {
+  #write(server: Server, incoming: IncomingCall<Write>): void {
     const { time, counts, options } = this.#world;
     const { call } = incoming;
     if (this.#leader === null || server.outage === "cut") {
@@ -142,7 +142,7 @@ export class SimulatedServers {
     const proposal = { refused: 0 };
     if (isChecked) this.#pendingAppend = proposal;
     const epoch = this.#epoch;
-    const isStuck = this.isUnlucky();
+    const isStuck = this.drawLoss();
     const stuckMs = isStuck ? this.#random.between(0, options.faults.lagMaxMs) : 0;
     time.after(2 * this.delayMs() + stuckMs, () => {
       if (this.#pendingAppend === proposal) this.#pendingAppend = null;
@@ -153,7 +153,7 @@ export class SimulatedServers {
     });
   }
 
-  #apply({ call, hasFailed }: Arrived<Write>): unknown {
+  #apply({ call, hasFailed }: IncomingCall<Write>): unknown {
     const { time, counts } = this.#world;
     const outcome = this.states.write(call, time.nowMs);
     if (call.type === "append" && outcome === true) {

@@ -9,13 +9,13 @@ import type { Reply, Request } from "../../protocol/messages.ts";
 import type { Term } from "../../protocol/replication/term.ts";
 import { type LinksHost, SimulatedLinks } from "../simulated_links.ts";
 import type { Cluster } from "./server_connection.ts";
-import type { WatchedTerm } from "./term_watch.ts";
+import type { TrackedTerm } from "./term_watch.ts";
 
 /** The longest turn of the event loop. */
 const TURN_MAX_MS: Millis = 1;
 
 /** A client that waits on a connection: a participant, or a coordinator that relays a request. */
-export interface Asker {
+export interface Requester {
   /** Null for a status request. */
   readonly request: Request | null;
   /** Replies and closes the connection. Null closes it without a reply. */
@@ -28,26 +28,29 @@ export interface TermProcess {
   /** Reads the host's clock. */
   now(): Millis;
   /** Runs `action` as soon as the process isn't paused; never, if it has crashed. */
-  awake(action: () => void): void;
+  whenRunning(action: () => void): void;
   /** A point at which the process may crash. Returns whether it survives. */
   step(): boolean;
 }
 
 export class SimulatedTerm {
-  readonly watched: WatchedTerm;
+  readonly record: TrackedTerm;
   readonly #cluster: Cluster;
   readonly #process: TermProcess;
   readonly #links: SimulatedLinks;
-  readonly #requesters = new Map<number, { readonly asker: Asker; readonly arrivedAt: Millis }>();
+  readonly #requesters = new Map<
+    number,
+    { readonly requester: Requester; readonly arrivedAt: Millis }
+  >();
   #term: Term | null = null;
   /** Connection attempts that the coordinator made while the term was still being constructed. */
   readonly #pendingDials: (() => void)[] = [];
   #lastConnection = 0;
   #turnAt: Millis = Infinity;
 
-  constructor(cluster: Cluster, record: WatchedTerm, process: TermProcess) {
+  constructor(cluster: Cluster, record: TrackedTerm, process: TermProcess) {
     this.#cluster = cluster;
-    this.watched = record;
+    this.record = record;
     this.#process = process;
     this.#links = new SimulatedLinks(cluster.world, this.#linksHost());
   }
@@ -71,26 +74,26 @@ export class SimulatedTerm {
   }
 
   begin(make: (outbox: CoordinatorOutbox) => Term): void {
-    this.watched.isActing = true;
+    this.record.isActing = true;
     this.#term = make(this.#outbox());
     for (const dial of this.#pendingDials) dial();
-    this.watchDeadline();
+    this.scheduleDeadline();
   }
 
   /** Closes all connections without replying. Unless `isClean`, messages in flight are lost. */
   end(isClean: boolean): void {
-    this.watched.isActing = false;
+    this.record.isActing = false;
     this.#links.end(isClean);
     if (isClean) {
-      for (const { asker: requester } of this.#requesters.values()) requester.answer(null);
+      for (const { requester } of this.#requesters.values()) requester.answer(null);
     }
   }
 
-  ask(requester: Asker): void {
+  handleRequest(requester: Requester): void {
     const { confirm = (term, then) => term.confirm(then) } = this.#cluster.world.options.makers!;
     const connection = ++this.#lastConnection;
     this.#requesters.set(connection, {
-      asker: requester,
+      requester,
       arrivedAt: this.#cluster.world.time.nowMs,
     });
     this.#input((term) => {
@@ -101,10 +104,10 @@ export class SimulatedTerm {
 
   #answer(connection: number, answer: Reply | readonly MemberView[]): void {
     if (!this.#process.step()) return;
-    const { asker: requester, arrivedAt } = this.#requesters.get(connection)!;
+    const { requester, arrivedAt } = this.#requesters.get(connection)!;
     this.#requesters.delete(connection);
-    if (arrivedAt >= (this.watched.answered?.arrivedAt ?? 0)) {
-      this.watched.answered = {
+    if (arrivedAt >= (this.record.answered?.arrivedAt ?? 0)) {
+      this.record.answered = {
         what: requester.request === null ? "status" : "request",
         arrivedAt,
       };
@@ -115,15 +118,15 @@ export class SimulatedTerm {
   // --- turns
 
   #input(handle: (term: Term, now: Millis) => void): void {
-    if (!this.watched.isActing) return;
+    if (!this.record.isActing) return;
     handle(this.#term!, this.#process.now());
     const { random } = this.#cluster;
     this.#endTurnAfter(random.chance(0.5) ? 0 : random.between(0, TURN_MAX_MS));
   }
 
   /** Schedules a turn at the term's deadline. */
-  watchDeadline(): void {
-    if (!this.watched.isActing) return;
+  scheduleDeadline(): void {
+    if (!this.record.isActing) return;
     this.#endTurnAfter(Math.max(this.#term!.deadline - this.#process.now(), 0.001));
   }
 
@@ -133,12 +136,12 @@ export class SimulatedTerm {
     if (at >= this.#turnAt) return;
     this.#turnAt = at;
     time.at(at, () =>
-      this.#process.awake(() => {
+      this.#process.whenRunning(() => {
         // An earlier timer may have replaced this one.
-        if (this.#turnAt !== at || !this.watched.isActing) return;
+        if (this.#turnAt !== at || !this.record.isActing) return;
         this.#turnAt = Infinity;
         this.#term!.endTurn(this.#process.now());
-        this.watchDeadline();
+        this.scheduleDeadline();
       }));
   }
 
@@ -147,8 +150,8 @@ export class SimulatedTerm {
   #linksHost(): LinksHost {
     return {
       coordinator: this.#process.coordinator,
-      awake: (action) => this.#process.awake(action),
-      heard: ({ link, id, session }, answer) =>
+      whenRunning: (action) => this.#process.whenRunning(action),
+      received: ({ link, id, session }, answer) =>
         this.#input((term, now) => {
           if (answer.type === "logged") return term.acknowledged(link, answer.seq);
           term.linkOpened(link, id, session, answer.logged, now, answer.at, answer.diverged);

@@ -11,7 +11,12 @@
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { Random } from "../../../core/protocol/random.ts";
 import { sumBy } from "../../../core/protocol/sum.ts";
-import { type Entry, isLater, type Mark, markOf } from "../../protocol/replication/entries.ts";
+import {
+  copyPosition,
+  type Entry,
+  isLater,
+  type StreamPosition,
+} from "../../protocol/replication/entries.ts";
 import type { StoredCheckpoint } from "../../protocol/replication/tasks.ts";
 import type { PersistentWorld } from "../persistent_world.ts";
 import {
@@ -21,7 +26,7 @@ import {
   type StreamState,
   type StreamStates,
 } from "./stream_states.ts";
-import type { OperatorWatch } from "./term_watch.ts";
+import type { OperatorObserver } from "./term_watch.ts";
 
 /** The share of actions after which all coordinators are killed. */
 const KILL_SHARE = 0.4;
@@ -47,7 +52,7 @@ export interface OperatedCoordinators {
   killAll(): void;
 }
 
-export class StreamOperator implements OperatorWatch {
+export class StreamOperator implements OperatorObserver {
   readonly #world: PersistentWorld;
   readonly #random: Random;
   readonly #states: StreamStates;
@@ -66,7 +71,7 @@ export class StreamOperator implements OperatorWatch {
   /** The number of trims that wait for a membership request. */
   #waitingTrims = 0;
   /** The latest entry that changed a member or stored a reply. */
-  #lastChange: Mark | null = null;
+  #lastChange: StreamPosition | null = null;
   /** Runs once the next entry is stored. */
   #followUp: (() => void) | null = null;
 
@@ -123,7 +128,7 @@ export class StreamOperator implements OperatorWatch {
     const isRequest = answers.length > messages.length;
     const isOffline = members.some(({ state }) => state === "offline");
     if (isRequest || isOffline || removed.length > 0 || store !== null) {
-      this.#lastChange = markOf(entry);
+      this.#lastChange = copyPosition(entry);
     }
     if (isRequest && this.#waitingTrims > 0) {
       this.#waitingTrims--;
@@ -134,7 +139,7 @@ export class StreamOperator implements OperatorWatch {
     if (followUp !== null && this.#now < this.#world.options.faultPeriodMs) followUp();
   }
 
-  isBucketAhead(mark: Mark): boolean {
+  isBucketAhead(mark: StreamPosition): boolean {
     const latest = this.#latestInBucket;
     // A starting coordinator must read the bucket. A running one continues if that read fails.
     const isRead = this.#hasKilled || this.#world.counts.failedCalls === 0;
@@ -220,7 +225,7 @@ export class StreamOperator implements OperatorWatch {
     world.counts.sizeLimits++;
     const bytes = this.#states.usedBytes + this.#random.below(ROOM_MAX_BYTES);
     const limit = { bytes, isExact: this.#random.chance(0.5) };
-    const end = world.endOf(world.options.faultPeriodMs);
+    const end = world.drawFaultEnd(world.options.faultPeriodMs);
     if (this.#isLimitPermanent) return;
     this.#states.limit = limit;
     this.#isLimitPermanent = world.counts.sizeLimits === 1 && this.#canRecover;
@@ -249,7 +254,7 @@ export class StreamOperator implements OperatorWatch {
     return this.#world.time.nowMs;
   }
 
-  get #latestInBucket(): Mark | null {
+  get #latestInBucket(): StreamPosition | null {
     const state = this.#states.latest;
     if (state.bucket === null) return null;
     const stored = read(state, { type: "getCheckpoint", key: "latest" }) as StoredCheckpoint | null;

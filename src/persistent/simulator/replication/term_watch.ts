@@ -5,17 +5,21 @@
 
 import type { Millis } from "../../../core/protocol/process.ts";
 import type { PersistentEvent, TermRecord } from "../../history/persistent_history.ts";
-import { type Entry, type Mark, markOf } from "../../protocol/replication/entries.ts";
+import {
+  copyPosition,
+  type Entry,
+  type StreamPosition,
+} from "../../protocol/replication/entries.ts";
 import type { Salvage } from "../../protocol/replication/store_reader.ts";
 import type { PersistentWorld } from "../persistent_world.ts";
 import type { StreamObserver } from "./simulated_servers.ts";
 
 /** A term, from the moment that a coordinator proposes it. */
-export interface WatchedTerm {
+export interface TrackedTerm {
   readonly name: string;
   readonly leader: number;
   aheadMs: Millis;
-  readonly heard: Heard | null;
+  readonly heard: HeardTerm | null;
   answered: TermRecord["answered"];
   /** Whether the term's coordinator believes that it is the leader. */
   isActing: boolean;
@@ -27,13 +31,13 @@ export interface WatchedTerm {
 
 /** A stored entry, and the latest change that the store contained as of that entry. */
 interface StoredEntry {
-  readonly mark: Mark;
+  readonly mark: StreamPosition;
   readonly term: string;
   readonly last: PersistentEvent | null;
 }
 
 /** The term whose time a coordinator has heard, and the round trip of that reply. */
-export interface Heard {
+export interface HeardTerm {
   readonly name: string;
   readonly roundTripMs: Millis;
 }
@@ -41,17 +45,17 @@ export interface Heard {
 /** An event, and a test for the entry that commits it. */
 interface PendingGrant {
   readonly event: PersistentEvent;
-  readonly isIn: (entry: Entry) => boolean;
+  readonly isCommittedBy: (entry: Entry) => boolean;
 }
 
 /** The tracker's view of the operator. */
-export interface OperatorWatch {
+export interface OperatorObserver {
   /**
    * Returns whether the operator's actions explain a loss of the stream's tail before this entry.
    */
   excusesLoss(entry: Entry, isRecorded: boolean): boolean;
   /** Returns whether the bucket shows that the store was beyond `mark`. */
-  isBucketAhead(mark: Mark): boolean;
+  isBucketAhead(mark: StreamPosition): boolean;
   /**
    * Called when the store has been rolled back to a state that may be missing some of its messages.
    */
@@ -59,25 +63,25 @@ export interface OperatorWatch {
   stored(entry: Entry): void;
 }
 
-export class TermWatch implements StreamObserver {
+export class TermTracker implements StreamObserver {
   readonly #world: PersistentWorld;
-  readonly #proposed = new Map<string, WatchedTerm>();
+  readonly #proposed = new Map<string, TrackedTerm>();
   /** The terms whose first entry is stored, and when it was. */
-  readonly #stored: { readonly term: WatchedTerm; readonly storedAt: Millis }[] = [];
+  readonly #stored: { readonly term: TrackedTerm; readonly storedAt: Millis }[] = [];
   /** The events that each entry committed. */
   readonly #events: PersistentEvent[][] = [];
   /** The entries of all timelines. Only kept if the run has an operator. */
   readonly #entries: StoredEntry[] = [];
   #last: PersistentEvent | null = null;
   /** Is notified of each entry. */
-  operator: OperatorWatch | null = null;
+  operator: OperatorObserver | null = null;
 
   constructor(world: PersistentWorld) {
     this.#world = world;
   }
 
   /** The term that started last. */
-  get current(): WatchedTerm | undefined {
+  get current(): TrackedTerm | undefined {
     return this.#stored.at(-1)?.term;
   }
 
@@ -96,13 +100,13 @@ export class TermWatch implements StreamObserver {
   }
 
   /** Records that a coordinator proposes a term, at group time `time`. */
-  asked(
+  proposed(
     name: string,
     leader: number,
     time: Millis,
-    heard: Heard | null,
+    heard: HeardTerm | null,
     salvage: Salvage,
-  ): WatchedTerm {
+  ): TrackedTerm {
     const aheadMs = time - this.#world.time.nowMs;
     const term = {
       name,
@@ -118,10 +122,14 @@ export class TermWatch implements StreamObserver {
   }
 
   /** Records an event of a leader, which takes effect only if a stored entry contains it. */
-  grant(term: WatchedTerm, event: PersistentEvent, isCommittedBy: PendingGrant["isIn"]): void {
+  grant(
+    term: TrackedTerm,
+    event: PersistentEvent,
+    isCommittedBy: PendingGrant["isCommittedBy"],
+  ): void {
     this.#world.observe(event);
     this.#world.undo([event]);
-    term.granted.push({ event, isIn: isCommittedBy });
+    term.granted.push({ event, isCommittedBy });
   }
 
   stored(entry: Entry): void {
@@ -135,7 +143,7 @@ export class TermWatch implements StreamObserver {
         this.#recordRollback(term.salvage, this.operator);
       }
     }
-    const events = term.granted.filter(({ isIn: isCommittedBy }) => isCommittedBy(entry)).map((
+    const events = term.granted.filter(({ isCommittedBy }) => isCommittedBy(entry)).map((
       { event },
     ) => event);
     term.granted = term.granted.filter(({ event }) => !events.includes(event));
@@ -143,7 +151,7 @@ export class TermWatch implements StreamObserver {
     this.#events.push(events);
     if (this.operator === null) return;
     this.#last = events.at(-1) ?? this.#last;
-    this.#entries.push({ mark: markOf(entry), term: entry.term, last: this.#last });
+    this.#entries.push({ mark: copyPosition(entry), term: entry.term, last: this.#last });
     this.operator.stored(entry);
   }
 
@@ -152,7 +160,7 @@ export class TermWatch implements StreamObserver {
    * because a coordinator may still remember entries that the stream has lost. Without an operator
    * action, the checkers excuse no loss.
    */
-  #recordRollback({ state, loss }: Salvage, operator: OperatorWatch): void {
+  #recordRollback({ state, loss }: Salvage, operator: OperatorObserver): void {
     const stored = this.#entries.findLast(({ mark, term }) =>
       term === state.term && mark.answered === state.answered && mark.time <= state.time
     );

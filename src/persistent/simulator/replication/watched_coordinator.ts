@@ -9,9 +9,9 @@ import type { Coordinator, CoordinatorOptions } from "../../protocol/coordinator
 import type { CoordinatorOutbox, MemberRecord, MessageLog } from "../../protocol/message_log.ts";
 import type { MemberId, Message, Request } from "../../protocol/messages.ts";
 import { grantedEvent, reconciledEvent } from "../granted_event.ts";
-import { USUAL_SIGN_MS } from "../persistent_bounds.ts";
+import { DEFAULT_HEARTBEAT_MS } from "../persistent_bounds.ts";
 import type { PersistentWorld } from "../persistent_world.ts";
-import type { TermWatch, WatchedTerm } from "./term_watch.ts";
+import type { TermTracker, TrackedTerm } from "./term_watch.ts";
 
 /**
  * A coordinator whose tick is this late may conclude that it was asleep. In heartbeat intervals.
@@ -21,18 +21,18 @@ const LATE_HEARTBEATS = 0.45;
 /** An upper bound on the rounding error of clocks. */
 const ROUNDING_MS: Millis = 0.001;
 
-export interface WatchedPlace {
+export interface ObserverContext {
   readonly world: PersistentWorld;
-  readonly watch: TermWatch;
-  readonly term: WatchedTerm;
+  readonly termTracker: TermTracker;
+  readonly term: TrackedTerm;
   /** Returns when the request on a connection arrived, by the observer's clock. */
   arrivalOf(connection: number): Millis;
 }
 
-export class WatchedCoordinator {
+export class ObservedCoordinator {
   /** The wrapped coordinator, which the term drives. */
   readonly coordinator: Coordinator;
-  readonly #context: WatchedPlace;
+  readonly #context: ObserverContext;
   readonly #heartbeatMs: Millis;
   /** The member and session of each open delivery connection. */
   readonly #links = new Map<number, { readonly id: MemberId; readonly session: string }>();
@@ -47,13 +47,13 @@ export class WatchedCoordinator {
   #tickAt: Millis;
 
   constructor(
-    context: WatchedPlace,
+    context: ObserverContext,
     options: CoordinatorOptions,
     outbox: CoordinatorOutbox,
     time: Millis,
   ) {
     const { world } = this.#context = context;
-    this.#heartbeatMs = world.options.signOfLifeMs ?? USUAL_SIGN_MS;
+    this.#heartbeatMs = world.options.heartbeatMs ?? DEFAULT_HEARTBEAT_MS;
     this.#time = time;
     this.#tickAt = time + this.#heartbeatMs;
     if (this.#isCurrent) world.observe({ event: "restart", at: this.#clamp(time) });
@@ -140,7 +140,7 @@ export class WatchedCoordinator {
 
   /** Whether no other coordinator has taken over. A deposed leader's observations don't count. */
   get #isCurrent(): boolean {
-    return this.#context.watch.current === this.#context.term;
+    return this.#context.termTracker.current === this.#context.term;
   }
 
   /** Clamps `time` to the readings that the term's clock can have had between `since` and now. */
@@ -164,7 +164,7 @@ export class WatchedCoordinator {
 
   #onHandled(request: Request, lastSeq: number, at: Millis): void {
     if (this.#added === null) return;
-    const { world, watch: termTracker, term } = this.#context;
+    const { world, termTracker, term } = this.#context;
     const { message, key } = this.#added;
     this.#added = null;
     const event = grantedEvent(world, request, { message, lastSeq, at });
@@ -173,7 +173,7 @@ export class WatchedCoordinator {
   }
 
   #onSaved(id: MemberId, record: MemberRecord | null, lastSeq: number): void {
-    const { world, watch: termTracker, term } = this.#context;
+    const { world, termTracker, term } = this.#context;
     const event = this.#request && reconciledEvent(world, this.#request, { id, record, lastSeq });
     if (event === null) return;
     termTracker.grant(
@@ -184,13 +184,13 @@ export class WatchedCoordinator {
   }
 
   #onRenamed(name: string): void {
-    const { watch: termTracker, term } = this.#context;
+    const { termTracker, term } = this.#context;
     const event = { event: "renamed", at: this.#clamp(this.#time) } as const;
     termTracker.grant(term, event, ({ store }) => store === name);
   }
 
   #onGivenUp(id: MemberId): void {
-    const { world, watch: termTracker, term } = this.#context;
+    const { world, termTracker, term } = this.#context;
     termTracker.grant(
       term,
       { event: "givenUp", member: world.numberOf(id), at: this.#clamp(this.#time) },

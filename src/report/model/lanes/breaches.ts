@@ -14,7 +14,7 @@ export interface SentMessage {
 }
 
 /** A violation with a position on the timeline. */
-export interface ShownBreach {
+export interface LocatedViolation {
   readonly property: string;
   readonly sentence: string;
   readonly isPromised: boolean;
@@ -22,14 +22,14 @@ export interface ShownBreach {
   readonly message: number | null;
   readonly at: Millis;
   /** The processes involved, each with a time. */
-  readonly places: readonly (readonly [process: ProcessId, at: Millis])[];
+  readonly points: readonly (readonly [process: ProcessId, at: Millis])[];
 }
 
 /** Locates the violations on the timeline, skipping those without a known location. */
-export function shownBreaches(
+export function locateViolations(
   { properties }: ShownRun,
   messages: readonly SentMessage[],
-): ShownBreach[] {
+): LocatedViolation[] {
   return properties.flatMap(({ property, sentence, isPromised, place }) => {
     if (sentence === null || place === null) return [];
     const index = messages.findIndex(({ key }) => key === place.message);
@@ -45,7 +45,7 @@ export function shownBreaches(
       property,
       sentence,
       isPromised,
-      places: points,
+      points,
       message: message === undefined ? null : index,
       at: points[0]?.[1] ?? sentAt,
     }];
@@ -53,15 +53,15 @@ export function shownBreaches(
 }
 
 /** Returns a cross at the top of the lane of each process involved. */
-export function breachMarks(
-  breaches: readonly ShownBreach[],
+export function violationMarks(
+  violations: readonly LocatedViolation[],
   laneOf: (process: ProcessId) => number,
 ): LaneMark[] {
-  return breaches.flatMap(({ property, sentence, isPromised, places: points }) =>
+  return violations.flatMap(({ property, sentence, isPromised, points }) =>
     points.map(([process, at]): LaneMark => ({
       lane: laneOf(process),
       at,
-      place: 0.13,
+      y: 0.13,
       symbol: "times",
       isFilled: false,
       color: isPromised ? "var(--bad)" : "var(--muted)",
@@ -71,8 +71,8 @@ export function breachMarks(
 }
 
 /** Returns a vertical line through all lanes for each violation. */
-export function breachRules(breaches: readonly ShownBreach[]): LaneRule[] {
-  return breaches.map(({ property, isPromised, at }) => ({
+export function violationRules(violations: readonly LocatedViolation[]): LaneRule[] {
+  return violations.map(({ property, isPromised, at }) => ({
     at,
     label: `✗ ${property}`,
     isAlarm: isPromised,

@@ -1,7 +1,7 @@
 /** Converts faults to bars in timeline lanes. */
 
 import type { FaultSpan } from "../../../core/history/network_trace.ts";
-import { bar, type LaneBar, type LaneRule, rowsOf } from "./lane_items.ts";
+import { assignRows, bar, type LaneBar, type LaneRule } from "./lane_items.ts";
 import { formatAt } from "../formats.ts";
 
 /** The label and style of a kind of fault. */
@@ -95,7 +95,7 @@ export function linkFaults(
 ): { readonly lanes: readonly string[]; readonly bars: readonly LaneBar[] } {
   const spans = faults.filter(({ links }) => links.length > 0)
     .map((fault) => ({ ...fault, from: fault.at, to: fault.end ?? durationMs }));
-  const rows = rowsOf(spans, LAST_ROW + 1);
+  const rows = assignRows(spans, LAST_ROW + 1);
   const lanes = Math.ceil((Math.max(-1, ...rows) + 1) / LINK_ROWS);
   const bars = spans.map(({ kind, links, at, end, from, to }, i) => {
     const { label, ...style } = STYLES[kind];

@@ -17,7 +17,7 @@ export interface LaneBar {
   readonly stroke: string;
   /** Shown if there is room. */
   readonly label: string;
-  readonly ink: string;
+  readonly labelColor: string;
   /** The tooltip. */
   readonly tip: string;
 }
@@ -27,7 +27,7 @@ export interface LaneMark {
   readonly lane: number;
   readonly at: number;
   /** The vertical position in the lane, from 0 at the top to 1 at the bottom. */
-  readonly place: number;
+  readonly y: number;
   readonly symbol: "circle" | "diamond" | "times" | "tick";
   readonly isFilled: boolean;
   readonly color: string;
@@ -60,7 +60,7 @@ export interface LaneItems {
   readonly rules: readonly LaneRule[];
 }
 
-const BAR_DEFAULTS = { opacity: 1, stroke: "none", label: "", ink: "var(--fg)" } as const;
+const BAR_DEFAULTS = { opacity: 1, stroke: "none", label: "", labelColor: "var(--fg)" } as const;
 
 /** Creates a bar with default values. */
 export function bar(
@@ -98,7 +98,7 @@ export function visibleBars(
 }
 
 /** Assigns each span to the first free row, using at most `max` rows. */
-export function rowsOf(
+export function assignRows(
   spans: readonly { readonly from: number; readonly to: number }[],
   max: number,
 ): number[] {
@@ -112,20 +112,20 @@ export function rowsOf(
 }
 
 /** A position in pixels, and a key for items that look the same. */
-export interface DrawnPlace {
+export interface DrawnPoint {
   readonly x: number;
   readonly y: number;
-  readonly look: string;
+  readonly styleKey: string;
 }
 
 /** Identical marks closer than this are indistinguishable. */
 const CELL_PX = 2;
 
 /** Keeps only the first of identical items that would be drawn on top of each other. */
-export function thinOut<T>(items: readonly T[], locate: (item: T) => DrawnPlace): T[] {
+export function dropOverlapping<T>(items: readonly T[], locate: (item: T) => DrawnPoint): T[] {
   const taken = new Set<string>();
   return items.filter((item) => {
-    const { x, y, look: styleKey } = locate(item);
+    const { x, y, styleKey } = locate(item);
     const cell = `${Math.floor(x / CELL_PX)} ${Math.floor(y / CELL_PX)} ${styleKey}`;
     if (taken.has(cell)) return false;
     taken.add(cell);
@@ -151,7 +151,7 @@ export function logDomain(values: readonly number[]): [number, number] {
  * Returns the position of a value on a logarithmic scale of `height` pixels, from an arbitrary
  * origin.
  */
-export function logPlace(
+export function logPosition(
   value: number,
   [min, max]: readonly [number, number],
   height: number,

@@ -1,6 +1,6 @@
 /** Positions labels in and above lanes so that they don't overlap. Doesn't use the DOM. */
 
-import { type LaneBar, type LaneMark, type LaneRule, rowsOf } from "./lane_items.ts";
+import { assignRows, type LaneBar, type LaneMark, type LaneRule } from "./lane_items.ts";
 import type { TimeSpan } from "./window_frame.ts";
 
 /** The width of a letter and the height of a label, in pixels. */
@@ -40,7 +40,7 @@ export function barLabels(
   { msPerPixel, laneHeight }: LaneScale,
 ): BarLabel[] {
   const taken: Box[] = marks.filter(({ symbol }) => symbol !== "tick").map(
-    ({ at, lane, place: y }) => ({
+    ({ at, lane, y }) => ({
       left: at / msPerPixel - MARK_PX,
       right: at / msPerPixel + MARK_PX,
       middle: (lane + y) * laneHeight,
@@ -95,7 +95,7 @@ export function ruleLabels(
     const left = isLeft ? rule.at - width : rule.at;
     return { rule, isLeft, from: left, to: left + width };
   }).sort((a, b) => a.from - b.from);
-  const rows = rowsOf(placed, rules.length);
+  const rows = assignRows(placed, rules.length);
   return placed.map(({ rule, isLeft }, i) => ({ rule, isLeft, row: rows[i]! }));
 }
 

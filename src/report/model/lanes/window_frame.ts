@@ -12,7 +12,7 @@ const SPAN_MIN_MS = 1;
 const STEP = 0.5;
 
 /** Moves and zooms a window within a run. */
-export class WindowFrame {
+export class WindowBounds {
   readonly durationMs: number;
 
   constructor(durationMs: number) {

@@ -1,10 +1,10 @@
 /** Converts faults and violations to steps. Doesn't use the DOM. */
 
 import type { FaultSpan, TracedFault } from "../../../core/history/network_trace.ts";
-import type { SimulatedWorld } from "../../simulated_run.ts";
-import type { ShownBreach } from "../lanes/breaches.ts";
+import type { SimulatedRunReport } from "../../simulated_run.ts";
+import type { LocatedViolation } from "../lanes/breaches.ts";
 import { describeLinks } from "../lanes/fault_bars.ts";
-import { inOrder, type Step } from "./step.ts";
+import { sortByTime, type Step } from "./step.ts";
 
 type Fault = FaultSpan | TracedFault;
 
@@ -34,7 +34,7 @@ const FAULT_TEXTS: Readonly<
  * must sort before the protocol's steps, and the starts after them.
  */
 export interface FaultSteps {
-  readonly began: readonly Step[];
+  readonly started: readonly Step[];
   readonly ended: readonly Step[];
 }
 
@@ -55,11 +55,11 @@ export function faultSteps<F extends Fault>(
     const ends = new Set(links.flatMap(({ from, to }) => [numberOf(from), numberOf(to)]));
     const name = nameOf(fault);
     return links.length > 0
-      ? [{ at, processes: [...ends], kind: "fault", words: `${text}: ${name}` }]
-      : [{ at, processes: [numberOf(process)], kind: "fault", words: `${name} ${text}` }];
+      ? [{ at, processes: [...ends], kind: "fault", text: `${text}: ${name}` }]
+      : [{ at, processes: [numberOf(process)], kind: "fault", text: `${name} ${text}` }];
   };
   return {
-    began: faults.flatMap((fault) => step(fault, fault.at, FAULT_TEXTS[fault.kind][0])),
+    started: faults.flatMap((fault) => step(fault, fault.at, FAULT_TEXTS[fault.kind][0])),
     ended: faults.flatMap((fault) => step(fault, fault.end, FAULT_TEXTS[fault.kind][1])),
   };
 }
@@ -71,41 +71,41 @@ export function faultSteps<F extends Fault>(
  * @param names The process names, indexed by the numbers that steps use.
  * @param numberOf Converts the process of a fault or violation to the number that steps use.
  */
-export function worldSteps(
-  { run, durationMs, healedAt, faults }: SimulatedWorld,
+export function simulationSteps(
+  { run, durationMs, healedAt, faults }: SimulatedRunReport,
   protocolSteps: readonly Step[],
-  breaches: readonly ShownBreach[],
+  violations: readonly LocatedViolation[],
   names: readonly string[],
   numberOf: (process: number | null) => number = Number,
 ): Step[] {
   const nameOf = ({ links, process }: FaultSpan) =>
     links.length > 0 ? describeLinks(links, names) : names[numberOf(process)]!;
-  const { began: started, ended } = faultSteps(faults, nameOf, numberOf);
-  const healed: Step = { at: healedAt, processes: [], kind: "fault", words: "the faults ended" };
+  const { started, ended } = faultSteps(faults, nameOf, numberOf);
+  const healed: Step = { at: healedAt, processes: [], kind: "fault", text: "the faults ended" };
   const violationSteps = run.properties.flatMap(({ property, sentence, isPromised }): Step[] => {
     if (sentence === null) return [];
-    const located = breaches.find((breach) => breach.property === property);
+    const located = violations.find((violation) => violation.property === property);
     return [{
       // Violations without a location come last.
       at: located?.at ?? durationMs,
-      processes: located?.places.map(([process]) => numberOf(process)) ?? [],
-      ...violationWords(property, sentence, isPromised),
+      processes: located?.points.map(([process]) => numberOf(process)) ?? [],
+      ...describeViolationStep(property, sentence, isPromised),
     }];
   });
-  return inOrder([...ended, healed, ...protocolSteps, ...started, ...violationSteps]);
+  return sortByTime([...ended, healed, ...protocolSteps, ...started, ...violationSteps]);
 }
 
 /**
  * Returns the kind and text of a violation's step. An unpromised property ranks only as a fault.
  */
-export function violationWords(
+export function describeViolationStep(
   property: string,
   sentence: string,
   isPromised: boolean,
-): Pick<Step, "kind" | "words"> {
+): Pick<Step, "kind" | "text"> {
   const verdict = isPromised ? "was violated" : "does not hold (not promised)";
   return {
     kind: isPromised ? "violation" : "fault",
-    words: `✗ ${property} ${verdict}: ${sentence}`,
+    text: `✗ ${property} ${verdict}: ${sentence}`,
   };
 }

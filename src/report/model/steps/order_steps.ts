@@ -9,15 +9,15 @@ import type { ReportedVerdict, ReportedView } from "../../report_data.ts";
 import type { Axis } from "../axis.ts";
 import { describeStart, describeView } from "../change_words.ts";
 import { NONE } from "../event_index.ts";
-import { headOf, milliseconds } from "../event_words.ts";
-import { affected } from "../fault_bands.ts";
-import { type FlightLine, type FlightSign, startOf } from "../flight_lines.ts";
+import { eventHeadline, formatMillis } from "../event_words.ts";
+import { describeAffected } from "../fault_bands.ts";
+import { type FlightLine, type FlightStyle, lineStart } from "../flight_lines.ts";
 import type { LinkedView } from "../group_history.ts";
 import type { LaneLayout } from "../lane_layout.ts";
 import type { Scene } from "../scene.ts";
 import { eventOfVerdict } from "../violation_events.ts";
-import { faultSteps, violationWords } from "./fault_steps.ts";
-import { inOrder, type Step } from "./step.ts";
+import { describeViolationStep, faultSteps } from "./fault_steps.ts";
+import { sortByTime, type Step } from "./step.ts";
 
 /** A step, with the parts of the diagram that it refers to. */
 export interface OrderStep extends Step {
@@ -28,10 +28,10 @@ export interface OrderStep extends Step {
 }
 
 /** Returns the position of a step on an axis. */
-export function placeOfStep({ at, events, flight }: OrderStep, axis: Axis): number {
+export function stepPosition({ at, events, flight }: OrderStep, axis: Axis): number {
   const event = events.at(-1);
-  if (event !== undefined) return axis.places[event]!;
-  return flight !== null && at === flight.sentAt ? startOf(flight, axis) : axis.placeOf(at);
+  if (event !== undefined) return axis.positions[event]!;
+  return flight !== null && at === flight.sentAt ? lineStart(flight, axis) : axis.positionAt(at);
 }
 
 /** The part of a run that the diagram shows. */
@@ -50,14 +50,14 @@ export function orderSteps({ scene, isShown, layout }: ShownPart): OrderStep[] {
     layout.shown.includes(flight.to);
   const toOrderSteps = (steps: readonly Step[]) =>
     steps.map((step) => ({ ...step, at: step.at - startAt, events: [], flight: null }));
-  const { began: started, ended } = faultSteps(
+  const { started, ended } = faultSteps(
     report.trace?.faults ?? [],
-    (fault) => affected(fault, names),
+    (fault) => describeAffected(fault, names),
   );
   const healed: Step[] = healedAt === null
     ? []
-    : [{ at: healedAt + startAt, processes: [], kind: "fault", words: "the network healed" }];
-  return inOrder([
+    : [{ at: healedAt + startAt, processes: [], kind: "fault", text: "the network healed" }];
+  return sortByTime([
     ...toOrderSteps([...ended, ...healed]),
     ...insertViewSteps(eventSteps(scene), scene),
     ...flights.filter(isVisible).flatMap((line) => flightSteps(line, scene)),
@@ -76,8 +76,8 @@ function unlocatedViolations({ index, report }: Scene): Step[] {
     .map((verdict) => ({ at, processes: [], ...describeVerdict(verdict) }));
 }
 
-function describeVerdict(verdict: ReportedVerdict): Pick<Step, "kind" | "words"> {
-  return violationWords(verdict.property, verdict.sentence ?? "", isDemanded(verdict));
+function describeVerdict(verdict: ReportedVerdict): Pick<Step, "kind" | "text"> {
+  return describeViolationStep(verdict.property, verdict.sentence ?? "", isDemanded(verdict));
 }
 
 /** Inserts each view installation between the events that precede and follow it. */
@@ -137,7 +137,7 @@ function eventSteps(scene: Scene): OrderStep[] {
       ...moment,
       events: isDelivered ? [event, delivery] : [event],
       kind: index.columns.kind[event] === RECEIVE && !isDelivered ? "routine" : "normal",
-      words: eventText(scene, event, isDelivered),
+      text: eventText(scene, event, isDelivered),
     };
     return [step, ...violations];
   });
@@ -152,7 +152,7 @@ function isImmediateDelivery({ index }: Scene, event: number): boolean {
 function eventText(scene: Scene, event: number, isDelivered: boolean): string {
   const { index } = scene;
   const { kind, at } = index.columns;
-  const headline = headOf(scene, event);
+  const headline = eventHeadline(scene, event);
   if (kind[event] === MULTICAST) {
     return isDelivered ? `${headline}, and delivered it to itself` : headline;
   }
@@ -162,11 +162,11 @@ function eventText(scene: Scene, event: number, isDelivered: boolean): string {
   const arrival = index.arrivalOf[event]!;
   if (arrival === NONE) return headline;
   const heldMs = at[event]! - at[arrival]!;
-  return `${headline}, held back ${heldMs > 0 ? `for ${milliseconds(heldMs)}` : "until then"}`;
+  return `${headline}, held back ${heldMs > 0 ? `for ${formatMillis(heldMs)}` : "until then"}`;
 }
 
 /** The text for each way in which a copy can fail to arrive. */
-const FATES: Readonly<Partial<Record<FlightSign, string>>> = {
+const FATES: Readonly<Partial<Record<FlightStyle, string>>> = {
   lost: "it was lost",
   cut: "it was cut by a partition",
   overflowed: "it was lost, since the receiver's buffer was full",
@@ -176,12 +176,12 @@ const FATES: Readonly<Partial<Record<FlightSign, string>>> = {
 
 /** Returns the steps of a copy that was retransmitted, never arrived, or was ignored. */
 function flightSteps(line: FlightLine, { index, names }: Scene): OrderStep[] {
-  const { flight, message, sign: style, sentAt, dueAt, isIgnored } = line;
+  const { flight, message, style, sentAt, dueAt, isIgnored } = line;
   const { from, to, isRetransmission } = flight;
   const name = index.nameOf(message);
   const fate = FATES[style];
   const step = (at: number, kind: Step["kind"], text: string): OrderStep[] => [
-    { at, processes: [from, to], kind, words: text, events: [], flight: line },
+    { at, processes: [from, to], kind, text, events: [], flight: line },
   ];
   const sent = `${names[from]} sent ${name} to ${names[to]}${isRetransmission ? " again" : ""}`;
   return [
@@ -217,7 +217,7 @@ function viewSteps(
       before: start.after === NONE ? Infinity : start.after,
       processes: [start.process],
       kind: "routine",
-      words: describeStart(start, view, views, names),
+      text: describeStart(start, view, views, names),
     })).sort((a, b) => a.at - b.at);
     const [first] = installs;
     if (first === undefined) return [];
@@ -226,7 +226,7 @@ function viewSteps(
       ...first,
       processes: [],
       kind: isFault ? "fault" : "normal",
-      words: describeView(view, views, names),
+      text: describeView(view, views, names),
     };
     return [viewStep, ...installs];
   });

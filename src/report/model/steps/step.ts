@@ -16,11 +16,11 @@ export interface Step {
   readonly processes: readonly number[];
   readonly kind: StepKind;
   /** One sentence without a full stop. */
-  readonly words: string;
+  readonly text: string;
 }
 
 /** Sorts steps by time. The sort is stable. */
-export function inOrder<S extends Step>(steps: readonly S[]): S[] {
+export function sortByTime<S extends Step>(steps: readonly S[]): S[] {
   return steps.toSorted((a, b) => a.at - b.at);
 }
 
@@ -31,13 +31,13 @@ export interface StepFilter {
   /** Keeps only steps that involve this process or all processes; null keeps every step. */
   readonly process: number | null;
   /** The least important kind to keep. */
-  readonly from: StepKind;
+  readonly minKind: StepKind;
 }
 
-export const NO_FILTER: StepFilter = { process: null, from: "routine" };
+export const NO_FILTER: StepFilter = { process: null, minKind: "routine" };
 
 /** A cursor over the steps that pass a filter. */
-export class StepWalk<S extends Step> {
+export class StepCursor<S extends Step> {
   readonly #all: readonly S[];
   #filtered: readonly S[];
   #index = 0;
@@ -53,7 +53,7 @@ export class StepWalk<S extends Step> {
   ) {
     this.#all = steps;
     this.#filtered = filterSteps(steps, filter);
-    this.go(this.#filtered.findIndex(isTarget) - LEAD_IN_STEPS);
+    this.seek(this.#filtered.findIndex(isTarget) - LEAD_IN_STEPS);
   }
 
   get length(): number {
@@ -61,12 +61,12 @@ export class StepWalk<S extends Step> {
   }
 
   /** The index of the current step. */
-  get place(): number {
+  get index(): number {
     return this.#index;
   }
 
   /** The current step; null if there are no steps. */
-  get present(): S | null {
+  get current(): S | null {
     return this.#filtered[this.#index] ?? null;
   }
 
@@ -75,7 +75,7 @@ export class StepWalk<S extends Step> {
   }
 
   /** Moves to an index, clamped to the valid range. */
-  go(index: number): void {
+  seek(index: number): void {
     this.#index = Math.max(0, Math.min(index, this.length - 1));
   }
 
@@ -90,7 +90,7 @@ export class StepWalk<S extends Step> {
 
   /** Moves to the last step at or before a time, or else to the first step. */
   goToTime(at: number): void {
-    this.go(this.#filtered.findLastIndex((step) => step.at <= at));
+    this.seek(this.#filtered.findLastIndex((step) => step.at <= at));
   }
 
   /** Moves to the first matching step, if there is one. */
@@ -101,9 +101,9 @@ export class StepWalk<S extends Step> {
 
   /** Changes the filter, keeping the cursor at the same time. */
   filter(filter: StepFilter): void {
-    const { present: current } = this;
+    const { current } = this;
     this.#filtered = filterSteps(this.#all, filter);
-    if (current === null) return this.go(0);
+    if (current === null) return this.seek(0);
     const same = this.#filtered.indexOf(current);
     if (same >= 0) this.#index = same;
     else this.goToTime(current.at);
@@ -117,7 +117,7 @@ export class StepWalk<S extends Step> {
 
 function filterSteps<S extends Step>(
   steps: readonly S[],
-  { process, from: minKind }: StepFilter,
+  { process, minKind }: StepFilter,
 ): readonly S[] {
   const minRank = STEP_KINDS.indexOf(minKind);
   if (process === null && minRank === 0) return steps;

@@ -8,7 +8,12 @@ import { formatInteger } from "../../../core/protocol/plural.ts";
 import { isDemanded } from "../../judged_properties.ts";
 import { DELIVER, MULTICAST } from "../../event_columns.ts";
 import type { CausalCones } from "../../model/causal_cones.ts";
-import { describeCones, describeEvent, milliseconds, WITHIN } from "../../model/event_words.ts";
+import {
+  describeCones,
+  describeEvent,
+  EXTENT_SUFFIX,
+  formatMillis,
+} from "../../model/event_words.ts";
 import { describeFault } from "../../model/fault_bands.ts";
 import type { Scene } from "../../model/scene.ts";
 import { h } from "../elements.ts";
@@ -18,7 +23,7 @@ const CLICK_HINT =
   "Click an event to see what could have caused it, and what it could have caused.";
 
 /** Describes the selected event or, if there is none, the violation at which the diagram opened. */
-export function detailsOf(scene: Scene, cones: CausalCones | null): string {
+export function describeSelection(scene: Scene, cones: CausalCones | null): string {
   if (cones === null) return [...describeOpening(scene), CLICK_HINT].join(" ");
   const violations = new Set(
     scene.violations.filter(({ event }) => event === cones.event)
@@ -30,11 +35,14 @@ export function detailsOf(scene: Scene, cones: CausalCones | null): string {
 }
 
 /** Returns the diagram's label for screen readers. */
-export function labelOf({ index, report, names, extent }: Scene, shown: readonly number[]): string {
+export function diagramLabel(
+  { index, report, names, extent }: Scene,
+  shown: readonly number[],
+): string {
   const { kind } = index.columns;
   const count = (wanted: number) => formatInteger(sumBy(kind, (each) => each === wanted ? 1 : 0));
   const lanes = shown.map((process) => names[process]).join(", ");
-  const deliveries = `${count(DELIVER)} deliveries${WITHIN[extent]}`;
+  const deliveries = `${count(DELIVER)} deliveries${EXTENT_SUFFIX[extent]}`;
   return `Space-time diagram of the run with ${report.event.order}: ${shown.length} lanes (${lanes}), ` +
     `${count(MULTICAST)} multicasts, ${deliveries}. Time runs to the right. ${KEY_HELP}`;
 }
@@ -54,12 +62,12 @@ function describeOpening({ opening }: Scene): string[] {
 export function faultList({ faults, healedAt }: Scene, goTo: (ms: number) => void): HTMLElement[] {
   if (faults.length === 0) return [];
   const items = [
-    ...faults.map((band) => ({ words: describeFault(band), at: band.from })),
+    ...faults.map((band) => ({ text: describeFault(band), at: band.from })),
     ...(healedAt === null
       ? []
-      : [{ words: `The network healed at ${milliseconds(healedAt)}`, at: healedAt }]),
+      : [{ text: `The network healed at ${formatMillis(healedAt)}`, at: healedAt }]),
   ].sort((a, b) => a.at - b.at);
-  const item = ({ words: text, at }: { words: string; at: number }) =>
+  const item = ({ text, at }: { text: string; at: number }) =>
     h("li", {}, h("button", { type: "button", class: "link", onclick: () => goTo(at) }, text));
   return [h(
     "details",

@@ -16,7 +16,7 @@ export interface Filter {
 export const NO_FILTER: Filter = { hidden: new Set(), messages: MessageFilter.ALL };
 
 /** The processes and messages to choose from. */
-export interface OfferedRun {
+export interface FilterChoices {
   /** The display names of the processes, and their names in the data. */
   readonly labels: readonly string[];
   readonly names: readonly string[];
@@ -30,7 +30,7 @@ export class FilterForm {
   readonly #messages: HTMLInputElement;
   readonly #error = h("span", { class: "alarm", role: "alert", id: "diagram-complaint" });
   readonly #onChange: (filter: Filter) => void;
-  #choices: OfferedRun = { labels: [], names: [], hasMessages: () => true };
+  #choices: FilterChoices = { labels: [], names: [], hasMessages: () => true };
   #filter = NO_FILTER;
 
   constructor(onChange: (filter: Filter) => void) {
@@ -70,7 +70,7 @@ export class FilterForm {
   }
 
   /** Sets up the form for a run, optionally keeping a filter. */
-  offer(run: OfferedRun, filter = NO_FILTER): void {
+  setChoices(run: FilterChoices, filter = NO_FILTER): void {
     this.#choices = run;
     this.set(filter);
   }

@@ -1,9 +1,9 @@
 /** Markers that show what the network did to copies of messages. */
 
-import type { FlightSign } from "../../model/flight_lines.ts";
+import type { FlightStyle } from "../../model/flight_lines.ts";
 
 /** The dash patterns of the lines. */
-export const DASHES: Readonly<Record<FlightSign, number[]>> = {
+export const DASHES: Readonly<Record<FlightStyle, number[]>> = {
   message: [],
   retransmission: [9, 3, 2, 3],
   duplicate: [4, 4],
@@ -18,21 +18,22 @@ export const DASHES: Readonly<Record<FlightSign, number[]>> = {
 type DrawMarker = (context: CanvasRenderingContext2D, x: number, y: number, angle: number) => void;
 
 /** The markers at the end of a line or, for a retransmission, near its start. */
-export const SIGNS: Readonly<Record<Exclude<FlightSign, "message" | "duplicate">, DrawMarker>> = {
-  retransmission: drawAgain,
-  lost: drawCross,
-  cut: drawWall,
-  overflowed: (context, x, y) => {
-    drawCross(context, x, y);
-    context.rect(x - 6, y - 6, 12, 12);
-  },
-  unheard: (context, x, y) => {
-    drawCross(context, x, y);
-    context.moveTo(x + 6, y);
-    context.arc(x, y, 6, 0, 2 * Math.PI);
-  },
-  underway: (context, x, y) => context.arc(x, y, 1, 0, 2 * Math.PI),
-};
+export const MARKERS: Readonly<Record<Exclude<FlightStyle, "message" | "duplicate">, DrawMarker>> =
+  {
+    retransmission: drawRetransmission,
+    lost: drawCross,
+    cut: drawWall,
+    overflowed: (context, x, y) => {
+      drawCross(context, x, y);
+      context.rect(x - 6, y - 6, 12, 12);
+    },
+    unheard: (context, x, y) => {
+      drawCross(context, x, y);
+      context.moveTo(x + 6, y);
+      context.arc(x, y, 6, 0, 2 * Math.PI);
+    },
+    underway: (context, x, y) => context.arc(x, y, 1, 0, 2 * Math.PI),
+  };
 
 /** A cross, for lost messages. */
 export function drawCross(context: CanvasRenderingContext2D, x: number, y: number): void {
@@ -61,7 +62,7 @@ export function drawSquare(context: CanvasRenderingContext2D, x: number, y: numb
 }
 
 /** A circular arrow, for retransmissions. */
-export function drawAgain(context: CanvasRenderingContext2D, x: number, y: number): void {
+export function drawRetransmission(context: CanvasRenderingContext2D, x: number, y: number): void {
   context.moveTo(x + 4, y);
   context.arc(x, y, 4, 0, 1.5 * Math.PI);
   context.moveTo(x - 3, y - 6.5);

@@ -1,11 +1,11 @@
 /** Hit testing for the diagram. */
 
 import { NONE } from "../../model/event_index.ts";
-import { stackOf } from "../../model/event_walk.ts";
+import { stackingOrder } from "../../model/event_walk.ts";
 import { describeGroupAt } from "./paint_group.ts";
-import { barOf } from "./paint_hold_backs.ts";
+import { barGeometry } from "./paint_hold_backs.ts";
 import type { MessageLine } from "./message_lines.ts";
-import { isEventShown, type Picture, scaleOf } from "./picture.ts";
+import { type Frame, isEventShown, xScale } from "./picture.ts";
 
 /** The distances, in pixels, within which a mark and a line are hit. */
 const MARK_PX = 12;
@@ -18,7 +18,7 @@ const OVERLAP_PX = 2;
  * bar or line leads to.
  */
 export function eventsAt(
-  frame: Picture,
+  frame: Frame,
   lines: readonly MessageLine[],
   x: number,
   y: number,
@@ -31,9 +31,9 @@ export function eventsAt(
   return event === NONE ? [] : [event];
 }
 
-function marksAt(frame: Picture, px: number, py: number): number[] {
-  const { scene: { index }, axis: { places: positions }, layout: { yOf }, viewport } = frame;
-  const x = scaleOf(frame);
+function marksAt(frame: Frame, px: number, py: number): number[] {
+  const { scene: { index }, axis: { positions }, layout: { yOf }, viewport } = frame;
+  const x = xScale(frame);
   const near: { readonly event: number; readonly distance: number }[] = [];
   let minDistance = MARK_PX;
   for (let event = 0; event < index.length; event++) {
@@ -46,22 +46,22 @@ function marksAt(frame: Picture, px: number, py: number): number[] {
     minDistance = Math.min(minDistance, distance);
     near.push({ event, distance });
   }
-  return stackOf(
+  return stackingOrder(
     frame.scene,
     near.filter(({ distance }) => distance < MARK_PX && distance <= minDistance + OVERLAP_PX)
       .sort((a, b) => a.distance - b.distance).map(({ event }) => event),
   );
 }
 
-function barAt(frame: Picture, px: number, py: number): number {
+function barAt(frame: Frame, px: number, py: number): number {
   const { layout, held } = frame;
-  const { oneOf: stride } = frame.bars;
+  const { stride } = frame.bars;
   for (const process of layout.shown) {
     const below = py - layout.yOf[process]!;
-    if (below < 0 || below > layout.room) continue;
+    if (below < 0 || below > layout.barSpace) continue;
     for (const holdBack of held[process]!.holdBacks) {
       if (holdBack.row % stride !== 0) continue;
-      const { left, right, top, thickness } = barOf(frame, process, holdBack);
+      const { left, right, top, thickness } = barGeometry(frame, process, holdBack);
       if (px < left || px > right || py < top - 1 || py > top + thickness + 1) continue;
       return holdBack.to === NONE ? holdBack.from : holdBack.to;
     }

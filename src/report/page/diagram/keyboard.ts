@@ -5,12 +5,12 @@
  */
 
 export type KeyCommand =
-  | { readonly do: "pan"; readonly share: number }
-  | { readonly do: "zoom"; readonly factor: number }
-  | { readonly do: "goto"; readonly end: "first" | "last" }
-  | { readonly do: "step"; readonly by: 1 | -1 }
-  | { readonly do: "cross"; readonly by: 1 | -1 }
-  | { readonly do: "pick" | "clear" };
+  | { readonly action: "pan"; readonly fraction: number }
+  | { readonly action: "zoom"; readonly factor: number }
+  | { readonly action: "goto"; readonly end: "first" | "last" }
+  | { readonly action: "step"; readonly by: 1 | -1 }
+  | { readonly action: "cross"; readonly by: 1 | -1 }
+  | { readonly action: "pick" | "clear" };
 
 /** The keyboard help for screen readers. */
 export const KEY_HELP =
@@ -33,31 +33,31 @@ export function readKey(
   const movesSelection = hasSelection && !shiftKey;
   switch (key) {
     case "ArrowLeft":
-      return movesSelection ? { do: "step", by: -1 } : { do: "pan", share: -0.15 };
+      return movesSelection ? { action: "step", by: -1 } : { action: "pan", fraction: -0.15 };
     case "ArrowRight":
-      return movesSelection ? { do: "step", by: 1 } : { do: "pan", share: 0.15 };
+      return movesSelection ? { action: "step", by: 1 } : { action: "pan", fraction: 0.15 };
     case "ArrowUp":
-      return movesSelection ? { do: "cross", by: -1 } : null;
+      return movesSelection ? { action: "cross", by: -1 } : null;
     case "ArrowDown":
-      return movesSelection ? { do: "cross", by: 1 } : null;
+      return movesSelection ? { action: "cross", by: 1 } : null;
     case "PageUp":
-      return { do: "pan", share: -0.9 };
+      return { action: "pan", fraction: -0.9 };
     case "PageDown":
-      return { do: "pan", share: 0.9 };
+      return { action: "pan", fraction: 0.9 };
     case "Home":
-      return { do: "goto", end: "first" };
+      return { action: "goto", end: "first" };
     case "End":
-      return { do: "goto", end: "last" };
+      return { action: "goto", end: "last" };
     case "+":
     case "=":
-      return { do: "zoom", factor: 1 / 1.5 };
+      return { action: "zoom", factor: 1 / 1.5 };
     case "-":
-      return { do: "zoom", factor: 1.5 };
+      return { action: "zoom", factor: 1.5 };
     case "Enter":
     case " ":
-      return { do: "pick" };
+      return { action: "pick" };
     case "Escape":
-      return hasSelection ? { do: "clear" } : null;
+      return hasSelection ? { action: "clear" } : null;
   }
   return null;
 }

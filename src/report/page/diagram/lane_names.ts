@@ -26,7 +26,7 @@ function laneNameElement(scene: Scene, { yOf, gap }: LaneLayout, process: number
   const name = scene.names[process]!;
   const faults = scene.report.trace?.faults ?? [];
   const hasCrashed = faults.some((fault) => fault.kind === "crash" && fault.process === process);
-  const end = hasCrashed ? "crashed" : scene.group?.endOf(process) ?? null;
+  const end = hasCrashed ? "crashed" : scene.group?.exitReason(process) ?? null;
   const number = NUMBER.exec(name)?.[0].trim();
   const remark = !hasLog
     ? "no log"

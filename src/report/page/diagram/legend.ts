@@ -1,17 +1,17 @@
 /** The legend of the diagram. It lists only the symbols that occur in the run. */
 
 import { NONE } from "../../model/event_index.ts";
-import type { FlightSign } from "../../model/flight_lines.ts";
+import type { FlightStyle } from "../../model/flight_lines.ts";
 import type { GroupHistory } from "../../model/group_history.ts";
 import type { HoldBackLane } from "../../model/hold_backs.ts";
-import { WITHIN } from "../../model/event_words.ts";
+import { EXTENT_SUFFIX } from "../../model/event_words.ts";
 import type { Scene } from "../../model/scene.ts";
 import { h, svgElement } from "../elements.ts";
 
 /** A symbol, as SVG paths in a 34 by 16 box, and its meaning. */
 interface Entry {
   readonly shapes: readonly (readonly [path: string, style: string])[];
-  readonly words: string;
+  readonly text: string;
 }
 
 const FILLED = "fill:var(--s0);stroke:none";
@@ -20,13 +20,13 @@ const BAD = "fill:none;stroke:var(--bad);stroke-width:2";
 const INK = "fill:none;stroke:var(--fg);stroke-width:1.5";
 const WARN = "fill:none;stroke:var(--warn);stroke-width:1.5";
 
-const MULTICAST: Entry = { shapes: [[circle(17, 8, 5), FILLED]], words: "multicast" };
+const MULTICAST: Entry = { shapes: [[circle(17, 8, 5), FILLED]], text: "multicast" };
 const MESSAGE: Entry = {
   shapes: [["M4 2 L30 14", LINE]],
-  words: "message, in its sender's colour",
+  text: "message, in its sender's colour",
 };
-const RECEIPT: Entry = { shapes: [[circle(17, 8, 4), LINE]], words: "received" };
-const DELIVERY: Entry = { shapes: [["M17 2 L23 8 L17 14 L11 8Z", FILLED]], words: "delivered" };
+const RECEIPT: Entry = { shapes: [[circle(17, 8, 4), LINE]], text: "received" };
+const DELIVERY: Entry = { shapes: [["M17 2 L23 8 L17 14 L11 8Z", FILLED]], text: "delivered" };
 const IMMEDIATE: Entry = {
   shapes: [
     [circle(9, 8, 5), FILLED],
@@ -34,95 +34,95 @@ const IMMEDIATE: Entry = {
     [circle(25, 8, 5), LINE],
     ["M25 4.6 L28.4 8 L25 11.4 L21.6 8Z", FILLED],
   ],
-  words: "delivered immediately",
+  text: "delivered immediately",
 };
 const HELD: Entry = {
   shapes: [["M3 6 H31 V10 H3Z", FILLED]],
-  words: "held back until delivery",
+  text: "held back until delivery",
 };
 const DASHED_BAR = "M3 6 H11 V10 H3Z M14 6 H22 V10 H14Z M25 6 H33 V10 H25Z";
 const IGNORED: Entry = {
   shapes: [["M3 2 L24 9", LINE], ["M22 6.5 h5 v5 h-5Z", `${LINE};fill:var(--bg)`]],
-  words: "arrived, but not accepted: out of turn, or already received",
+  text: "arrived, but not accepted: out of turn, or already received",
 };
 const VIOLATION: Entry = {
   shapes: [[circle(17, 8, 6.5), BAD], ["M5 4 L11 12 M11 4 L5 12", BAD]],
-  words: "violates a property",
+  text: "violates a property",
 };
 const PAST: Entry = {
   shapes: [["M2 8 H32", "stroke:var(--past);stroke-width:11;opacity:.45"]],
-  words: "causal past of the selected event",
+  text: "causal past of the selected event",
 };
-const PAST_BY_MESSAGES: Entry = { ...PAST, words: `${PAST.words}, according to messages alone` };
+const PAST_BY_MESSAGES: Entry = { ...PAST, text: `${PAST.text}, according to messages alone` };
 const FUTURE: Entry = {
   shapes: [["M2 8 H32", "stroke:var(--future);stroke-width:11;stroke-dasharray:8 4;opacity:.45"]],
-  words: "its causal future",
+  text: "its causal future",
 };
 const CROSS = "M20 6 L28 14 M28 6 L20 14";
 const STUB = "M3 2 L24 10";
 
-const FLIGHTS: Readonly<Record<FlightSign, Entry | null>> = {
+const FLIGHTS: Readonly<Record<FlightStyle, Entry | null>> = {
   message: null,
   retransmission: {
     shapes: [
       ["M3 2 L31 14", `${LINE};stroke-width:2;stroke-dasharray:9 3 2 3`],
       ["M14 11 a4 4 0 1 1 -4 -4 M7 4 L10.5 7 L7 10", LINE],
     ],
-    words: "retransmitted",
+    text: "retransmitted",
   },
   duplicate: {
     shapes: [["M3 2 L31 14", `${LINE};stroke-dasharray:4 4`]],
-    words: "duplicated by the network",
+    text: "duplicated by the network",
   },
-  lost: { shapes: [[STUB, LINE], [CROSS, BAD]], words: "lost" },
-  cut: { shapes: [[STUB, LINE], ["M22 15 L27 4", BAD]], words: "cut by a partition" },
+  lost: { shapes: [[STUB, LINE], [CROSS, BAD]], text: "lost" },
+  cut: { shapes: [[STUB, LINE], ["M22 15 L27 4", BAD]], text: "cut by a partition" },
   overflowed: {
     shapes: [["M3 2 L24 8", LINE], [`${CROSS} M18 4 H30 V16 H18Z`, BAD]],
-    words: "lost: the receiver's buffer was full",
+    text: "lost: the receiver's buffer was full",
   },
   unheard: {
     shapes: [["M3 2 L24 8", LINE], [`${CROSS} ${circle(24, 10, 6)}`, BAD]],
-    words: "arrived at a crashed process",
+    text: "arrived at a crashed process",
   },
   underway: {
     shapes: [["M3 2 L31 14", `${LINE};stroke-dasharray:2 3`]],
-    words: "still in transit at the end",
+    text: "still in transit at the end",
   },
 };
 
 /** Entries for membership changes. */
-const CRASHED: Entry = { shapes: [["M13 4 L21 12 M21 4 L13 12", BAD]], words: "crashed" };
+const CRASHED: Entry = { shapes: [["M13 4 L21 12 M21 4 L13 12", BAD]], text: "crashed" };
 const STALL: Entry = {
   shapes: [["M11 1 H23 V15 H11Z M11 8 L18 1 M11 15 L23 3 M16 15 L23 8", `${INK};stroke-width:1`]],
-  words: "stalled for a view change",
+  text: "stalled for a view change",
 };
 const STATE_TRANSFER: Entry = {
   shapes: [["M12 1 H22 V15 H12Z M14.5 5 H19.5 M14.5 8 H19.5 M14.5 11 H19.5", INK]],
-  words: "received the missed deliveries by state transfer",
+  text: "received the missed deliveries by state transfer",
 };
 const EXCLUDED: Entry = {
   shapes: [["M2 8 H32", `${INK};stroke-dasharray:2 5;opacity:.6`]],
-  words: "excluded from the group",
+  text: "excluded from the group",
 };
 
 const IN_TRANSIT: Entry = {
   shapes: [["M5 2 L27 13", `${LINE};stroke-dasharray:2 3`]],
-  words: "in transit, not received yet",
+  text: "in transit, not received yet",
 };
 
 const FAULTS: Readonly<Record<string, Entry>> = {
-  pause: { shapes: [["M6 2 V14 M28 2 V14", WARN], shade("--warn")], words: "paused" },
-  slow: { shapes: [["M6 2 V14 M28 2 V14", WARN], shade("--warn")], words: "slow" },
-  crash: { shapes: [["M3 4 L11 12 M11 4 L3 12", BAD], shade("--bad")], words: "crashed" },
-  partition: { shapes: [["M3 5 V12 H31", BAD], shade("--bad")], words: "partition" },
+  pause: { shapes: [["M6 2 V14 M28 2 V14", WARN], shade("--warn")], text: "paused" },
+  slow: { shapes: [["M6 2 V14 M28 2 V14", WARN], shade("--warn")], text: "slow" },
+  crash: { shapes: [["M3 4 L11 12 M11 4 L3 12", BAD], shade("--bad")], text: "crashed" },
+  partition: { shapes: [["M3 5 V12 H31", BAD], shade("--bad")], text: "partition" },
   clog: {
     shapes: [["M3 5 V12 H31", `${WARN};stroke-dasharray:3 2`]],
-    words: "blocked links: messages are delayed",
+    text: "blocked links: messages are delayed",
   },
 };
 const HEALED: Entry = {
   shapes: [["M17 0 V16", "stroke:var(--good);stroke-width:2;stroke-dasharray:5 3"]],
-  words: "network healed",
+  text: "network healed",
 };
 
 export function diagramLegend(scene: Scene, held: readonly HoldBackLane[]): HTMLElement {
@@ -130,7 +130,7 @@ export function diagramLegend(scene: Scene, held: readonly HoldBackLane[]): HTML
     "ul",
     { class: "diagram-legend", "aria-label": "Legend" },
     ...entries(scene, held).map(
-      ({ shapes, words: text }) => h("li", {}, icon(shapes), text),
+      ({ shapes, text }) => h("li", {}, icon(shapes), text),
     ),
   );
 }
@@ -139,7 +139,7 @@ function entries(scene: Scene, held: readonly HoldBackLane[]): Entry[] {
   const { flights, faults, healedAt, violations, unlogged, extent, index, group } = scene;
   const { columns, causeOf } = index;
   const bars = held.flatMap(({ holdBacks }) => holdBacks);
-  const styles = new Set(flights.map(({ sign: style }) => style));
+  const styles = new Set(flights.map(({ style }) => style));
   const kinds = new Set(faults.map(({ fault }) => fault.kind));
   return [
     ...(columns.kind.includes(0) ? [MULTICAST] : []),
@@ -152,7 +152,7 @@ function entries(scene: Scene, held: readonly HoldBackLane[]): Entry[] {
     ...(bars.some(({ to }) => to === NONE) ? [undelivered(scene)] : []),
     ...(violations.length > 0 ? [VIOLATION] : []),
     ...Object.entries(FLIGHTS).flatMap(([style, entry]) =>
-      entry !== null && styles.has(style as FlightSign) ? [entry] : []
+      entry !== null && styles.has(style as FlightStyle) ? [entry] : []
     ),
     ...(flights.some(({ isIgnored }) => isIgnored) ? [IGNORED] : []),
     ...Object.entries(FAULTS).flatMap(([kind, entry]) =>
@@ -172,20 +172,20 @@ function viewChangeEntries(
 ): Entry[] {
   const starts = group.views.slice(1).flatMap((view) => view.starts);
   return [
-    ...(hasCrash || report.processes.some((_, process) => group.endOf(process) === "crashed")
+    ...(hasCrash || report.processes.some((_, process) => group.exitReason(process) === "crashed")
       ? [CRASHED]
       : []),
     STALL,
     ...(starts.some(({ restored }) => restored > 0) ? [STATE_TRANSFER] : []),
-    ...(report.processes.some((_, process) => group.wasOutside(process)) ? [EXCLUDED] : []),
+    ...(report.processes.some((_, process) => group.wasExcluded(process)) ? [EXCLUDED] : []),
   ];
 }
 
 function undelivered({ extent, group }: Scene): Entry {
   // With views, a view change may have ended the wait earlier.
   const until = group === null ? " by the end" : "";
-  const text = `not delivered${WITHIN[extent] || until}`;
-  return { shapes: [[DASHED_BAR, FILLED]], words: `held back, ${text}` };
+  const text = `not delivered${EXTENT_SUFFIX[extent] || until}`;
+  return { shapes: [[DASHED_BAR, FILLED]], text: `held back, ${text}` };
 }
 
 /** Whether any message was delivered immediately after its arrival. */

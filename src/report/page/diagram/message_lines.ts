@@ -7,14 +7,14 @@
 import { sumBy } from "../../../core/protocol/sum.ts";
 import { NONE } from "../../model/event_index.ts";
 import {
-  endOf,
   type FlightLine,
-  type FlightSign,
+  type FlightStyle,
   isStub,
-  startOf,
+  lineEnd,
+  lineStart,
 } from "../../model/flight_lines.ts";
 import { DASHES } from "./flight_signs.ts";
-import { MARGIN, type Picture, scaleOf } from "./picture.ts";
+import { type Frame, MARGIN_PX, xScale } from "./picture.ts";
 
 /**
  * The maximum total length of all lines in pixels, while the window moves and at rest. Beyond that,
@@ -40,7 +40,7 @@ export interface MessageLine {
   readonly sender: number;
   /** The event that the line leads to, or -1. */
   readonly to: number;
-  readonly sign: FlightSign;
+  readonly style: FlightStyle;
   /** Whether the copy arrived without causing an event. */
   readonly isIgnored: boolean;
 }
@@ -48,11 +48,11 @@ export interface MessageLine {
 export interface PaintedLines {
   readonly lines: readonly MessageLine[];
   /** Only every Nth message has lines. */
-  readonly oneOf: number;
+  readonly stride: number;
 }
 
 /** Returns the lines in the window or, if there are too many, those of a sample of the messages. */
-export function visibleLines(frame: Picture): PaintedLines {
+export function visibleLines(frame: Frame): PaintedLines {
   const lines = [
     ...untracedLines(frame),
     ...flightsInWindow(frame),
@@ -60,20 +60,20 @@ export function visibleLines(frame: Picture): PaintedLines {
   ];
   const costPx = sumBy(lines, paintCost);
   const stride = Math.ceil(costPx / (frame.isMoving ? MOVING_PX_MAX : RESTING_PX_MAX));
-  if (stride <= 1) return { lines, oneOf: 1 };
+  if (stride <= 1) return { lines, stride: 1 };
   const isKept = (line: MessageLine) =>
-    line.message % stride === 0 || frame.named.has(line.to) || isMarked(frame, line);
-  return { lines: lines.filter(isKept), oneOf: stride };
+    line.message % stride === 0 || frame.related.has(line.to) || isHighlighted(frame, line);
+  return { lines: lines.filter(isKept), stride };
 }
 
 /** Returns the cost of painting a line, as the equivalent length of a solid one in pixels. */
-function paintCost({ x1, y1, x2, y2, sign: style }: MessageLine): number {
+function paintCost({ x1, y1, x2, y2, style }: MessageLine): number {
   return Math.hypot(x2 - x1, y2 - y1) * (DASHES[style].length === 0 ? 1 : DASHED_COST);
 }
 
 /** Whether a line belongs to the message that is selected or under the pointer. */
-export function isMarked(
-  { scene: { index }, cones, hovered }: Picture,
+export function isHighlighted(
+  { scene: { index }, cones, hovered }: Frame,
   { message }: MessageLine,
 ): boolean {
   if (message < 0) return false;
@@ -82,14 +82,14 @@ export function isMarked(
 }
 
 /** Returns the lines of messages that the network trace doesn't cover. */
-function untracedLines(frame: Picture): MessageLine[] {
+function untracedLines(frame: Frame): MessageLine[] {
   const {
     scene: { index, isTraced, group },
-    axis: { places: positions },
+    axis: { positions },
     layout: { yOf },
     isShown,
   } = frame;
-  const x = scaleOf(frame);
+  const x = xScale(frame);
   const lines: MessageLine[] = [];
   for (let to = 0; to < index.length; to++) {
     const from = index.causeOf[to]!;
@@ -103,38 +103,38 @@ function untracedLines(frame: Picture): MessageLine[] {
     const y2 = yOf[process]!;
     if (Number.isNaN(y1 + y2)) continue;
     const sender = index.senderOf(message);
-    lines.push({ x1, y1, x2, y2, message, sender, to, sign: "message", isIgnored: false });
+    lines.push({ x1, y1, x2, y2, message, sender, to, style: "message", isIgnored: false });
   }
   return lines;
 }
 
-function flightsInWindow(frame: Picture): MessageLine[] {
+function flightsInWindow(frame: Frame): MessageLine[] {
   const { scene: { flights }, axis, layout: { yOf }, isShown } = frame;
-  const x = scaleOf(frame);
+  const x = xScale(frame);
   const isAllShown = !isShown.includes(0);
   const lines: MessageLine[] = [];
   for (const flight of flights) {
-    const x1 = x(startOf(flight, axis));
-    const due = x(endOf(flight, axis));
+    const x1 = x(lineStart(flight, axis));
+    const due = x(lineEnd(flight, axis));
     if (!isInside(frame, x1, due)) continue;
     if (flight.message >= 0 ? isShown[flight.message] === 0 : !isAllShown) continue;
     const y1 = yOf[flight.flight.from]!;
     const y2 = yOf[flight.flight.to]!;
     if (Number.isNaN(y1 + y2)) continue;
-    lines.push(lineOf(flight, x1, y1, Math.max(x1, due), y2));
+    lines.push(flightLine(flight, x1, y1, Math.max(x1, due), y2));
   }
   return lines;
 }
 
 /** Returns stubs of equal height towards the processes that haven't received a message yet. */
-function inTransitLines(frame: Picture): MessageLine[] {
+function inTransitLines(frame: Frame): MessageLine[] {
   const {
-    scene: { index, underway: inTransit },
-    axis: { places: positions },
+    scene: { index, inTransit },
+    axis: { positions },
     layout: { yOf, gap },
     isShown,
   } = frame;
-  const x = scaleOf(frame);
+  const x = xScale(frame);
   const lines: MessageLine[] = [];
   for (const { from, to } of inTransit) {
     const message = index.messageOf[from]!;
@@ -145,13 +145,13 @@ function inTransitLines(frame: Picture): MessageLine[] {
     const fraction = STUB_FRACTION * gap / Math.abs(dy);
     const end = { x2: x1 + UNKNOWN_PX * fraction, y2: y1 + dy * fraction };
     const sender = index.senderOf(message);
-    lines.push({ x1, y1, ...end, message, sender, to: NONE, sign: "underway", isIgnored: false });
+    lines.push({ x1, y1, ...end, message, sender, to: NONE, style: "underway", isIgnored: false });
   }
   return lines;
 }
 
 /** Returns the line of a copy, or a stub if it never arrived. */
-export function lineOf(
+export function flightLine(
   flight: FlightLine,
   x1: number,
   y1: number,
@@ -167,11 +167,11 @@ export function lineOf(
     message: flight.message,
     sender: flight.flight.sender,
     to: flight.to,
-    sign: flight.sign,
+    style: flight.style,
     isIgnored: flight.isIgnored,
   };
 }
 
-function isInside({ width }: Picture, x1: number, x2: number): boolean {
-  return Math.max(x1, x2) >= -MARGIN && Math.min(x1, x2) <= width + MARGIN;
+function isInside({ width }: Frame, x1: number, x2: number): boolean {
+  return Math.max(x1, x2) >= -MARGIN_PX && Math.min(x1, x2) <= width + MARGIN_PX;
 }

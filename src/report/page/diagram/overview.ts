@@ -6,7 +6,7 @@
  */
 
 import type { Viewport } from "../../model/viewport.ts";
-import { isEventShown, type Picture } from "./picture.ts";
+import { type Frame, isEventShown } from "./picture.ts";
 import { context2d, h } from "../elements.ts";
 
 const HEIGHT_PX = 40;
@@ -49,7 +49,7 @@ export class Overview {
   }
 
   /** Paints the run: the density of events, faults and violations. */
-  paint(frame: Picture, whole: Viewport): void {
+  paint(frame: Frame, whole: Viewport): void {
     this.#whole = whole;
     const width = Math.max(1, this.element.clientWidth);
     const context = context2d(this.#canvas, width, HEIGHT_PX);
@@ -60,12 +60,12 @@ export class Overview {
     context.fillStyle = frame.palette.bad;
     for (const { event } of frame.scene.violations) {
       if (!isEventShown(frame, event)) continue;
-      context.fillRect(x(frame.axis.places[event]!) - 1, 0, 2.5, HEIGHT_PX);
+      context.fillRect(x(frame.axis.positions[event]!) - 1, 0, 2.5, HEIGHT_PX);
     }
   }
 
   /** Moves the thumb to show a window. */
-  place(window: Viewport): void {
+  setWindow(window: Viewport): void {
     this.#window = window;
     const { start, end } = this.#whole;
     const left = (window.start - start) / (end - start) * 100;
@@ -131,11 +131,11 @@ function gripAt(at: number, left: number, right: number): Grip {
 
 function paintDensity(
   context: CanvasRenderingContext2D,
-  frame: Picture,
+  frame: Frame,
   x: (position: number) => number,
   width: number,
 ): void {
-  const { axis: { places: positions }, palette } = frame;
+  const { axis: { positions }, palette } = frame;
   const counts = new Uint32Array(Math.ceil(width / 2) + 1);
   positions.forEach((position, event) => {
     if (!isEventShown(frame, event)) return;
@@ -153,18 +153,18 @@ function paintDensity(
 
 function paintFaultBands(
   context: CanvasRenderingContext2D,
-  { scene: { faults, healedAt }, axis, palette }: Picture,
+  { scene: { faults, healedAt }, axis, palette }: Frame,
   x: (position: number) => number,
   width: number,
 ): void {
   context.globalAlpha = 0.22;
   for (const { fault: { kind }, from, to } of faults) {
-    const left = x(axis.placeOf(from));
-    const right = kind === "crash" ? left + 2 : to === Infinity ? width : x(axis.placeOf(to));
+    const left = x(axis.positionAt(from));
+    const right = kind === "crash" ? left + 2 : to === Infinity ? width : x(axis.positionAt(to));
     context.fillStyle = kind === "crash" || kind === "partition" ? palette.bad : palette.warn;
     context.fillRect(left, 0, Math.max(2, right - left), HEIGHT_PX);
   }
   context.globalAlpha = 1;
   context.fillStyle = palette.good;
-  if (healedAt !== null) context.fillRect(x(axis.placeOf(healedAt)), 0, 2, HEIGHT_PX);
+  if (healedAt !== null) context.fillRect(x(axis.positionAt(healedAt)), 0, 2, HEIGHT_PX);
 }

@@ -5,17 +5,17 @@
  */
 
 import { formatInteger } from "../../../core/protocol/plural.ts";
-import { FONT_SIZE, type Picture, scaleOf } from "./picture.ts";
+import { FONT_SIZE_PX, type Frame, xScale } from "./picture.ts";
 
 /** The minimum distance between ticks, in pixels. */
 const TICK_PX = 90;
 
 /** Paints ticks over the full height, with labels at the top. */
-export function paintAxis(context: CanvasRenderingContext2D, frame: Picture): void {
+export function paintAxis(context: CanvasRenderingContext2D, frame: Frame): void {
   const { viewport: { start, end }, width, layout, palette, axis } = frame;
-  const x = scaleOf(frame);
+  const x = xScale(frame);
   const step = niceStep((end - start) * TICK_PX / width, axis.kind === "order" ? 1 : 0);
-  context.font = `${FONT_SIZE}px ${palette.family}`;
+  context.font = `${FONT_SIZE_PX}px ${palette.fontFamily}`;
   context.textAlign = "left";
   context.textBaseline = "middle";
   context.lineWidth = 1;
@@ -41,7 +41,7 @@ export function paintAxis(context: CanvasRenderingContext2D, frame: Picture): vo
 }
 
 /** Paints the lanes' lines. */
-export function paintLanes(context: CanvasRenderingContext2D, frame: Picture): void {
+export function paintLanes(context: CanvasRenderingContext2D, frame: Frame): void {
   const { width, layout, palette } = frame;
   context.strokeStyle = palette.muted;
   context.globalAlpha = 0.7;

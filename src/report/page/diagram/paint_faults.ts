@@ -6,17 +6,17 @@
  */
 
 import type { FaultBand } from "../../model/fault_bands.ts";
-import { FAULT_ROW } from "../../model/lane_layout.ts";
+import { FAULT_ROW_PX } from "../../model/lane_layout.ts";
 import { drawCross } from "./flight_signs.ts";
-import { FONT_SIZE, type Picture, scaleOf } from "./picture.ts";
+import { FONT_SIZE_PX, type Frame, xScale } from "./picture.ts";
 
 /** The top of the fault area, below the axis labels. */
 const TOP = 20;
 
 /** Paints the faults, below everything else. */
-export function paintFaults(context: CanvasRenderingContext2D, frame: Picture): void {
+export function paintFaults(context: CanvasRenderingContext2D, frame: Frame): void {
   const { scene: { faults, healedAt }, width, group } = frame;
-  context.font = `${FONT_SIZE}px ${frame.palette.family}`;
+  context.font = `${FONT_SIZE_PX}px ${frame.palette.fontFamily}`;
   context.textBaseline = "middle";
   context.textAlign = "left";
   const labelEnds = new Map<number, number>();
@@ -32,16 +32,16 @@ export function paintFaults(context: CanvasRenderingContext2D, frame: Picture): 
   context.globalAlpha = 1;
 }
 
-function bandPixels(frame: Picture, { from, to }: FaultBand): [left: number, right: number] {
+function bandPixels(frame: Frame, { from, to }: FaultBand): [left: number, right: number] {
   const { axis, width } = frame;
-  const x = scaleOf(frame);
-  return [x(axis.placeOf(from)), to === Infinity ? width + 1 : x(axis.placeOf(to))];
+  const x = xScale(frame);
+  return [x(axis.positionAt(from)), to === Infinity ? width + 1 : x(axis.positionAt(to))];
 }
 
 /** Paints a labelled bar above the lanes; a partition also shades the lanes. */
 function paintLinks(
   context: CanvasRenderingContext2D,
-  frame: Picture,
+  frame: Frame,
   { fault: { kind }, label, row }: FaultBand,
   left: number,
   right: number,
@@ -49,7 +49,7 @@ function paintLinks(
 ): void {
   const { palette, layout, width } = frame;
   const colour = kind === "partition" ? palette.bad : palette.warn;
-  const top = TOP + row * FAULT_ROW;
+  const top = TOP + row * FAULT_ROW_PX;
   if (kind === "partition") {
     context.globalAlpha = 0.07;
     context.fillStyle = colour;
@@ -60,10 +60,10 @@ function paintLinks(
   context.lineWidth = 2;
   context.setLineDash(kind === "partition" ? [] : [3, 2]);
   context.beginPath();
-  context.moveTo(left, top + FAULT_ROW - 3);
-  context.lineTo(right, top + FAULT_ROW - 3);
+  context.moveTo(left, top + FAULT_ROW_PX - 3);
+  context.lineTo(right, top + FAULT_ROW_PX - 3);
   context.moveTo(left, top + 4);
-  context.lineTo(left, top + FAULT_ROW - 3);
+  context.lineTo(left, top + FAULT_ROW_PX - 3);
   context.stroke();
   context.setLineDash([]);
   const from = Math.max(left, 0) + 4;
@@ -77,7 +77,7 @@ function paintLinks(
 
 function paintOnLane(
   context: CanvasRenderingContext2D,
-  frame: Picture,
+  frame: Frame,
   { fault: { kind, process } }: FaultBand,
   left: number,
   right: number,
@@ -118,11 +118,11 @@ function paintOnLane(
 
 function paintHealing(
   context: CanvasRenderingContext2D,
-  frame: Picture,
+  frame: Frame,
   healedAt: number,
 ): void {
   const { palette, layout, width, axis } = frame;
-  const x = Math.round(scaleOf(frame)(axis.placeOf(healedAt))) + 0.5;
+  const x = Math.round(xScale(frame)(axis.positionAt(healedAt))) + 0.5;
   if (x < 0 || x > width) return;
   context.globalAlpha = 1;
   context.strokeStyle = palette.good;

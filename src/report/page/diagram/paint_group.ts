@@ -3,12 +3,12 @@
  * stalls, state transfers and exit.
  */
 
-import { rowsOf } from "../../model/fault_bands.ts";
+import { countFaultRows } from "../../model/fault_bands.ts";
 import type { LaneEnd, ShownStart, ViewBand } from "../../model/group_layout.ts";
-import { FAULT_ROW } from "../../model/lane_layout.ts";
+import { FAULT_ROW_PX } from "../../model/lane_layout.ts";
 import { describeStart, describeView, memberNames } from "../../model/change_words.ts";
 import { drawCross } from "./flight_signs.ts";
-import { FONT_SIZE, MARGIN, type Picture, scaleOf } from "./picture.ts";
+import { FONT_SIZE_PX, type Frame, MARGIN_PX, xScale } from "./picture.ts";
 
 /** The top of the view bands, below the axis labels. */
 const TOP = 20;
@@ -19,11 +19,11 @@ const HATCH_PX = 4;
 const STATE_PX = 5;
 
 /** Paints a band for each view, with its number and its members above the lanes. */
-export function paintViews(context: CanvasRenderingContext2D, frame: Picture): void {
+export function paintViews(context: CanvasRenderingContext2D, frame: Frame): void {
   const { group, layout, palette, width } = frame;
   if (group === null) return;
   const top = bandsTop(frame);
-  context.font = `${FONT_SIZE}px ${palette.family}`;
+  context.font = `${FONT_SIZE_PX}px ${palette.fontFamily}`;
   context.textAlign = "left";
   context.textBaseline = "middle";
   group.bands.forEach((band, i) => {
@@ -41,12 +41,12 @@ export function paintViews(context: CanvasRenderingContext2D, frame: Picture): v
     const label = viewLabels(band, frame).find((text) =>
       context.measureText(text).width <= available
     );
-    if (label !== undefined) context.fillText(label, from, top + FAULT_ROW / 2);
+    if (label !== undefined) context.fillText(label, from, top + FAULT_ROW_PX / 2);
   });
 }
 
 /** Returns the candidate labels, longest first. */
-function viewLabels({ view }: ViewBand, { scene: { names } }: Picture): string[] {
+function viewLabels({ view }: ViewBand, { scene: { names } }: Frame): string[] {
   const { number, members } = view;
   return [
     `view ${number}: ${memberNames(view, names)}`,
@@ -60,18 +60,18 @@ function viewLabels({ view }: ViewBand, { scene: { names } }: Picture): string[]
  * Paints the lane lines: dashed while a process was excluded, and absent before its start and after
  * its exit.
  */
-export function paintLaneParts(context: CanvasRenderingContext2D, frame: Picture): void {
+export function paintLaneSegments(context: CanvasRenderingContext2D, frame: Frame): void {
   const { group, layout: { shown, yOf }, palette } = frame;
   if (group === null) return;
   context.strokeStyle = palette.muted;
   context.lineWidth = 1;
   for (const process of shown) {
     const y = Math.round(yOf[process]!) + 0.5;
-    for (const segment of group.lanes[process]!.parts) {
+    for (const segment of group.lanes[process]!.segments) {
       const [left, right] = toPixels(frame, segment);
       if (right <= left) continue;
-      context.globalAlpha = segment.isInside ? 0.9 : 0.45;
-      context.setLineDash(segment.isInside ? [] : [2, 5]);
+      context.globalAlpha = segment.isMember ? 0.9 : 0.45;
+      context.setLineDash(segment.isMember ? [] : [2, 5]);
       context.beginPath();
       context.moveTo(left, y);
       context.lineTo(right, y);
@@ -84,14 +84,14 @@ export function paintLaneParts(context: CanvasRenderingContext2D, frame: Picture
 
 function paintEnd(
   context: CanvasRenderingContext2D,
-  frame: Picture,
+  frame: Frame,
   { at, why }: LaneEnd,
   y: number,
 ): void {
   const { palette, width } = frame;
   // Offset from the last event.
-  const x = scaleOf(frame)(at) + 10;
-  if (x < -MARGIN || x > width + MARGIN) return;
+  const x = xScale(frame)(at) + 10;
+  if (x < -MARGIN_PX || x > width + MARGIN_PX) return;
   context.globalAlpha = 1;
   context.strokeStyle = why === "crashed" ? palette.bad : palette.muted;
   context.lineWidth = 3;
@@ -102,7 +102,7 @@ function paintEnd(
     context.lineTo(x, y + 6);
   }
   context.stroke();
-  context.font = `${FONT_SIZE}px ${palette.family}`;
+  context.font = `${FONT_SIZE_PX}px ${palette.fontFamily}`;
   context.textAlign = "left";
   context.textBaseline = "middle";
   context.lineJoin = "round";
@@ -116,7 +116,7 @@ function paintEnd(
  * Paints view installations and exits: a hatched box for a stall, and a document icon for a state
  * transfer.
  */
-export function paintStarts(context: CanvasRenderingContext2D, frame: Picture): void {
+export function paintViewStarts(context: CanvasRenderingContext2D, frame: Frame): void {
   const { group, layout, palette, width } = frame;
   if (group === null) return;
   for (const process of layout.shown) {
@@ -127,8 +127,8 @@ export function paintStarts(context: CanvasRenderingContext2D, frame: Picture): 
   for (const shown of group.starts) {
     const y = layout.yOf[shown.start.process]!;
     const [left, right] = stallBox(frame, shown);
-    if (Number.isNaN(y) || right < -MARGIN || left > width + MARGIN) continue;
-    if (shown.start.isNew) {
+    if (Number.isNaN(y) || right < -MARGIN_PX || left > width + MARGIN_PX) continue;
+    if (shown.start.isJoiner) {
       if (shown.start.restored > 0) paintStateTransfer(context, frame, right, y);
       continue;
     }
@@ -157,7 +157,7 @@ export function paintStarts(context: CanvasRenderingContext2D, frame: Picture): 
 
 function paintStateTransfer(
   context: CanvasRenderingContext2D,
-  { palette }: Picture,
+  { palette }: Frame,
   x: number,
   y: number,
 ): void {
@@ -176,20 +176,20 @@ function paintStateTransfer(
 }
 
 /** Describes the view or view installation at a point. Returns null if there is none. */
-export function describeGroupAt(frame: Picture, x: number, y: number): string | null {
+export function describeGroupAt(frame: Frame, x: number, y: number): string | null {
   const { group, layout, scene: { names, report: { views = [] } } } = frame;
   if (group === null) return null;
   const half = halfHeight(frame);
   for (const shown of group.starts) {
     const { start } = shown;
     const [left, right] = stallBox(frame, shown);
-    const reach = start.isNew ? STATE_PX + 2 : 2;
+    const reach = start.isJoiner ? STATE_PX + 2 : 2;
     const isHit = x >= left - reach && x <= right + reach &&
       Math.abs(y - layout.yOf[start.process]!) <= half;
     if (isHit) return describeStart(start, start.view, views, names);
   }
   const top = bandsTop(frame);
-  if (y < top || y > top + FAULT_ROW) return null;
+  if (y < top || y > top + FAULT_ROW_PX) return null;
   const band = group.bands.find((each) => {
     const [left, right] = toPixels(frame, each);
     return x >= left && x < right;
@@ -198,25 +198,25 @@ export function describeGroupAt(frame: Picture, x: number, y: number): string | 
 }
 
 /** Returns the top of the view bands, below the link faults. */
-function bandsTop({ scene: { faults } }: Picture): number {
-  return TOP + rowsOf(faults) * FAULT_ROW;
+function bandsTop({ scene: { faults } }: Frame): number {
+  return TOP + countFaultRows(faults) * FAULT_ROW_PX;
 }
 
-function halfHeight({ layout }: Picture): number {
+function halfHeight({ layout }: Frame): number {
   return Math.min(14, layout.gap * 0.3);
 }
 
-function stallBox(frame: Picture, shown: ShownStart): [left: number, right: number] {
+function stallBox(frame: Frame, shown: ShownStart): [left: number, right: number] {
   const [left, right] = toPixels(frame, shown);
-  return [shown.start.isNew ? right : Math.min(left, right - STALL_MIN_PX), right];
+  return [shown.start.isJoiner ? right : Math.min(left, right - STALL_MIN_PX), right];
 }
 
 /** Converts a span to pixels, clamped to just beyond the window's edges. */
 function toPixels(
-  frame: Picture,
+  frame: Frame,
   { from, to }: { readonly from: number; readonly to: number },
 ): [left: number, right: number] {
-  const x = scaleOf(frame);
+  const x = xScale(frame);
   const clamp = (position: number) => Math.min(Math.max(x(position), -50), frame.width + 50);
   return [clamp(from), clamp(to)];
 }

@@ -9,7 +9,7 @@ import { NONE } from "../../model/event_index.ts";
 import { endOfWait, queueLengths } from "../../model/hold_backs.ts";
 import type { HoldBack } from "../../model/hold_backs.ts";
 import type { LaneLayout } from "../../model/lane_layout.ts";
-import { type BarLayout, DIM, MARGIN, type Picture, scaleOf } from "./picture.ts";
+import { type BarLayout, DIM_OPACITY, type Frame, MARGIN_PX, xScale } from "./picture.ts";
 
 /** The distance of the first bar from the lane, and the maximum height of a row. */
 const OFFSET_PX = 7;
@@ -28,8 +28,8 @@ const MOVING_MAX = 1500;
 const RESTING_MAX = 6000;
 
 /** Lays out the bars in a window. */
-export function layOutBars(frame: Omit<Picture, "bars">): BarLayout {
-  const { axis: { places: positions }, viewport: { start, end }, layout, held, isMoving } = frame;
+export function layOutBars(frame: Omit<Frame, "bars">): BarLayout {
+  const { axis: { positions }, viewport: { start, end }, layout, held, isMoving } = frame;
   let rowsUsed = 0;
   let count = 0;
   for (const process of layout.shown) {
@@ -44,19 +44,19 @@ export function layOutBars(frame: Omit<Picture, "bars">): BarLayout {
     Math.ceil(PITCH_MIN / pitchFor(rows, layout)),
     Math.ceil(count / (isMoving ? MOVING_MAX : RESTING_MAX)),
   );
-  return { rows, oneOf: stride };
+  return { rows, stride };
 }
 
-function pitchFor(rows: number, { room: barSpace }: LaneLayout): number {
+function pitchFor(rows: number, { barSpace }: LaneLayout): number {
   return Math.min(PITCH_MAX, (barSpace - OFFSET_PX) / rows);
 }
 
-function rowPitch({ layout, bars: { rows } }: Picture): number {
+function rowPitch({ layout, bars: { rows } }: Frame): number {
   return pitchFor(rows, layout);
 }
 
-export function paintHoldBacks(context: CanvasRenderingContext2D, frame: Picture): void {
-  const isSampled = frame.bars.oneOf > 1;
+export function paintHoldBacks(context: CanvasRenderingContext2D, frame: Frame): void {
+  const isSampled = frame.bars.stride > 1;
   for (const process of frame.layout.shown) {
     if (frame.held[process]!.rows === 0) continue;
     if (isSampled) paintQueue(context, frame, process);
@@ -66,27 +66,27 @@ export function paintHoldBacks(context: CanvasRenderingContext2D, frame: Picture
 }
 
 /** Returns a bar's geometry, for painting and hit testing. */
-export function barOf(frame: Picture, process: number, holdBack: HoldBack): Bar {
+export function barGeometry(frame: Frame, process: number, holdBack: HoldBack): Bar {
   const { from, row } = holdBack;
   const { axis, layout } = frame;
-  const x = scaleOf(frame);
+  const x = xScale(frame);
   const pitch = rowPitch(frame);
   const end = endOfBar(frame, process, holdBack);
   return {
-    left: x(axis.places[from]!),
-    right: x(Math.max(end, axis.places[from]!)),
+    left: x(axis.positions[from]!),
+    right: x(Math.max(end, axis.positions[from]!)),
     top: layout.yOf[process]! + OFFSET_PX + row * pitch,
     thickness: Math.max(1.4, pitch * 0.78),
   };
 }
 
 function endOfBar(
-  { axis, group, scene: { faults } }: Picture,
+  { axis, group, scene: { faults } }: Frame,
   process: number,
   { to, droppedAt }: HoldBack,
 ): number {
   const event = to === NONE ? droppedAt : to;
-  if (event !== NONE) return axis.places[event]!;
+  if (event !== NONE) return axis.positions[event]!;
   return group?.lanes[process]?.end?.at ?? endOfWait(axis, faults, process);
 }
 
@@ -98,16 +98,16 @@ export interface Bar {
   readonly thickness: number;
 }
 
-function paintBars(context: CanvasRenderingContext2D, frame: Picture, process: number): void {
+function paintBars(context: CanvasRenderingContext2D, frame: Frame, process: number): void {
   const { width, held, scene: { index }, palette } = frame;
-  const { oneOf: stride } = frame.bars;
-  const shift = scaleOf(frame)(frame.axis.start) % (STROKE + GAP);
+  const { stride } = frame.bars;
+  const shift = xScale(frame)(frame.axis.start) % (STROKE + GAP);
   for (const holdBack of held[process]!.holdBacks) {
     if (holdBack.row % stride !== 0) continue;
-    const bar = barOf(frame, process, holdBack);
-    if (bar.right < -MARGIN || bar.left > width + MARGIN) continue;
+    const bar = barGeometry(frame, process, holdBack);
+    if (bar.right < -MARGIN_PX || bar.left > width + MARGIN_PX) continue;
     const sender = index.senderOf(holdBack.message);
-    context.globalAlpha = isRelated(frame, process, holdBack) ? 0.85 : DIM * 1.5;
+    context.globalAlpha = isRelated(frame, process, holdBack) ? 0.85 : DIM_OPACITY * 1.5;
     const colour = palette.processes[sender % 8]!;
     context.fillStyle = holdBack.to === NONE ? dashedFill(context, colour, shift) : colour;
     context.fillRect(bar.left, bar.top, Math.max(1, bar.right - bar.left), bar.thickness);
@@ -143,7 +143,7 @@ const patterns = new Map<string, CanvasPattern | null>();
 /** Whether a bar is entirely in the past or future of the selected event, on its lane, or part of its
  * violation. */
 function isRelated(
-  { cones, named: related, scene: { index } }: Picture,
+  { cones, related, scene: { index } }: Frame,
   process: number,
   bar: HoldBack,
 ): boolean {
@@ -153,20 +153,20 @@ function isRelated(
   return relation !== CONCURRENT && (bar.to === NONE || cones.relations[bar.to] === relation);
 }
 
-function paintQueue(context: CanvasRenderingContext2D, frame: Picture, process: number): void {
+function paintQueue(context: CanvasRenderingContext2D, frame: Frame, process: number): void {
   const { width, held, layout, scene: { index }, palette, axis } = frame;
-  const x = scaleOf(frame);
+  const x = xScale(frame);
   const lane = index.lane(process);
   const lengths = queueLengths(index, process, held[process]!);
   const top = layout.yOf[process]! + OFFSET_PX;
   const scale = rowPitch(frame);
   context.beginPath();
-  context.moveTo(-MARGIN, top);
+  context.moveTo(-MARGIN_PX, top);
   let height = 0;
   let peak = 0;
-  let lastX = -MARGIN;
+  let lastX = -MARGIN_PX;
   for (let rank = 0; rank < lane.length; rank++) {
-    const right = Math.min(x(axis.places[lane[rank]!]!), width + MARGIN);
+    const right = Math.min(x(axis.positions[lane[rank]!]!), width + MARGIN_PX);
     peak = Math.max(peak, lengths[rank]! * scale);
     if (right >= lastX + 1) { // Paint the longest queue length within each pixel.
       context.lineTo(lastX, top + height);
@@ -176,7 +176,7 @@ function paintQueue(context: CanvasRenderingContext2D, frame: Picture, process: 
       lastX = right;
     }
     height = lengths[rank]! * scale;
-    if (right >= width + MARGIN) break;
+    if (right >= width + MARGIN_PX) break;
   }
   context.lineTo(lastX, top);
   context.closePath();

@@ -5,10 +5,10 @@
  */
 
 import { DELIVER, MULTICAST } from "../../event_columns.ts";
-import { roomFor, type Span } from "../../model/lane_layout.ts";
+import { findLabelPosition, type Span } from "../../model/lane_layout.ts";
 import type { Palette } from "./palette.ts";
 import { isDense, type VisibleEvents } from "./paint_marks.ts";
-import { FONT_SIZE, isDimmed, type Picture, scaleOf } from "./picture.ts";
+import { FONT_SIZE_PX, type Frame, isDimmed, xScale } from "./picture.ts";
 
 /** The distance of a name from its event, and the minimum distance between names. */
 const ABOVE_PX = 13;
@@ -26,15 +26,15 @@ export interface Label {
   /** The label's centre. */
   readonly x: number;
   /** Whether the label was shifted to avoid others. */
-  readonly isBeside: boolean;
+  readonly isShifted: boolean;
   /** Whether the event is selected or under the pointer. */
-  readonly isFirst: boolean;
+  readonly isFocused: boolean;
 }
 
 /** Places names in order of importance: the selected event, violations, multicasts, deliveries. */
 export function placeLabels(
   context: CanvasRenderingContext2D,
-  frame: Picture,
+  frame: Frame,
   visible: VisibleEvents,
 ): Label[] {
   const { scene, cones, layout: { gap } } = frame;
@@ -53,13 +53,13 @@ export function placeLabels(
   const taken = new Map<number, Span[]>();
   return [...new Set(wanted)].flatMap((e) => {
     const reach = violating.has(e) ? SHIFT_MAX_PX : 0;
-    return placeLabel(context, frame, { event: e, isFirst: isFocused(e), reach }, taken) ?? [];
+    return placeLabel(context, frame, { event: e, isFocused: isFocused(e), reach }, taken) ?? [];
   });
 }
 
 export function paintLabels(
   context: CanvasRenderingContext2D,
-  { scene: { index }, palette, layout: { yOf } }: Picture,
+  { scene: { index }, palette, layout: { yOf } }: Frame,
   labels: readonly Label[],
 ): void {
   context.textAlign = "center";
@@ -67,7 +67,7 @@ export function paintLabels(
   context.lineJoin = "round";
   context.lineWidth = 3;
   context.strokeStyle = palette.bg;
-  for (const { event, name, x, isFirst: isFocused } of labels) {
+  for (const { event, name, x, isFocused } of labels) {
     const isPlain = index.columns.kind[event] !== MULTICAST && !isFocused;
     const y = yOf[index.columns.process[event]!]! - ABOVE_PX;
     context.font = labelFont(palette, isFocused);
@@ -80,8 +80,8 @@ export function paintLabels(
 /** Places a label. Returns null if there is no room. */
 function placeLabel(
   context: CanvasRenderingContext2D,
-  frame: Picture,
-  { event, isFirst: isFocused, reach }: { event: number; isFirst: boolean; reach: number },
+  frame: Frame,
+  { event, isFocused, reach }: { event: number; isFocused: boolean; reach: number },
   taken: Map<number, Span[]>,
 ): Label | null {
   const { scene: { index }, axis, palette, width } = frame;
@@ -89,16 +89,16 @@ function placeLabel(
   const name = index.nameOf(index.messageOf[event]!);
   context.font = labelFont(palette, isFocused);
   const half = context.measureText(name).width / 2;
-  const middle = scaleOf(frame)(axis.places[event]!);
+  const middle = xScale(frame)(axis.positions[event]!);
   const wanted = Math.min(Math.max(middle, half + 2), width - half - 2);
   const spans = taken.get(process) ?? [[-Infinity, -APART_PX], [width + APART_PX, Infinity]];
-  const x = roomFor(wanted, half, spans, { apart: APART_PX, reach });
+  const x = findLabelPosition(wanted, half, spans, { apart: APART_PX, reach });
   if (x === null) return null;
   spans.push([x - half, x + half]);
   taken.set(process, spans);
-  return { event, name, x, isBeside: x !== wanted, isFirst: isFocused };
+  return { event, name, x, isShifted: x !== wanted, isFocused };
 }
 
-function labelFont({ family: fontFamily }: Palette, isFocused: boolean): string {
-  return `${isFocused ? "600 " : ""}${FONT_SIZE}px ${fontFamily}`;
+function labelFont({ fontFamily }: Palette, isFocused: boolean): string {
+  return `${isFocused ? "600 " : ""}${FONT_SIZE_PX}px ${fontFamily}`;
 }

@@ -8,7 +8,7 @@
 
 import { DELIVER, MULTICAST, RECEIVE } from "../../event_columns.ts";
 import { NONE } from "../../model/event_index.ts";
-import { DIM, isDimmed, isEventShown, MARGIN, type Picture, scaleOf } from "./picture.ts";
+import { DIM_OPACITY, type Frame, isDimmed, isEventShown, MARGIN_PX, xScale } from "./picture.ts";
 
 /** The mark of an immediate delivery, inside the disc of its multicast or the ring of its
  * receipt. */
@@ -34,8 +34,8 @@ export interface VisibleEvents {
 }
 
 /** Finds the events in the window. */
-export function visibleEvents(frame: Picture): VisibleEvents {
-  const { axis: { kind, places: positions }, viewport: { start, end }, scene: { index } } = frame;
+export function visibleEvents(frame: Frame): VisibleEvents {
+  const { axis: { kind, positions }, viewport: { start, end }, scene: { index } } = frame;
   const events: number[] = [];
   let inWindow = 0;
   let first = -1;
@@ -56,17 +56,17 @@ export function visibleEvents(frame: Picture): VisibleEvents {
  * If the window shows no event, returns the first one that passes the filter; otherwise {@linkcode
  * NONE}.
  */
-export function firstOutside(frame: Picture): number {
+export function firstOffscreenEvent(frame: Frame): number {
   if (visibleEvents(frame).events.length > 0) return NONE;
-  return frame.axis.places.findIndex((_, event) => isEventShown(frame, event));
+  return frame.axis.positions.findIndex((_, event) => isEventShown(frame, event));
 }
 
 /** Whether there are too many events for individual marks. */
-export function isDense({ width, layout }: Picture, { events }: VisibleEvents): boolean {
+export function isDense({ width, layout }: Frame, { events }: VisibleEvents): boolean {
   return events.length > DENSE * width * layout.shown.length;
 }
 
-function markRadius({ width, layout }: Picture, { events }: VisibleEvents): number {
+function markRadius({ width, layout }: Frame, { events }: VisibleEvents): number {
   const spacing = width * layout.shown.length / Math.max(1, events.length);
   return Math.min(RADIUS_MAX, Math.max(RADIUS_MIN, spacing / 2.4));
 }
@@ -74,7 +74,7 @@ function markRadius({ width, layout }: Picture, { events }: VisibleEvents): numb
 /** Paints the events. Where they overlap, the labelled one is on top. */
 export function paintMarks(
   context: CanvasRenderingContext2D,
-  frame: Picture,
+  frame: Frame,
   visible: VisibleEvents,
   labelled: ReadonlySet<number>,
 ): void {
@@ -106,16 +106,16 @@ function drawMark(
 
 function paintShapes(
   context: CanvasRenderingContext2D,
-  frame: Picture,
+  frame: Frame,
   visible: VisibleEvents,
   labelled: ReadonlySet<number>,
 ): void {
   const { scene: { index }, axis, layout: { yOf }, palette } = frame;
   const { kind, process } = index.columns;
-  const x = scaleOf(frame);
+  const x = xScale(frame);
   const radius = markRadius(frame, visible);
   const overlaps = (a: number, b: number) =>
-    a !== NONE && b !== NONE && Math.abs(x(axis.places[a]!) - x(axis.places[b]!)) < radius;
+    a !== NONE && b !== NONE && Math.abs(x(axis.positions[a]!) - x(axis.positions[b]!)) < radius;
   const shapeOf = (e: number) => {
     const arrival = index.arrivalOf[e]!;
     if (!overlaps(e, arrival)) return kind[e]!;
@@ -138,10 +138,10 @@ function paintShapes(
   for (const [style, events] of [...groups].sort(([a], [b]) => a - b)) {
     const colour = palette.processes[(style >> 1) % 8]!;
     const shape = LAYERS[(style >> 4) % LAYERS.length]!;
-    context.globalAlpha = style % 2 === 1 ? DIM * 1.6 : 1;
+    context.globalAlpha = style % 2 === 1 ? DIM_OPACITY * 1.6 : 1;
     context.beginPath();
     for (const e of events) {
-      const at = axis.places[shape < NESTED_IN_DISC ? e : index.arrivalOf[e]!]!;
+      const at = axis.positions[shape < NESTED_IN_DISC ? e : index.arrivalOf[e]!]!;
       drawMark(context, shape, x(at), yOf[process[e]!]!, radius);
     }
     fillMarks(context, shape, colour, palette.bg);
@@ -167,17 +167,17 @@ function fillMarks(
 /** Paints the number of events in each pixel of a lane: deliveries upwards, others downwards. */
 function paintDensity(
   context: CanvasRenderingContext2D,
-  frame: Picture,
+  frame: Frame,
   { events }: VisibleEvents,
 ): void {
   const { scene: { index }, axis, layout, palette, width } = frame;
   const { kind, process } = index.columns;
-  const x = scaleOf(frame);
+  const x = xScale(frame);
   const columns = Math.ceil(width) + 1;
   const row = new Map(layout.shown.map((p, i) => [p, i]));
   const counts = [0, 1].map(() => new Uint32Array(columns * layout.shown.length));
   for (const e of events) {
-    const column = Math.min(columns - 1, Math.max(0, Math.floor(x(axis.places[e]!))));
+    const column = Math.min(columns - 1, Math.max(0, Math.floor(x(axis.positions[e]!))));
     counts[kind[e] === DELIVER ? 1 : 0]![row.get(process[e]!)! * columns + column]!++;
   }
   const maxCount = Math.max(1, ...counts.map((each) => each.reduce((a, b) => Math.max(a, b), 0)));
@@ -216,6 +216,6 @@ function paintSilhouette(
   context.closePath();
 }
 
-export function isOnScreen({ width }: Picture, x: number): boolean {
-  return x >= -MARGIN && x <= width + MARGIN;
+export function isOnScreen({ width }: Frame, x: number): boolean {
+  return x >= -MARGIN_PX && x <= width + MARGIN_PX;
 }

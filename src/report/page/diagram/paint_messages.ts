@@ -3,12 +3,12 @@
  * trace, each copy has its own line and marker.
  */
 
-import { CONCURRENT, FUTURE, ITSELF, PAST } from "../../model/causal_cones.ts";
+import { CONCURRENT, FUTURE, PAST, SELECTED } from "../../model/causal_cones.ts";
 import { NONE } from "../../model/event_index.ts";
-import type { FlightSign } from "../../model/flight_lines.ts";
-import { DASHES, drawAgain, drawSquare, SIGNS } from "./flight_signs.ts";
-import { isMarked, type MessageLine, type PaintedLines } from "./message_lines.ts";
-import { DIM, type Picture } from "./picture.ts";
+import type { FlightStyle } from "../../model/flight_lines.ts";
+import { DASHES, drawRetransmission, drawSquare, MARKERS } from "./flight_signs.ts";
+import { isHighlighted, type MessageLine, type PaintedLines } from "./message_lines.ts";
+import { DIM_OPACITY, type Frame } from "./picture.ts";
 
 /** With more lines than this, their outlines aren't dashed, which would take too long. */
 const DASHED_MAX = 250;
@@ -17,7 +17,7 @@ const DENSE = 100;
 
 export function paintMessages(
   context: CanvasRenderingContext2D,
-  frame: Picture,
+  frame: Frame,
   { lines }: PaintedLines,
 ): void {
   const { cones } = frame;
@@ -25,7 +25,7 @@ export function paintMessages(
   if (cones !== null) paintOutlines(context, frame, lines);
   const groups = Map.groupBy(lines, (line) => styleKey(frame, line));
   for (const [groupKey, group] of groups) paintGroup(context, frame, groupKey, group);
-  const highlighted = lines.filter((line) => isMarked(frame, line));
+  const highlighted = lines.filter((line) => isHighlighted(frame, line));
   for (
     const [groupKey, group] of Map.groupBy(highlighted, (line) => highlightedStyleKey(frame, line))
   ) {
@@ -43,7 +43,7 @@ export function paintMessages(
 /** Paints all lines of one style together, since each stroke call is slow. */
 function paintGroup(
   context: CanvasRenderingContext2D,
-  { palette }: Picture,
+  { palette }: Frame,
   groupKey: string,
   lines: readonly MessageLine[],
 ): void {
@@ -52,7 +52,7 @@ function paintGroup(
   const crowded = (DENSE / Math.max(DENSE, lines.length)) ** 0.5 * 0.8;
   context.globalAlpha = ALPHAS.get(state!) ?? crowded;
   context.lineWidth = state === "marked" ? 2.6 : style === "retransmission" ? 2 : 1.2;
-  context.setLineDash(DASHES[style as FlightSign]);
+  context.setLineDash(DASHES[style as FlightStyle]);
   context.beginPath();
   for (const { x1, y1, x2, y2 } of lines) {
     context.moveTo(x1, y1);
@@ -64,17 +64,17 @@ function paintGroup(
 /** The opacity of lines by state. `aside` is for lines of the selected message that lead to events
  * unrelated to the selected one. */
 const ALPHAS: ReadonlyMap<string, number> = new Map([
-  ["dim", DIM],
+  ["dim", DIM_OPACITY],
   ["aside", 0.5],
   ["marked", 1],
 ]);
 
-function highlightedStyleKey(frame: Picture, { sender, sign: groupKey, to }: MessageLine): string {
+function highlightedStyleKey(frame: Frame, { sender, style: groupKey, to }: MessageLine): string {
   const isAside = relationOf(frame, to) === CONCURRENT;
   return `${sender % 8} ${isAside ? "aside" : "marked"} ${groupKey}`;
 }
 
-function styleKey(frame: Picture, { sender, sign: groupKey, to }: MessageLine): string {
+function styleKey(frame: Frame, { sender, style: groupKey, to }: MessageLine): string {
   return `${sender % 8} ${relationOf(frame, to) === CONCURRENT ? "dim" : "lit"} ${groupKey}`;
 }
 
@@ -82,20 +82,26 @@ function styleKey(frame: Picture, { sender, sign: groupKey, to }: MessageLine): 
  * Returns the relation of a line's target to the selected event. Returns `SELECTED` if nothing is
  * selected, and for lines that are related only through a violation.
  */
-function relationOf({ cones, named: related, scene }: Picture, to: number): number {
-  if (cones === null) return ITSELF;
+function relationOf({ cones, related, scene }: Frame, to: number): number {
+  if (cones === null) return SELECTED;
   if (to === NONE) return CONCURRENT;
   const relation = cones.relations[to]!;
   const cause = scene.index.causeOf[to]!;
   const isFromInside = cause !== NONE && cones.relations[cause] !== CONCURRENT;
   const isRelated = relation !== CONCURRENT && isFromInside;
-  return relation === ITSELF ? PAST : isRelated ? relation : related.has(to) ? ITSELF : CONCURRENT;
+  return relation === SELECTED
+    ? PAST
+    : isRelated
+    ? relation
+    : related.has(to)
+    ? SELECTED
+    : CONCURRENT;
 }
 
 /** Outlines the lines of the causal past and future, to distinguish the two. */
 function paintOutlines(
   context: CanvasRenderingContext2D,
-  frame: Picture,
+  frame: Frame,
   lines: readonly MessageLine[],
 ): void {
   const { palette } = frame;
@@ -123,10 +129,10 @@ function paintOutlines(
 /** Marks a copy that arrived without causing an event. */
 function paintSquare(
   context: CanvasRenderingContext2D,
-  { palette, cones }: Picture,
+  { palette, cones }: Frame,
   { x2, y2, sender }: MessageLine,
 ): void {
-  context.globalAlpha = cones === null ? 1 : DIM * 2;
+  context.globalAlpha = cones === null ? 1 : DIM_OPACITY * 2;
   context.lineWidth = 1.3;
   context.strokeStyle = palette.processes[sender % 8]!;
   context.fillStyle = palette.bg;
@@ -139,13 +145,13 @@ function paintSquare(
 /** Paints the fate of a copy at the end of its line, or a retransmission marker at the start. */
 function paintMarker(
   context: CanvasRenderingContext2D,
-  frame: Picture,
+  frame: Frame,
   line: MessageLine,
 ): void {
-  const { sign: groupKey, x1, y1, x2, y2, sender, to } = line;
+  const { style: groupKey, x1, y1, x2, y2, sender, to } = line;
   if (groupKey === "message" || groupKey === "duplicate") return;
   const { palette } = frame;
-  context.globalAlpha = relationOf(frame, to) === CONCURRENT ? DIM * 2 : 1;
+  context.globalAlpha = relationOf(frame, to) === CONCURRENT ? DIM_OPACITY * 2 : 1;
   context.lineWidth = 2;
   context.strokeStyle = groupKey === "retransmission"
     ? palette.processes[sender % 8]!
@@ -153,7 +159,7 @@ function paintMarker(
     ? palette.muted
     : palette.bad;
   context.beginPath();
-  if (groupKey === "retransmission") drawAgain(context, x1, y1 + Math.sign(y2 - y1) * 9);
-  else SIGNS[groupKey](context, x2, y2, Math.atan2(y2 - y1, x2 - x1));
+  if (groupKey === "retransmission") drawRetransmission(context, x1, y1 + Math.sign(y2 - y1) * 9);
+  else MARKERS[groupKey](context, x2, y2, Math.atan2(y2 - y1, x2 - x1));
   context.stroke();
 }

@@ -3,21 +3,21 @@
  * and the message copy that the step refers to.
  */
 
-import { endOf, startOf } from "../../model/flight_lines.ts";
-import { placeOfStep } from "../../model/steps/order_steps.ts";
-import { lineOf } from "./message_lines.ts";
+import { lineEnd, lineStart } from "../../model/flight_lines.ts";
+import { stepPosition } from "../../model/steps/order_steps.ts";
+import { flightLine } from "./message_lines.ts";
 import { isOnScreen } from "./paint_marks.ts";
-import { type Picture, scaleOf } from "./picture.ts";
+import { type Frame, xScale } from "./picture.ts";
 
 /** The top of the line, below the axis labels. */
 const TOP_PX = 24;
 const RING_PX = 11;
 
 /** Paints the cursor above everything else, if it is in view. */
-export function paintPresent(context: CanvasRenderingContext2D, frame: Picture): void {
-  const { present: currentStep, axis, layout, palette } = frame;
+export function paintCurrentStep(context: CanvasRenderingContext2D, frame: Frame): void {
+  const { currentStep, axis, layout, palette } = frame;
   if (currentStep === null) return;
-  const x = scaleOf(frame)(placeOfStep(currentStep, axis));
+  const x = xScale(frame)(stepPosition(currentStep, axis));
   if (!isOnScreen(frame, x)) return;
   context.setLineDash([]);
   context.strokeStyle = context.fillStyle = palette.accent;
@@ -41,13 +41,19 @@ export function paintPresent(context: CanvasRenderingContext2D, frame: Picture):
 }
 
 /** Highlights the copy with a thicker line. */
-function paintCopy(context: CanvasRenderingContext2D, frame: Picture): void {
-  const { present: currentStep, axis, layout: { yOf } } = frame;
+function paintCopy(context: CanvasRenderingContext2D, frame: Frame): void {
+  const { currentStep, axis, layout: { yOf } } = frame;
   const copy = currentStep?.flight ?? null;
   if (copy === null) return;
-  const x = scaleOf(frame);
+  const x = xScale(frame);
   const { from, to } = copy.flight;
-  const line = lineOf(copy, x(startOf(copy, axis)), yOf[from]!, x(endOf(copy, axis)), yOf[to]!);
+  const line = flightLine(
+    copy,
+    x(lineStart(copy, axis)),
+    yOf[from]!,
+    x(lineEnd(copy, axis)),
+    yOf[to]!,
+  );
   context.lineWidth = 4;
   context.globalAlpha = 0.5;
   context.beginPath();

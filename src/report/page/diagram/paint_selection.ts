@@ -7,31 +7,31 @@
 
 import { RECEIVE } from "../../event_columns.ts";
 import { FUTURE, PAST } from "../../model/causal_cones.ts";
-import { barOf } from "./paint_hold_backs.ts";
+import { barGeometry } from "./paint_hold_backs.ts";
 import { drawCross } from "./flight_signs.ts";
 import { isOnScreen } from "./paint_marks.ts";
-import { type Picture, scaleOf } from "./picture.ts";
+import { type Frame, xScale } from "./picture.ts";
 
 const BAND_PX = 13;
 
 /** Paints the bands, below everything else. */
-export function paintCones(context: CanvasRenderingContext2D, frame: Picture): void {
+export function paintCones(context: CanvasRenderingContext2D, frame: Frame): void {
   const { cones, scene: { index }, axis, layout, palette, width } = frame;
   if (cones === null) return;
-  const x = scaleOf(frame);
+  const x = xScale(frame);
   const selectedProcess = index.columns.process[cones.event]!;
   for (const process of layout.shown) {
     const lane = index.lane(process);
     const lastPast = lane.findLast((e) => cones.relations[e] === PAST);
     const firstFuture = lane.find((e) => cones.relations[e] === FUTURE);
     const y = layout.yOf[process]!;
-    const selectedX = x(axis.places[cones.event]!);
+    const selectedX = x(axis.positions[cones.event]!);
     if (lastPast !== undefined || process === selectedProcess) {
-      const right = process === selectedProcess ? selectedX : x(axis.places[lastPast!]!);
+      const right = process === selectedProcess ? selectedX : x(axis.positions[lastPast!]!);
       paintBand(context, 0, right, y, palette.past, false);
     }
     if (firstFuture !== undefined || process === selectedProcess) {
-      const left = process === selectedProcess ? selectedX : x(axis.places[firstFuture!]!);
+      const left = process === selectedProcess ? selectedX : x(axis.positions[firstFuture!]!);
       paintBand(context, left, width, y, palette.future, true);
     }
   }
@@ -40,8 +40,8 @@ export function paintCones(context: CanvasRenderingContext2D, frame: Picture): v
 
 /** Paints rings around the selected event, the one under the pointer, and violations, above
  * everything else. */
-export function paintFrames(context: CanvasRenderingContext2D, frame: Picture): void {
-  const { cones, named: related, hovered, scene, palette } = frame;
+export function paintRings(context: CanvasRenderingContext2D, frame: Frame): void {
+  const { cones, related, hovered, scene, palette } = frame;
   context.setLineDash([]);
   const { kind } = scene.index.columns;
   for (const event of related) {
@@ -76,10 +76,10 @@ function paintBand(
 
 function paintViolation(
   context: CanvasRenderingContext2D,
-  frame: Picture,
+  frame: Frame,
   event: number,
 ): void {
-  const at = pointOf(frame, event);
+  const at = eventPoint(frame, event);
   if (at === null) return;
   const { palette } = frame;
   paintRing(context, frame, event, 7.5, palette.bad);
@@ -92,12 +92,12 @@ function paintViolation(
 
 function paintRing(
   context: CanvasRenderingContext2D,
-  frame: Picture,
+  frame: Frame,
   event: number,
   radius: number,
   colour: string,
 ): void {
-  const at = pointOf(frame, event);
+  const at = eventPoint(frame, event);
   if (at === null) return;
   context.beginPath();
   context.lineWidth = 2;
@@ -107,7 +107,7 @@ function paintRing(
 }
 
 /** Paints the bar of the selected message, even if sampling omitted it. */
-function paintSelectedBar(context: CanvasRenderingContext2D, frame: Picture, event: number): void {
+function paintSelectedBar(context: CanvasRenderingContext2D, frame: Frame, event: number): void {
   const { scene: { index }, held, palette } = frame;
   const process = index.columns.process[event]!;
   const message = index.messageOf[event]!;
@@ -115,7 +115,7 @@ function paintSelectedBar(context: CanvasRenderingContext2D, frame: Picture, eve
     each.message === message && (each.from === event || each.to === event)
   );
   if (holdBack === undefined || Number.isNaN(frame.layout.yOf[process]!)) return;
-  const bar = barOf(frame, process, holdBack);
+  const bar = barGeometry(frame, process, holdBack);
   const { top } = bar;
   const thickness = Math.max(4, bar.thickness);
   context.fillStyle = palette.processes[index.senderOf(message) % 8]!;
@@ -126,10 +126,10 @@ function paintSelectedBar(context: CanvasRenderingContext2D, frame: Picture, eve
 }
 
 /** Returns the screen position of an event, or null if it isn't visible. */
-export function pointOf(frame: Picture, event: number): { x: number; y: number } | null {
+export function eventPoint(frame: Frame, event: number): { x: number; y: number } | null {
   const { scene: { index }, axis, layout, isShown } = frame;
   const y = layout.yOf[index.columns.process[event]!]!;
-  const x = scaleOf(frame)(axis.places[event]!);
+  const x = xScale(frame)(axis.positions[event]!);
   if (Number.isNaN(y) || !isOnScreen(frame, x)) return null;
   return isShown[index.messageOf[event]!] === 1 ? { x, y } : null;
 }

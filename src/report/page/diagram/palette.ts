@@ -22,7 +22,7 @@ export interface Palette {
   readonly future: string;
   /** The colours of processes, by number modulo their count. */
   readonly processes: readonly string[];
-  readonly family: string;
+  readonly fontFamily: string;
 }
 
 /** Reads the colours of the current theme. */
@@ -40,6 +40,6 @@ export function readPalette(): Palette {
     past: themeColor("--past"),
     future: themeColor("--future"),
     processes: Array.from({ length: 8 }, (_, p) => themeColor(`--s${p}`)),
-    family: getComputedStyle(document.body).fontFamily,
+    fontFamily: getComputedStyle(document.body).fontFamily,
   };
 }

@@ -19,10 +19,10 @@ export interface BarLayout {
   /** The number of rows that fit. */
   readonly rows: number;
   /** Only every Nth row has bars. */
-  readonly oneOf: number;
+  readonly stride: number;
 }
 
-export interface Picture {
+export interface Frame {
   readonly scene: Scene;
   readonly axis: Axis;
   readonly viewport: Viewport;
@@ -41,9 +41,9 @@ export interface Picture {
   /** The causal past and future of the selected event; null if there is none. */
   readonly cones: CausalCones | null;
   /** If the selected event is part of a violation, all events that the description refers to. */
-  readonly named: ReadonlySet<number>;
+  readonly related: ReadonlySet<number>;
   /** The stepper's current step; null if there is no stepper. */
-  readonly present: OrderStep | null;
+  readonly currentStep: OrderStep | null;
   /** Whether the window is moving, so that frames must be cheap. */
   readonly isMoving: boolean;
   /** The event under the pointer; -1 if there is none. */
@@ -51,8 +51,8 @@ export interface Picture {
 }
 
 /** Returns a function that converts axis positions to pixels from the plot's left edge. */
-export function scaleOf(
-  { viewport: { start, end }, width }: Picture,
+export function xScale(
+  { viewport: { start, end }, width }: Frame,
 ): (position: number) => number {
   const factor = width / (end - start);
   return (position) => (position - start) * factor;
@@ -62,7 +62,7 @@ export function scaleOf(
  * Whether an event's message and lane are shown. Deliveries received by state transfer never are.
  */
 export function isEventShown(
-  { scene, isShown, layout }: Pick<Picture, "scene" | "isShown" | "layout">,
+  { scene, isShown, layout }: Pick<Frame, "scene" | "isShown" | "layout">,
   event: number,
 ): boolean {
   const { index } = scene;
@@ -71,12 +71,12 @@ export function isEventShown(
 }
 
 /** Whether an event is dimmed because it is unrelated to the selected one. */
-export function isDimmed({ cones, named: related }: Picture, event: number): boolean {
+export function isDimmed({ cones, related }: Frame, event: number): boolean {
   return cones !== null && cones.relations[event] === CONCURRENT && !related.has(event);
 }
 
 /** The opacity of dimmed items. */
-export const DIM = 0.16;
+export const DIM_OPACITY = 0.16;
 /** Marks are painted up to this far beyond the window's edges. */
-export const MARGIN = 12;
-export const FONT_SIZE = 12;
+export const MARGIN_PX = 12;
+export const FONT_SIZE_PX = 12;

@@ -8,14 +8,14 @@ import { formatInteger } from "../../../core/protocol/plural.ts";
 import { MULTICAST } from "../../event_columns.ts";
 import { NONE } from "../../model/event_index.ts";
 import { type Excerpt, excerptAround } from "../../model/excerpt.ts";
-import { rowsOf } from "../../model/fault_bands.ts";
+import { countFaultRows } from "../../model/fault_bands.ts";
 import { laneOrder } from "../../model/formats.ts";
 import { type HoldBackLane, holdBacks } from "../../model/hold_backs.ts";
 import { type LaneLayout, layOutLanes } from "../../model/lane_layout.ts";
 import { MessageFilter } from "../../model/message_filter.ts";
-import { narrowed, type Scene } from "../../model/scene.ts";
+import { filterScene, type Scene } from "../../model/scene.ts";
 import { h } from "../elements.ts";
-import { FilterForm, NO_FILTER, type OfferedRun } from "./filter_form.ts";
+import { type FilterChoices, FilterForm, NO_FILTER } from "./filter_form.ts";
 
 /** A note that the diagram shows an excerpt, with a button that shows everything. */
 class ExcerptNote {
@@ -43,7 +43,7 @@ class ExcerptNote {
 
 function describeExcerpt(
   { index, report }: Scene,
-  { hidden, messages, place: description }: Excerpt,
+  { hidden, messages, description }: Excerpt,
 ): string {
   const all = index.processes;
   const sent = report.event.messages ??
@@ -96,19 +96,19 @@ export class RunFilter {
   }
 
   /** Resets the filter for a new run. */
-  begin(scene: Scene, hasMessages: OfferedRun["hasMessages"]): FilteredRun {
-    this.#form.offer(filterChoices(scene, hasMessages));
+  reset(scene: Scene, hasMessages: FilterChoices["hasMessages"]): FilteredRun {
+    this.#form.setChoices(filterChoices(scene, hasMessages));
     this.#chooseExcerpt(scene, scene.opening?.event ?? NONE);
-    return this.run(scene);
+    return this.apply(scene);
   }
 
   /** Adds the processes that have joined a run in progress. */
-  extend(scene: Scene, hasMessages: OfferedRun["hasMessages"]): void {
-    this.#form.offer(filterChoices(scene, hasMessages), this.#form.filter);
+  extend(scene: Scene, hasMessages: FilterChoices["hasMessages"]): void {
+    this.#form.setChoices(filterChoices(scene, hasMessages), this.#form.filter);
   }
 
   /** Applies the filter to a scene. */
-  run(scene: Scene): FilteredRun {
+  apply(scene: Scene): FilteredRun {
     const { index, faults } = scene;
     const { hidden, messages } = this.#form.filter;
     const lanes = laneOrder(scene.report.processes).filter((process) => !hidden.has(process));
@@ -123,12 +123,12 @@ export class RunFilter {
       (arrival) => scene.group?.droppedAt(arrival) ?? NONE,
     );
     return {
-      scene: narrowed(
+      scene: filterScene(
         scene,
         (event) => isShown[index.messageOf[event]!] === 1 && !hidden.has(process[event]!),
       ),
       layout: layOutLanes(index.processes, lanes, {
-        faultRows: rowsOf(faults) + (scene.group === null ? 0 : 1),
+        faultRows: countFaultRows(faults) + (scene.group === null ? 0 : 1),
         hasBars: lanes.length > 0 && held[lanes.at(-1)!]!.rows > 0,
         height: this.#lanesHeight?.(),
       }),
@@ -138,7 +138,7 @@ export class RunFilter {
   }
 
   /** Makes events visible, by moving the excerpt to the first of them or by relaxing the filter. */
-  uncover({ scene, isShown }: FilteredRun, events: readonly number[]): void {
+  ensureVisible({ scene, isShown }: FilteredRun, events: readonly number[]): void {
     const { index: { columns: { process }, messageOf } } = scene;
     const { hidden, messages } = this.#form.filter;
     const isMissing = (event: number) => isShown[messageOf[event]!] === 0;
@@ -164,7 +164,7 @@ export class RunFilter {
 
   #chooseExcerpt(scene: Scene, event: number): void {
     // An excerpt from the start of the run might miss all view changes.
-    const isWhole = this.#lanesHeight !== undefined || (scene.isOfGroup && event === NONE);
+    const isWhole = this.#lanesHeight !== undefined || (scene.opensAtViewChange && event === NONE);
     const excerpt = isWhole ? null : excerptAround(scene, event);
     this.#note.hide();
     if (excerpt === null) return this.#form.set(NO_FILTER);
@@ -179,8 +179,8 @@ export class RunFilter {
 
 function filterChoices(
   { names, report }: Scene,
-  hasMessages: OfferedRun["hasMessages"],
-): OfferedRun {
+  hasMessages: FilterChoices["hasMessages"],
+): FilterChoices {
   return {
     labels: names,
     names: report.processes.map(({ name, logName = name }) => logName),

@@ -13,26 +13,26 @@
 import { type CausalCones, causalCones } from "../../model/causal_cones.ts";
 import { NONE } from "../../model/event_index.ts";
 import { layOutGroup } from "../../model/group_layout.ts";
-import { nextInLane, nextOfMessage, nextOfSome } from "../../model/event_walk.ts";
+import { nextAmong, nextInLane, nextOfMessage } from "../../model/event_walk.ts";
 import { describeEvent } from "../../model/event_words.ts";
-import { makeScene, type Scene } from "../../model/scene.ts";
-import { type OrderStep, orderSteps, placeOfStep } from "../../model/steps/order_steps.ts";
+import { createScene, type Scene } from "../../model/scene.ts";
+import { type OrderStep, orderSteps, stepPosition } from "../../model/steps/order_steps.ts";
 import { TimeWindow } from "../../model/time_window.ts";
-import { namedWith, violationsAt } from "../../model/violation_events.ts";
+import { relatedEvents, violationsAt } from "../../model/violation_events.ts";
 import type { Viewport } from "../../model/viewport.ts";
 import { h } from "../elements.ts";
 import type { LoadedOrder } from "../section.ts";
 import { Stepper } from "../steps/stepper.ts";
 import { onThemeChange } from "../theme.ts";
-import { detailsOf, faultList, labelOf } from "./diagram_text.ts";
+import { describeSelection, diagramLabel, faultList } from "./diagram_text.ts";
 import { FrameLoop } from "./frame_loop.ts";
 import { HINT, type KeyCommand, readKey } from "./keyboard.ts";
 import { diagramLegend } from "./legend.ts";
 import { Overview } from "./overview.ts";
 import { layOutBars } from "./paint_hold_backs.ts";
 import { readPalette } from "./palette.ts";
-import { firstOutside } from "./paint_marks.ts";
-import { isEventShown, type Picture } from "./picture.ts";
+import { firstOffscreenEvent } from "./paint_marks.ts";
+import { type Frame, isEventShown } from "./picture.ts";
 import { type FilteredRun, RunFilter } from "./run_filter.ts";
 import { Stage } from "./stage.ts";
 import { statusText } from "./status_text.ts";
@@ -97,11 +97,10 @@ export class SpaceTimeDiagram {
     });
     this.#overview = new Overview(
       this.#stage.id,
-      (viewport) => this.#move((window) => window.look(viewport)),
+      (viewport) => this.#move((window) => window.setViewport(viewport)),
     );
     this.#toolbar = new Toolbar({
-      chooseAxis: (kind) =>
-        this.#move((window) => window.chooseAxis(kind, this.#cones?.event ?? NONE)),
+      setAxis: (kind) => this.#move((window) => window.setAxis(kind, this.#cones?.event ?? NONE)),
       zoom: (factor) => this.#zoomAtSelected(factor),
       showAll: () => this.#showAll(),
       showViolation: (step) => this.#showViolation(step),
@@ -135,7 +134,7 @@ export class SpaceTimeDiagram {
 
   show(order: LoadedOrder, { grown = false }: ShowOptions = {}): void {
     if (order.events === null) return;
-    const scene = makeScene(order.report, order.events);
+    const scene = createScene(order.report, order.events);
     const before = this.#shown;
     if (grown && before !== null) this.#grow(before, scene);
     else this.#load(scene);
@@ -162,11 +161,11 @@ export class SpaceTimeDiagram {
   /** Highlights the events that are related to an event. */
   #highlight({ index, violations }: Scene, event: number): void {
     this.#cones = event === NONE ? null : causalCones(index, event);
-    this.#related = event === NONE ? NO_EVENTS : namedWith(index, violations, event);
+    this.#related = event === NONE ? NO_EVENTS : relatedEvents(index, violations, event);
   }
 
   #updateDetails(scene: Scene): void {
-    this.#details.textContent = detailsOf(scene, this.#cones);
+    this.#details.textContent = describeSelection(scene, this.#cones);
     this.#details.classList.toggle("selected", this.#cones !== null);
   }
 
@@ -175,11 +174,11 @@ export class SpaceTimeDiagram {
   #load(scene: Scene): void {
     this.#highlight(scene, NONE);
     this.#hovered = NONE;
-    const run = this.#filter.begin(scene, this.#hasMessages);
+    const run = this.#filter.reset(scene, this.#hasMessages);
     this.#stage.setLanes(run.scene, run.layout);
     const { opening } = scene;
     // Membership changes are best seen over the whole run, and their durations on the time axis.
-    const showsGroup = scene.isOfGroup && opening === null && this.#stepper !== null;
+    const showsGroup = scene.opensAtViewChange && opening === null && this.#stepper !== null;
     // Keep the user's choice of axis, so that runs can be compared.
     const kind = this.#shown?.window.axis.kind ??
       (showsGroup && scene.sharesClock ? "time" : undefined);
@@ -214,15 +213,15 @@ export class SpaceTimeDiagram {
     if (this.#shown === null) return;
     const { window, scene } = this.#shown;
     this.#shown = { window, ...this.#filtered(scene) };
-    window.narrow(this.#shown.scene);
-    const first = firstOutside(this.#frame(this.#shown));
+    window.refilter(this.#shown.scene);
+    const first = firstOffscreenEvent(this.#frame(this.#shown));
     if (first !== NONE) this.#move((window) => window.reveal(first));
     this.#stepper?.replace(orderSteps(this.#shown));
     this.#repaintAll();
   }
 
   #filtered(scene: Scene): FilteredRun {
-    const run = this.#filter.run(scene);
+    const run = this.#filter.apply(scene);
     this.#stage.setLanes(run.scene, run.layout);
     return run;
   }
@@ -231,7 +230,7 @@ export class SpaceTimeDiagram {
     if (this.#shown === null) return;
     const { scene, window, held } = this.#shown;
     this.#toolbar.show(window.axis.kind, scene);
-    const goTo = (ms: number) => this.#move((window) => window.centre(window.axis.placeOf(ms)));
+    const goTo = (ms: number) => this.#move((window) => window.centre(window.axis.positionAt(ms)));
     this.#footer.replaceChildren(
       ...viewsTable(scene, goTo),
       diagramLegend(scene, held),
@@ -262,7 +261,7 @@ export class SpaceTimeDiagram {
   /** Zooms by a button or key, keeping the selected event in place. */
   #zoomAtSelected(factor: number): void {
     this.#move((window) => {
-      const fraction = this.#cones === null ? NaN : window.shareOf(this.#cones.event);
+      const fraction = this.#cones === null ? NaN : window.fractionOf(this.#cones.event);
       window.zoom(factor, fraction > 0 && fraction < 1 ? fraction : 0.5);
     });
   }
@@ -272,7 +271,7 @@ export class SpaceTimeDiagram {
     const wanted = action === "reveal"
       ? [event]
       : [event, ...violationsAt(violations, event).flat()];
-    this.#filter.uncover(this.#shown!, wanted);
+    this.#filter.ensureVisible(this.#shown!, wanted);
     this.#move((window) => window[action](event));
     this.#stage.scrollToLane(this.#shown!.layout.shown.indexOf(index.columns.process[event]!));
   }
@@ -284,13 +283,13 @@ export class SpaceTimeDiagram {
   #showViolation(step: 1 | -1): void {
     if (this.#shown === null) return;
     const { scene: { violations, opening }, window } = this.#shown;
-    const fraction = opening === null ? NaN : window.shareOf(opening.event);
+    const fraction = opening === null ? NaN : window.fractionOf(opening.event);
     if (this.#cones === null && fraction > 0 && fraction < 1) {
       return this.#moveSelection(opening!.event, "revealViolation");
     }
     const current = this.#cones?.event ?? window.edge(step === 1 ? "first" : "last") - step / 2;
     this.#moveSelection(
-      nextOfSome(violations.map(({ event }) => event), current, step),
+      nextAmong(violations.map(({ event }) => event), current, step),
       "revealViolation",
     );
   }
@@ -305,7 +304,7 @@ export class SpaceTimeDiagram {
     this.#move((window) => {
       if (event !== undefined) return window.reveal(event);
       const { start, end } = window.viewport;
-      const position = placeOfStep(step, window.axis);
+      const position = stepPosition(step, window.axis);
       if (position < start || position > end) window.centre(position);
     });
   }
@@ -348,9 +347,9 @@ export class SpaceTimeDiagram {
   #execute(command: KeyCommand, shown: ShownRun): void {
     const { scene: { index }, layout } = shown;
     const current = this.#cones?.event ?? NONE;
-    switch (command.do) {
+    switch (command.action) {
       case "pan":
-        return this.#move((window) => window.pan(command.share));
+        return this.#move((window) => window.pan(command.fraction));
       case "zoom":
         return this.#zoomAtSelected(command.factor);
       case "goto":
@@ -383,7 +382,7 @@ export class SpaceTimeDiagram {
     this.#frames.request();
   }
 
-  #frame({ scene, window, layout, isShown, held }: ShownRun): Picture {
+  #frame({ scene, window, layout, isShown, held }: ShownRun): Frame {
     const viewport: Viewport = window.viewport;
     const frame = {
       scene,
@@ -396,8 +395,8 @@ export class SpaceTimeDiagram {
       palette: this.#palette,
       width: this.#stage.width,
       cones: this.#cones,
-      named: this.#related,
-      present: this.#currentStep,
+      related: this.#related,
+      currentStep: this.#currentStep,
       isMoving: this.#frames.isMoving,
       hovered: this.#hovered,
     };
@@ -409,11 +408,11 @@ export class SpaceTimeDiagram {
     const { scene, layout, window } = this.#shown;
     const frame = this.#frame(this.#shown);
     const contents = this.#stage.paint(frame);
-    this.#stage.label = labelOf(scene, layout.shown);
+    this.#stage.label = diagramLabel(scene, layout.shown);
     const text = statusText(frame, { ...contents, ...this.#filter.current });
     if (this.#status.textContent !== text) this.#status.textContent = text;
     if (this.#isOverviewStale) this.#overview.paint(frame, window.whole);
     this.#isOverviewStale = false;
-    this.#overview.place(window.viewport);
+    this.#overview.setWindow(window.viewport);
   }
 }

@@ -13,15 +13,15 @@ import { eventsAt } from "./hit_test.ts";
 import { showLaneNames } from "./lane_names.ts";
 import { paintAxis, paintLanes } from "./paint_axis.ts";
 import { paintFaults } from "./paint_faults.ts";
-import { describeGroupAt, paintLaneParts, paintStarts, paintViews } from "./paint_group.ts";
+import { describeGroupAt, paintLaneSegments, paintViews, paintViewStarts } from "./paint_group.ts";
 import { paintHoldBacks } from "./paint_hold_backs.ts";
 import { paintLabels, placeLabels } from "./paint_labels.ts";
 import { paintMarks, type VisibleEvents, visibleEvents } from "./paint_marks.ts";
 import { type PaintedLines, visibleLines } from "./message_lines.ts";
 import { paintMessages } from "./paint_messages.ts";
-import { paintPresent } from "./paint_present.ts";
-import { paintCones, paintFrames, pointOf } from "./paint_selection.ts";
-import { isEventShown, type Picture } from "./picture.ts";
+import { paintCurrentStep } from "./paint_present.ts";
+import { eventPoint, paintCones, paintRings } from "./paint_selection.ts";
+import { type Frame, isEventShown } from "./picture.ts";
 import { context2d, h } from "../elements.ts";
 
 /** How far the content of a lane extends below its name, in pixels. */
@@ -49,9 +49,9 @@ export class Stage {
   readonly #tip = h("div", { class: "diagram-tip", hidden: true, "aria-hidden": "true" });
   readonly #listener: StageListener;
   #width = 0;
-  #painted: { frame: Picture; lines: PaintedLines } | null = null;
+  #painted: { frame: Frame; lines: PaintedLines } | null = null;
   /** The tooltip for a view marker under the pointer. */
-  #markerTip: { readonly words: string; readonly x: number; readonly y: number } | null = null;
+  #markerTip: { readonly text: string; readonly x: number; readonly y: number } | null = null;
 
   constructor(listener: StageListener) {
     this.#listener = listener;
@@ -111,7 +111,7 @@ export class Stage {
   }
 
   /** Paints a frame, and returns the events and lines that it contained. */
-  paint(frame: Picture): { visible: VisibleEvents; painted: PaintedLines } {
+  paint(frame: Frame): { visible: VisibleEvents; painted: PaintedLines } {
     const visible = visibleEvents(frame);
     const painted = visibleLines(frame);
     this.#painted = { frame, lines: painted };
@@ -122,26 +122,24 @@ export class Stage {
       paintFaults(context, frame);
       paintCones(context, frame);
       if (frame.group === null) paintLanes(context, frame);
-      else paintLaneParts(context, frame);
+      else paintLaneSegments(context, frame);
       paintHoldBacks(context, frame);
       paintMessages(context, frame, painted);
       const labels = placeLabels(context, frame, visible);
-      const labelled = labels.filter(({ isBeside: isShifted }) => !isShifted).map(({ event }) =>
-        event
-      );
-      paintStarts(context, frame);
+      const labelled = labels.filter(({ isShifted }) => !isShifted).map(({ event }) => event);
+      paintViewStarts(context, frame);
       paintMarks(context, frame, visible, new Set(labelled));
       paintLabels(context, frame, labels);
-      paintFrames(context, frame);
-      paintPresent(context, frame);
+      paintRings(context, frame);
+      paintCurrentStep(context, frame);
     }
     this.#positionTip(frame);
     return { visible, painted };
   }
 
   /** Returns the visible event nearest to the middle of the plot, or -1. */
-  nearestToMiddle(frame: Picture): number {
-    const { axis: { places: positions }, viewport: { start, end } } = frame;
+  nearestToMiddle(frame: Frame): number {
+    const { axis: { positions }, viewport: { start, end } } = frame;
     const middle = (start + end) / 2;
     let best = NONE;
     for (const e of visibleEvents(frame).events) {
@@ -180,19 +178,19 @@ export class Stage {
     const events = at === null ? [] : this.#eventsAt(at.x, at.y);
     const event = events.includes(this.#selected) ? this.#selected : events[0] ?? NONE;
     const text = at === null || event !== NONE ? null : this.#textAt(at.x, at.y);
-    this.#markerTip = text === null ? null : { words: text, x: at!.x, y: at!.y };
+    this.#markerTip = text === null ? null : { text, x: at!.x, y: at!.y };
     this.#plot.classList.toggle("pointing", event !== NONE || text !== null);
     this.#listener.hover(event);
     if (this.#painted !== null) this.#positionTip(this.#painted.frame);
   }
 
-  #positionTip(frame: Picture): void {
+  #positionTip(frame: Frame): void {
     const { hovered, width } = frame;
     const point = this.#markerTip ??
-      (hovered === NONE || !isEventShown(frame, hovered) ? null : pointOf(frame, hovered));
+      (hovered === NONE || !isEventShown(frame, hovered) ? null : eventPoint(frame, hovered));
     this.#tip.hidden = point === null;
     if (point === null) return;
-    this.#tip.textContent = this.#markerTip?.words ?? this.#listener.describe(hovered);
+    this.#tip.textContent = this.#markerTip?.text ?? this.#listener.describe(hovered);
     const isLeft = point.x > width / 2;
     this.#tip.style.left = isLeft ? "auto" : `${point.x + 14}px`;
     this.#tip.style.right = isLeft ? `${width - point.x + 14}px` : "auto";

@@ -1,14 +1,14 @@
 /** Describes what the diagram shows and what it omits. */
 
 import { formatInteger } from "../../../core/protocol/plural.ts";
-import { WITHIN } from "../../model/event_words.ts";
+import { EXTENT_SUFFIX } from "../../model/event_words.ts";
 import type { MessageFilter } from "../../model/message_filter.ts";
 import { isDense, type VisibleEvents } from "./paint_marks.ts";
 import type { PaintedLines } from "./message_lines.ts";
-import type { Picture } from "./picture.ts";
+import type { Frame } from "./picture.ts";
 
 /** The content of a frame. */
-export interface Shown {
+export interface FrameContents {
   readonly visible: VisibleEvents;
   readonly painted: PaintedLines;
   readonly filter: MessageFilter;
@@ -18,8 +18,8 @@ export interface Shown {
 
 /** Describes a frame, in sentences. */
 export function statusText(
-  frame: Picture,
-  { visible, painted, filter, isExcerpt }: Shown,
+  frame: Frame,
+  { visible, painted, filter, isExcerpt }: FrameContents,
 ): string {
   return [
     describeClocks(frame),
@@ -29,22 +29,22 @@ export function statusText(
     isDense(frame, visible)
       ? "The height of the bars shows how many events there are; zoom in to see each one."
       : "",
-    painted.oneOf > 1
-      ? `Only one in ${painted.oneOf} messages has its lines drawn; zoom in to see all.`
+    painted.stride > 1
+      ? `Only one in ${painted.stride} messages has its lines drawn; zoom in to see all.`
       : "",
     describeQueues(frame),
     describeTrace(frame),
   ].filter((sentence) => sentence !== "").join(" ");
 }
 
-function describeClocks({ axis, scene: { sharesClock } }: Picture): string {
+function describeClocks({ axis, scene: { sharesClock } }: Frame): string {
   if (axis.kind === "order" || sharesClock) return "";
   return "⚠ The processes' clocks may disagree: on this axis, a message may seem to arrive before it was " +
     "multicast. Compare only times of the same process.";
 }
 
 function describeEvents(
-  { scene: { index, report } }: Picture,
+  { scene: { index, report } }: Frame,
   visible: VisibleEvents,
   isExcerpt: boolean,
 ): string {
@@ -62,14 +62,14 @@ function describeEvents(
     `${formatInteger(total)} shown.`;
 }
 
-function describeLog({ scene: { index, report: { log } } }: Picture): string {
+function describeLog({ scene: { index, report: { log } } }: Frame): string {
   if (log === null || index.length >= log.total) return "";
   return `The report contains events ${formatInteger(log.first + 1)} to ` +
     `${formatInteger(log.first + index.length)}; the others are only in the logs.`;
 }
 
 function describeFilter(
-  { layout, scene: { index } }: Picture,
+  { layout, scene: { index } }: Frame,
   { events, inWindow }: VisibleEvents,
   filter: MessageFilter,
 ): string {
@@ -83,16 +83,16 @@ function describeFilter(
     `${formatInteger(inWindow - events.length)} of these events.`;
 }
 
-function describeQueues(frame: Picture): string {
+function describeQueues(frame: Frame): string {
   const { layout, held, scene: { extent } } = frame;
   const maxRows = layout.shown.reduce((rows, process) => Math.max(rows, held[process]!.rows), 0);
-  const { oneOf: stride } = frame.bars;
+  const { stride } = frame.bars;
   if (maxRows === 0 || stride === 1) return "";
   return `Only one in ${stride} held-back messages has a bar. The shading shows the queue length: up ` +
-    `to ${formatInteger(maxRows)}${WITHIN[extent]}. Filter by message to see all bars.`;
+    `to ${formatInteger(maxRows)}${EXTENT_SUFFIX[extent]}. Filter by message to see all bars.`;
 }
 
-function describeTrace({ scene: { report: { trace } } }: Picture): string {
+function describeTrace({ scene: { report: { trace } } }: Frame): string {
   if (trace === null || trace.left === 0) return "";
   return `${formatInteger(trace.left)} copies that the network carried are not shown.`;
 }

@@ -9,7 +9,7 @@ import type { Scene } from "../../model/scene.ts";
 import { h } from "../elements.ts";
 
 export interface ToolbarListener {
-  chooseAxis(kind: AxisKind): void;
+  setAxis(kind: AxisKind): void;
   zoom(factor: number): void;
   showAll(): void;
   showViolation(step: 1 | -1): void;
@@ -33,7 +33,7 @@ export class Toolbar {
       h("button", { type: "button", "aria-label": label, title: label, onclick }, text);
     this.#axes = new Map(AXES.map(([kind, text]) => [
       kind,
-      h("button", { type: "button", onclick: () => listener.chooseAxis(kind) }, text),
+      h("button", { type: "button", onclick: () => listener.setAxis(kind) }, text),
     ]));
     this.#violations = h(
       "span",

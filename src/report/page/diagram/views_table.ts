@@ -1,9 +1,9 @@
 /** A table of the group's views: their members, who joined or left, and the cost of each change. */
 
 import { plural } from "../../../core/protocol/plural.ts";
-import { milliseconds } from "../../model/event_words.ts";
+import { formatMillis } from "../../model/event_words.ts";
 import type { Scene } from "../../model/scene.ts";
-import { changesOf, costOf, memberNames } from "../../model/change_words.ts";
+import { describeChanges, memberNames, viewCost } from "../../model/change_words.ts";
 import type { ReportedView } from "../../report_data.ts";
 import { h } from "../elements.ts";
 
@@ -18,11 +18,11 @@ export function viewsTable({ report, names }: Scene, goTo: (ms: number) => void)
   if (views === undefined) return [];
   const row = (view: ReportedView, i: number) => {
     const at = Math.min(...view.starts.map((start) => start.at));
-    const changes = changesOf(view, views, names);
-    const cost = i === 0 ? null : costOf(view);
+    const changes = describeChanges(view, views, names);
+    const cost = i === 0 ? null : viewCost(view);
     const startCell = i === 0
       ? "start"
-      : h("button", { type: "button", class: "link", onclick: () => goTo(at) }, milliseconds(at));
+      : h("button", { type: "button", class: "link", onclick: () => goTo(at) }, formatMillis(at));
     return h(
       "tr",
       {},
@@ -30,13 +30,13 @@ export function viewsTable({ report, names }: Scene, goTo: (ms: number) => void)
       h("td", {}, startCell),
       h("td", {}, memberNames(view, names)),
       h("td", {}, changes.length === 0 ? "–" : changes.join(", ")),
-      h("td", {}, cost === null ? "–" : milliseconds(cost.standstillMs)),
+      h("td", {}, cost === null ? "–" : formatMillis(cost.stallMs)),
       h(
         "td",
         {},
         cost === null || cost.waiting === 0
           ? "–"
-          : `${plural(cost.waiting, "message")}, up to ${milliseconds(cost.longestMs)}`,
+          : `${plural(cost.waiting, "message")}, up to ${formatMillis(cost.longestMs)}`,
       ),
     );
   };

@@ -6,20 +6,20 @@
 
 import * as Plot from "@observablehq/plot";
 import { h } from "../elements.ts";
-import { dataTable, type Figure, figure, PLOT_STYLE } from "../figure.ts";
+import { type Chart, createChart, dataTable, PLOT_STYLE } from "../figure.ts";
 import { formatCount, formatMs } from "../../model/formats.ts";
-import { coinciding, type NamedOrder } from "../labels.ts";
+import { findCoinciding, type NamedOrder } from "../labels.ts";
 
 /** Whether latency is measured to the last delivery or to the sender's own. */
-export type Measured = "last" | "own";
+export type LatencyKind = "last" | "own";
 
-const TITLES: Readonly<Record<Measured, string>> = {
+const TITLES: Readonly<Record<LatencyKind, string>> = {
   last: "Time from multicast to the last delivery",
   own: "Time from multicast to the sender's own delivery",
 };
 
 /** Names the processes that must have delivered a message for it to have a latency. */
-function requiredReceivers(lines: readonly Line[], kind: Measured): string {
+function requiredReceivers(lines: readonly Line[], kind: LatencyKind): string {
   if (kind === "own") return "their senders";
   const hasChanges = lines.some(({ report }) => report.views !== undefined);
   return hasChanges ? "all surviving members" : "all processes";
@@ -39,10 +39,10 @@ const EXTRA_WIDTH_PX = 2.6;
 const LOG_MIN = 0.01;
 
 /** Creates the chart; null if this latency wasn't measured. */
-export function distributionFigure(
+export function distributionChart(
   orders: readonly NamedOrder[],
-  kind: Measured,
-): Figure | null {
+  kind: LatencyKind,
+): Chart | null {
   const lines = orders.flatMap((order) => {
     const { latency, event } = order.report;
     const quantiles = latency?.[kind] ?? null;
@@ -53,7 +53,7 @@ export function distributionFigure(
   if (lines.length === 0) return null;
   const floors = kind === "own" ? [] : latencyFloors(lines);
   const median = ({ name, quantiles }: Line) => `${name} ${formatMs(quantiles[50])}`;
-  return figure({
+  return createChart({
     title: TITLES[kind],
     description: `Median latency: ${lines.map(median).join(", ")}.${
       floors.map((floor) => ` Dotted line: ${floorLabel(floor)}.`).join("")
@@ -93,7 +93,7 @@ function draw(
   lines: readonly Line[],
   floors: readonly number[],
   width: number,
-  kind: Measured,
+  kind: LatencyKind,
 ): Element {
   const isPart = lines.some(({ count, all }) => count < all);
   const isLog = needsLog(lines);
@@ -146,12 +146,14 @@ function draw(
 
 /** Returns the groups of coinciding lines, as indices. */
 function coincidingLines(lines: readonly Line[]): number[][] {
-  if (!needsLog(lines)) return coinciding(lines.map(({ quantiles }) => quantiles), slowest(lines));
+  if (!needsLog(lines)) {
+    return findCoinciding(lines.map(({ quantiles }) => quantiles), slowest(lines));
+  }
   const curves = lines.map(({ quantiles }) =>
     quantiles.map((ms) => Math.log(Math.max(ms, LOG_MIN)))
   );
   const min = Math.min(...curves.map(([first]) => first!));
-  return coinciding(curves, Math.log(slowest(lines)) - min);
+  return findCoinciding(curves, Math.log(slowest(lines)) - min);
 }
 
 /** Counts the coinciding lines that are drawn on top of a line. */
@@ -161,7 +163,7 @@ function countAbove(groups: readonly (readonly number[])[], line: number): numbe
 }
 
 /** Returns notes on how to read the chart. */
-function remarks(lines: readonly Line[], kind: Measured): HTMLElement | null {
+function remarks(lines: readonly Line[], kind: LatencyKind): HTMLElement | null {
   const isClamped = needsLog(lines) && lines.some(({ quantiles }) => quantiles[0]! < LOG_MIN);
   const notes = [
     ...describeUncounted(lines, kind),
@@ -176,7 +178,7 @@ function remarks(lines: readonly Line[], kind: Measured): HTMLElement | null {
 /**
  * Says how many messages have no latency, so that an order that loses messages doesn't look fast.
  */
-function describeUncounted(lines: readonly Line[], kind: Measured): string[] {
+function describeUncounted(lines: readonly Line[], kind: LatencyKind): string[] {
   const counts = lines.filter(({ count, all }) => count < all)
     .map(({ name, count, all }) => `${formatCount(count)} of ${formatCount(all)} with ${name}`);
   if (counts.length === 0) return [];

@@ -5,15 +5,15 @@
  */
 
 import * as Plot from "@observablehq/plot";
-import { formatEach, processLabels } from "../../model/formats.ts";
+import { formatAverage, processLabels } from "../../model/formats.ts";
 import { PATH_COLUMNS, pathCells } from "../../path_words.ts";
 import type { RunEvent } from "../../run_event.ts";
 import { h, sectionElement } from "../elements.ts";
-import { dataTable, type Figure, figure, PLOT_STYLE, tableBelow } from "../figure.ts";
+import { type Chart, collapsibleTable, createChart, dataTable, PLOT_STYLE } from "../figure.ts";
 import { type NamedOrder, namedOrders } from "../labels.ts";
 import type { PageContext } from "../section.ts";
-import { distributionFigure } from "./distribution_figure.ts";
-import { pairsFigure } from "./pairs_figure.ts";
+import { distributionChart } from "./distribution_figure.ts";
+import { pairsChart } from "./pairs_figure.ts";
 
 const TITLE = "Paths";
 
@@ -45,7 +45,10 @@ function pathsTable(named: readonly NamedOrder[]): HTMLElement | null {
     { class: "picture wide" },
     h("figcaption", {}, h("h3", {}, TITLE)),
     h("p", { class: "muted legend" }, LEGEND),
-    tableBelow(TITLE, build, { summary: "From each process to each other", isOpen: isMeasured }),
+    collapsibleTable(TITLE, build, {
+      summary: "From each process to each other",
+      isOpen: isMeasured,
+    }),
   );
 }
 
@@ -53,10 +56,10 @@ function pathsTable(named: readonly NamedOrder[]): HTMLElement | null {
 export function latencySection({ report }: PageContext): HTMLElement | null {
   const orders = namedOrders(report.orders);
   const charts = [
-    distributionFigure(orders, "last"),
-    distributionFigure(orders, "own"),
-    ...costFigures(orders),
-    pairsFigure(orders),
+    distributionChart(orders, "last"),
+    distributionChart(orders, "own"),
+    ...costCharts(orders),
+    pairsChart(orders),
   ].flatMap((chart) => chart?.element ?? []);
   const paths = pathsTable(orders);
   if (paths !== null) charts.push(paths);
@@ -72,7 +75,7 @@ const BAR_HEIGHT = 30;
 const CHARACTER_PX = 7.5;
 
 /** Returns charts of datagrams and bytes per message, if they were counted. */
-export function costFigures(orders: readonly NamedOrder[]): Figure[] {
+export function costCharts(orders: readonly NamedOrder[]): Chart[] {
   return [
     costChart(orders, "Datagrams per message", ({ datagrams }) => datagrams),
     costChart(orders, "Bytes per message", ({ bytes }) => bytes),
@@ -83,16 +86,16 @@ function costChart(
   orders: readonly NamedOrder[],
   title: string,
   total: (run: RunEvent) => number | null,
-): Figure | null {
+): Chart | null {
   const bars = orders.flatMap(({ name, color, report: { event } }) => {
     const count = total(event);
     if (count === null || !event.messages) return [];
-    const text = formatEach(count, event.messages);
+    const text = formatAverage(count, event.messages);
     return [{ name, color, each: count / event.messages, text }];
   });
   if (bars.every(({ each }) => each === 0)) return null;
   const widest = Math.max(...bars.map(({ name }) => name.length));
-  return figure({
+  return createChart({
     title,
     description: `${bars.map(({ name, text }) => `${name} ${text}`).join(", ")}.`,
     draw: (width) =>

@@ -3,9 +3,9 @@
 import * as Plot from "@observablehq/plot";
 import type { PairLatency } from "../../report_data.ts";
 import { h } from "../elements.ts";
-import { dataTable, type Figure, figure, PLOT_STYLE } from "../figure.ts";
+import { type Chart, createChart, dataTable, PLOT_STYLE } from "../figure.ts";
 import { formatCount, formatMs } from "../../model/formats.ts";
-import { lengthOf, type NamedOrder, shortPair } from "../labels.ts";
+import { codePointCount, type NamedOrder, shortPair } from "../labels.ts";
 
 /**
  * The maximum number of pairs to draw in side-by-side panels, and in stacked panels. The rest are
@@ -52,11 +52,11 @@ interface Panels {
   readonly pairs: readonly string[];
   readonly width: number;
   readonly marginLeft: number;
-  readonly isBeside: boolean;
+  readonly isSideBySide: boolean;
 }
 
 /** Creates the chart; null if the clocks differ. */
-export function pairsFigure(named: readonly NamedOrder[]): Figure | null {
+export function pairsChart(named: readonly NamedOrder[]): Chart | null {
   const rows = named.flatMap(({ name, color, report }) =>
     (report.latency?.pairs ?? []).map((pair) => toRow(name, color, pair))
   );
@@ -64,7 +64,7 @@ export function pairsFigure(named: readonly NamedOrder[]): Figure | null {
   const pairs = sortedPairs(rows);
   const orders = [...new Set(rows.map(({ order }) => order))];
   const omittedNote = h("span", {});
-  const chart = figure({
+  const chart = createChart({
     title: TITLE,
     description: `How long messages took on ${pairs.length} routes, for ${orders.join(", ")}; ` +
       "the table has the numbers.",
@@ -75,7 +75,7 @@ export function pairsFigure(named: readonly NamedOrder[]): Figure | null {
       omittedNote.textContent = drawn.length === pairs.length
         ? ""
         : ` Only the ${drawn.length} longest of ${pairs.length} routes are drawn; the table has all.`;
-      return draw({ rows, orders, pairs: drawn, width, marginLeft, isBeside: isSideBySide });
+      return draw({ rows, orders, pairs: drawn, width, marginLeft, isSideBySide });
     },
     above: h("p", { class: "muted legend" }, LEGEND, omittedNote),
     table: () => dataTable(TITLE, HEADER, rows.map(cells)),
@@ -86,7 +86,7 @@ export function pairsFigure(named: readonly NamedOrder[]): Figure | null {
 
 /** Returns a left margin as wide as the longest name, if there is room. */
 function marginFor(pairs: readonly string[], width: number): number {
-  const longest = NAMES_GAP + CHARACTER_PX * Math.max(...pairs.map(lengthOf));
+  const longest = NAMES_GAP + CHARACTER_PX * Math.max(...pairs.map(codePointCount));
   return Math.min(longest, Math.max(width / 3, Math.min(NAMES_MAX_PX, width - PANEL_REST_PX)));
 }
 
@@ -128,7 +128,7 @@ function sortedPairs(rows: readonly Row[]): string[] {
   return [...length].sort(([, a], [, b]) => b - a).map(([pair]) => pair);
 }
 
-function draw({ rows, orders, pairs, width, marginLeft, isBeside: isSideBySide }: Panels): Element {
+function draw({ rows, orders, pairs, width, marginLeft, isSideBySide }: Panels): Element {
   const shown = new Set(pairs);
   const data = rows.filter(({ pair }) => shown.has(pair));
   const facet = isSideBySide ? "fx" : "fy";

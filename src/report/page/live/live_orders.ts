@@ -6,7 +6,7 @@
 
 import { sum } from "../../../core/protocol/sum.ts";
 import type { LiveOrder, LiveProgress, LiveVerdict } from "../../live_message.ts";
-import { promisesOf, REPORTED_PROPERTIES, type RunEvent } from "../../run_event.ts";
+import { promisedProperties, REPORTED_PROPERTIES, type RunEvent } from "../../run_event.ts";
 import { h } from "../elements.ts";
 import { formatCount } from "../../model/formats.ts";
 import { outcomeMark } from "../verdict/signs.ts";
@@ -70,7 +70,7 @@ export class LiveOrders {
   }
 
   /** Shows the verdict of the current run. */
-  judge({ run, problems }: LiveVerdict): void {
+  showVerdict({ run, problems }: LiveVerdict): void {
     const row = this.#rows[this.#current];
     if (row === undefined) return;
     row.state.textContent = "finished";
@@ -103,7 +103,7 @@ function createRow(order: string): OrderRow {
 /** Returns a single mark if all promised properties hold, otherwise one for each that doesn't. */
 function promiseMarks(run: RunEvent): HTMLElement[] {
   const { properties } = run;
-  const failing = promisesOf(run).filter((property) => properties[property] !== "holds");
+  const failing = promisedProperties(run).filter((property) => properties[property] !== "holds");
   if (failing.length === 0) return [outcomeMark("holds", true)];
   return failing.map((property) =>
     h("div", {}, `${property} `, outcomeMark(properties[property]!, true))

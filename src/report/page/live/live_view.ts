@@ -5,7 +5,7 @@
  */
 
 import { plural } from "../../../core/protocol/plural.ts";
-import type { LiveBegin, LiveMessage, LiveProgress } from "../../live_message.ts";
+import type { LiveMessage, LiveProgress, LiveStart } from "../../live_message.ts";
 import { LiveRun } from "../../live_run.ts";
 import { h, sectionElement } from "../elements.ts";
 import { describeSize } from "../../model/formats.ts";
@@ -77,7 +77,7 @@ export class LiveView {
   }
 
   /** Resets the view for a new experiment. */
-  begin({ orders, wanted, messagesPerPeer, senders }: LiveBegin): void {
+  begin({ orders, wanted, messagesPerPeer, senders }: LiveStart): void {
     this.#title.textContent = describeSize(wanted, messagesPerPeer, senders);
     document.title = `${this.#title.textContent} - mpcomm live`;
     this.#wanted = wanted;
@@ -86,7 +86,7 @@ export class LiveView {
     this.#note.textContent = "Messages appear here as soon as all processes have registered.";
   }
 
-  take(message: LiveUpdate): void {
+  handle(message: LiveUpdate): void {
     this.#lastMessageAt = performance.now();
     switch (message.type) {
       case "members":
@@ -106,7 +106,7 @@ export class LiveView {
         this.#note.textContent = liveNotes(this.#run);
         return;
       case "returned":
-        this.#run?.return(message);
+        this.#run?.addRestarted(message);
         return this.#processes.refresh();
       case "view":
         return this.#run?.view(message);
@@ -119,7 +119,7 @@ export class LiveView {
         return this.#run?.add(message);
       case "verdict":
         this.#refresh(true);
-        this.#orders.judge(message);
+        this.#orders.showVerdict(message);
         return this.#showStatus(`${message.run.order} finished`);
     }
   }

@@ -24,7 +24,7 @@ const FITTING_MAX = 44;
 const COLUMN_MAX = 64;
 
 /** The inputs of the geometry. */
-export interface MatrixShape {
+export interface MatrixDimensions {
   readonly processes: number;
   readonly columns: number;
   /** The width of the column of process names. */
@@ -34,16 +34,16 @@ export interface MatrixShape {
   /** The zoom factor, relative to the width that fits the box; at least 1. */
   readonly zoom: number;
   /** The horizontal scroll position. */
-  readonly scrolled: number;
+  readonly scrollLeft: number;
 }
 
 export class MatrixGeometry {
-  readonly shape: MatrixShape;
+  readonly dimensions: MatrixDimensions;
   readonly rowHeight: number;
   readonly columnWidth: number;
 
-  constructor(dimensions: MatrixShape) {
-    this.shape = dimensions;
+  constructor(dimensions: MatrixDimensions) {
+    this.dimensions = dimensions;
     this.rowHeight = Math.min(
       ROW_MAX,
       Math.max(ROW_MIN, Math.floor(ROWS_HEIGHT / dimensions.processes)),
@@ -57,12 +57,12 @@ export class MatrixGeometry {
   }
 
   get rowsHeight(): number {
-    return this.rowHeight * this.shape.processes;
+    return this.rowHeight * this.dimensions.processes;
   }
 
   /** The total width, including the parts scrolled out of view. */
   get fullWidth(): number {
-    return this.shape.gutter + this.columnWidth * this.shape.columns;
+    return this.dimensions.gutter + this.columnWidth * this.dimensions.columns;
   }
 
   /** Whether columns have reached their maximum width. */
@@ -71,15 +71,15 @@ export class MatrixGeometry {
   }
 
   /** The visible columns, from `from` up to but excluding `to`. */
-  get seen(): { readonly from: number; readonly to: number } {
-    const { columns, scrolled: scrollLeft, width, gutter } = this.shape;
+  get visibleColumns(): { readonly from: number; readonly to: number } {
+    const { columns, scrollLeft, width, gutter } = this.dimensions;
     const from = Math.max(0, Math.floor(scrollLeft / this.columnWidth));
     const to = Math.min(columns, Math.ceil((scrollLeft + width - gutter) / this.columnWidth));
     return { from, to };
   }
 
   left(column: number): number {
-    return this.shape.gutter + column * this.columnWidth - this.shape.scrolled;
+    return this.dimensions.gutter + column * this.columnWidth - this.dimensions.scrollLeft;
   }
 
   top(process: number): number {
@@ -88,7 +88,7 @@ export class MatrixGeometry {
 
   /** Returns the cell at a point, or null. */
   cellAt(x: number, y: number): Cell | null {
-    const { gutter, scrolled: scrollLeft, columns, processes } = this.shape;
+    const { gutter, scrollLeft, columns, processes } = this.dimensions;
     const column = Math.floor((x - gutter + scrollLeft) / this.columnWidth);
     const process = Math.floor((y - MARKS_HEIGHT) / this.rowHeight);
     const isInside = x >= gutter && column >= 0 && column < columns && process >= 0 &&
@@ -100,8 +100,8 @@ export class MatrixGeometry {
    * Returns a scroll position that shows a column: the current one if the column is visible,
    * otherwise one that centres it.
    */
-  scrolledTo(column: number): number {
-    const { width, gutter, scrolled: scrollLeft } = this.shape;
+  scrollLeftFor(column: number): number {
+    const { width, gutter, scrollLeft } = this.dimensions;
     const available = width - gutter;
     const x = column * this.columnWidth;
     if (x >= scrollLeft && x + this.columnWidth <= scrollLeft + available) return scrollLeft;
@@ -124,14 +124,14 @@ export function dashSteps(rowHeight: number): number {
  * Returns the slot of a sender's dash, counted from the top. The first and last slots stay free.
  * Returns null if there are no dashes.
  */
-export function dashOf(sender: number, senders: number, steps: number): number | null {
+export function dashSlot(sender: number, senders: number, steps: number): number | null {
   const available = steps - 2;
   if (available < 2) return null;
   return 1 +
     (senders <= available ? Math.floor((sender + 0.5) * available / senders) : sender % available);
 }
 
-function fittingWidth({ width, gutter, columns }: MatrixShape): number {
+function fittingWidth({ width, gutter, columns }: MatrixDimensions): number {
   return Math.min(FITTING_MAX, Math.max(1, width - gutter) / Math.max(1, columns));
 }
 

@@ -5,7 +5,7 @@ import type { DeliveryMatrix } from "../../model/delivery_matrix.ts";
 import { formatCount, processLabels } from "../../model/formats.ts";
 import type { ReportedProcess } from "../../report_data.ts";
 import { h } from "../elements.ts";
-import { type Cell, dashOf, dashSteps, ROW_MAX } from "./matrix_geometry.ts";
+import { type Cell, dashSlot, dashSteps, ROW_MAX } from "./matrix_geometry.ts";
 
 /** The maximum number of processes in the legend. */
 const NAMED_MAX = 24;
@@ -32,7 +32,7 @@ export class MatrixLegend {
       const label = labels[process]!;
       const swatch = h("span", { class: "swatch dashed" });
       swatch.style.backgroundColor = `var(--s${process % 8})`;
-      const dash = dashOf(process, processes.length, SWATCH_STEPS);
+      const dash = dashSlot(process, processes.length, SWATCH_STEPS);
       if (dash !== null) swatch.style.setProperty("--dash", `${100 * dash / (SWATCH_STEPS - 1)}%`);
       return h("li", {}, swatch, region === null ? label : `${label}, ${region}`);
     });
@@ -74,7 +74,7 @@ export function describeCell(
   if (!matrix.hasLog(process)) return `${round}: no log of ${name}`;
   const message = matrix.nameAt(process, column) ?? "nothing";
   const roundState = matrix.isOutOfOrder(column) ? "out of order" : "in order";
-  if (matrix.isGone(process, column)) {
+  if (matrix.hasLeft(process, column)) {
     return `${round}, ${roundState}: ${name} was no longer in the group`;
   }
   const verb = matrix.isRestored(process, column)

@@ -5,8 +5,8 @@
  */
 
 import type { DeliveryMatrix } from "../../model/delivery_matrix.ts";
-import { processPaint, themeColor } from "../theme.ts";
-import { inkOn, SenderImage } from "./sender_image.ts";
+import { processCanvasColor, themeColor } from "../theme.ts";
+import { contrastColor, SenderImage } from "./sender_image.ts";
 import {
   type Cell,
   dashSteps,
@@ -25,14 +25,14 @@ const NAME_GAP = 4;
 const TICK_DISTANCE = 64;
 
 /** The highlighted cells. */
-export interface Marked {
+export interface Highlights {
   /** The cell under the pointer or with the focus. */
   readonly cursor: Cell | null;
   /** The same message at all processes. */
   readonly same: readonly Cell[];
   /** The cell of the selected event, and the other cells of its violation. */
   readonly selected: Cell | null;
-  readonly together: readonly Cell[];
+  readonly violation: readonly Cell[];
 }
 
 export class MatrixPainter {
@@ -47,7 +47,7 @@ export class MatrixPainter {
   }
 
   /** Discards the cached image, so that the next frame uses the current theme's colours. */
-  forgetColors(): void {
+  invalidateColors(): void {
     this.#image = null;
   }
 
@@ -58,8 +58,8 @@ export class MatrixPainter {
     return Math.ceil(Math.min(130, Math.max(44, widest + 12)));
   }
 
-  paint(context: CanvasRenderingContext2D, geometry: MatrixGeometry, highlights: Marked): void {
-    const { width, gutter } = geometry.shape;
+  paint(context: CanvasRenderingContext2D, geometry: MatrixGeometry, highlights: Highlights): void {
+    const { width, gutter } = geometry.dimensions;
     context.clearRect(0, 0, width, geometry.height);
     context.font = FONT;
     context.textBaseline = "middle";
@@ -78,7 +78,7 @@ export class MatrixPainter {
   }
 
   #paintCells(context: CanvasRenderingContext2D, geometry: MatrixGeometry): void {
-    const { from, to } = geometry.seen;
+    const { from, to } = geometry.visibleColumns;
     const x = geometry.left(from);
     const width = (to - from) * geometry.columnWidth;
     if (width <= 0) return;
@@ -110,7 +110,7 @@ export class MatrixPainter {
   }
 
   #paintGrid(context: CanvasRenderingContext2D, geometry: MatrixGeometry): void {
-    const { from, to } = geometry.seen;
+    const { from, to } = geometry.visibleColumns;
     const { columnWidth, rowHeight, rowsHeight } = geometry;
     context.fillStyle = themeColor("--bg");
     if (columnWidth >= GRID_WIDTH) {
@@ -129,8 +129,8 @@ export class MatrixPainter {
   #paintMessages(context: CanvasRenderingContext2D, geometry: MatrixGeometry): void {
     if (!this.#hasNames(context, geometry)) return;
     const { columnWidth, rowHeight } = geometry;
-    const { from, to } = geometry.seen;
-    const textColors = Array.from({ length: 8 }, (_, i) => inkOn(processPaint(i)));
+    const { from, to } = geometry.visibleColumns;
+    const textColors = Array.from({ length: 8 }, (_, i) => contrastColor(processCanvasColor(i)));
     context.textAlign = "center";
     for (let process = 0; process < this.#matrix.processes; process++) {
       for (let column = from; column < to; column++) {
@@ -145,7 +145,7 @@ export class MatrixPainter {
 
   /** Marks each round out of order with a triangle, or with a bar if columns are narrow. */
   #paintMarks(context: CanvasRenderingContext2D, geometry: MatrixGeometry): void {
-    const { from, to } = geometry.seen;
+    const { from, to } = geometry.visibleColumns;
     const { columnWidth } = geometry;
     context.fillStyle = themeColor("--bad");
     for (let column = from; column < to; column++) {
@@ -168,7 +168,7 @@ export class MatrixPainter {
   #paintHighlights(
     context: CanvasRenderingContext2D,
     geometry: MatrixGeometry,
-    { cursor, same, selected, together: violation }: Marked,
+    { cursor, same, selected, violation }: Highlights,
   ): void {
     const color = themeColor("--fg");
     const halo = themeColor("--bg");
@@ -190,9 +190,9 @@ export class MatrixPainter {
   }
 
   #paintAxis(context: CanvasRenderingContext2D, geometry: MatrixGeometry): void {
-    const { from, to } = geometry.seen;
+    const { from, to } = geometry.visibleColumns;
     const { first } = this.#matrix;
-    const { gutter, width } = geometry.shape;
+    const { gutter, width } = geometry.dimensions;
     const step = tickStep(TICK_DISTANCE / geometry.columnWidth);
     const y = geometry.top(0) + geometry.rowsHeight;
     context.fillStyle = themeColor("--muted");
@@ -210,7 +210,7 @@ export class MatrixPainter {
 
   #paintNames(context: CanvasRenderingContext2D, geometry: MatrixGeometry): void {
     const every = Math.ceil(NAME_HEIGHT / geometry.rowHeight);
-    const { gutter } = geometry.shape;
+    const { gutter } = geometry.dimensions;
     context.textAlign = "left";
     for (let process = 0; process < this.#matrix.processes; process += every) {
       const y = geometry.top(process) + geometry.rowHeight / 2;

@@ -7,10 +7,10 @@
 import { DeliveryMatrix } from "../../model/delivery_matrix.ts";
 import { type EventIndex, NONE } from "../../model/event_index.ts";
 import { processLabels } from "../../model/formats.ts";
-import { seenViolations, violationsAt } from "../../model/violation_events.ts";
+import { violationEvents, violationsAt } from "../../model/violation_events.ts";
 import type { ReportedVerdict } from "../../report_data.ts";
 import { h } from "../elements.ts";
-import { eventIndexOf } from "../page_data.ts";
+import { getEventIndex } from "../page_data.ts";
 import type { LoadedOrder } from "../section.ts";
 import type { Cell } from "./matrix_geometry.ts";
 import { type MatrixListener, MatrixView } from "./matrix_view.ts";
@@ -42,7 +42,7 @@ export class MatrixPanel {
     this.#name = name;
     this.#processes = processLabels(processes);
     this.#matrix = new DeliveryMatrix(rounds, matrix, processes, views);
-    this.#index = eventIndexOf(order);
+    this.#index = getEventIndex(order);
     this.#verdicts = verdicts;
     const summary = describeMatrix(this.#matrix);
     const omittedNote = describeMissingRounds(this.#matrix);
@@ -66,9 +66,9 @@ export class MatrixPanel {
   }
 
   /** Returns the cells of all violations that include an event. */
-  cellsWith(event: number): Cell[] {
+  violationCells(event: number): Cell[] {
     if (this.#index === null) return [];
-    const violations = seenViolations(this.#index, this.#verdicts);
+    const violations = violationEvents(this.#index, this.#verdicts);
     return violationsAt(violations, event).flat().flatMap((each) => this.cellOf(each) ?? []);
   }
 

@@ -165,7 +165,7 @@ class MatrixSection {
     for (const panel of this.#panels) {
       const isHere = event !== null && panel.number === order;
       const cell = isHere ? panel.cellOf(event) : null;
-      panel.view.select(cell, isHere ? panel.cellsWith(event) : []);
+      panel.view.select(cell, isHere ? panel.violationCells(event) : []);
       if (cell !== null) this.#idleStatus = panel.describe(cell);
     }
     this.#status.textContent = this.#idleStatus;

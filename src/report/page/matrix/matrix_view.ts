@@ -79,13 +79,13 @@ export class MatrixView {
       gutter: this.#gutter,
       width: this.element.clientWidth,
       zoom: this.#zoom,
-      scrolled: this.element.scrollLeft,
+      scrollLeft: this.element.scrollLeft,
     });
   }
 
   /** Zooms relative to the width that fits, keeping the middle fixed. */
   zoomTo(zoom: number): void {
-    const { shape: { scrolled: onScroll, width, gutter }, columnWidth } = this.geometry;
+    const { dimensions: { scrollLeft: onScroll, width, gutter }, columnWidth } = this.geometry;
     const half = (width - gutter) / 2;
     const middle = (onScroll + half) / columnWidth;
     this.#zoom = zoom;
@@ -110,12 +110,12 @@ export class MatrixView {
 
   /** Redraws in the colours of the current theme. */
   recolor(): void {
-    this.#painter.forgetColors();
+    this.#painter.invalidateColors();
     this.#draw();
   }
 
   #show(column: number): void {
-    this.element.scrollLeft = this.geometry.scrolledTo(column);
+    this.element.scrollLeft = this.geometry.scrollLeftFor(column);
   }
 
   #onScroll(): void {
@@ -124,7 +124,7 @@ export class MatrixView {
   }
 
   #firstVisibleCell(): Cell {
-    return { process: 0, column: this.geometry.seen.from };
+    return { process: 0, column: this.geometry.visibleColumns.from };
   }
 
   #cellAt(event: PointerEvent): Cell | null {
@@ -192,7 +192,7 @@ export class MatrixView {
 
   #drawNow(): void {
     const geometry = this.geometry;
-    const { height, fullWidth, shape: { width } } = geometry;
+    const { height, fullWidth, dimensions: { width } } = geometry;
     if (width === 0) return;
     const ratio = devicePixelRatio;
     this.#canvas.width = Math.round(width * ratio);
@@ -205,7 +205,7 @@ export class MatrixView {
       cursor: this.#cursor,
       same: this.#sameMessage(),
       selected: this.#selected,
-      together: this.#violation,
+      violation: this.#violation,
     });
   }
 

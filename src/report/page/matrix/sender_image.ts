@@ -7,8 +7,8 @@
  */
 
 import type { DeliveryMatrix } from "../../model/delivery_matrix.ts";
-import { processPaint, themeColor } from "../theme.ts";
-import { dashOf } from "./matrix_geometry.ts";
+import { processCanvasColor, themeColor } from "../theme.ts";
+import { dashSlot } from "./matrix_geometry.ts";
 
 /** Deliveries recovered by state transfer are translucent, so that the hatching shows through. */
 const MISSED_ALPHA = 120;
@@ -24,10 +24,10 @@ export class SenderImage {
     const { processes, columns } = matrix;
     this.canvas.width = Math.max(1, columns);
     this.canvas.height = Math.max(1, processes * steps);
-    const colors = Array.from({ length: 8 }, (_, i) => toPixel(processPaint(i)));
-    const pale = Array.from({ length: 8 }, (_, i) => toPixel(processPaint(i), MISSED_ALPHA));
+    const colors = Array.from({ length: 8 }, (_, i) => toPixel(processCanvasColor(i)));
+    const pale = Array.from({ length: 8 }, (_, i) => toPixel(processCanvasColor(i), MISSED_ALPHA));
     const dashColor = toPixel(themeColor("--bg"));
-    const dashes = Array.from({ length: processes }, (_, i) => dashOf(i, processes, steps));
+    const dashes = Array.from({ length: processes }, (_, i) => dashSlot(i, processes, steps));
     const pixels = new Uint32Array(this.canvas.width * this.canvas.height);
     for (let process = 0; process < processes; process++) {
       for (let column = 0; column < columns; column++) {
@@ -53,7 +53,7 @@ function toPixel(color: string, alpha = 255): number {
 }
 
 /** Returns black or white, whichever is more readable on the colour. */
-export function inkOn(color: string): string {
+export function contrastColor(color: string): string {
   const [red, green, blue] = channels(color);
   return red * 0.299 + green * 0.587 + blue * 0.114 > 140 ? "#000000" : "#ffffff";
 }

@@ -7,21 +7,21 @@
 import { h } from "../elements.ts";
 
 /** A drop-down list. Its value is the index of the selected item. */
-export interface Choice {
+export interface Dropdown {
   readonly element: HTMLElement;
   /** Null if nothing is selected. */
   readonly value: number | null;
   /** Selects an item and calls the change listener. */
-  choose(value: number): void;
+  select(value: number): void;
 }
 
 /** @param none The text of the item that selects nothing. */
-export function choice(
+export function createDropdown(
   name: string,
   none: string,
   texts: readonly string[],
   onChange: () => void,
-): Choice {
+): Dropdown {
   const select = h(
     "select",
     { onchange: onChange },
@@ -33,7 +33,7 @@ export function choice(
     get value() {
       return select.value === "" ? null : Number(select.value);
     },
-    choose(value) {
+    select(value) {
       select.value = String(value);
       onChange();
     },

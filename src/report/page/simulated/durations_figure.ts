@@ -5,9 +5,9 @@
  */
 
 import * as Plot from "@observablehq/plot";
-import { logDomain, logPlace, thinOut } from "../../model/lanes/lane_items.ts";
+import { dropOverlapping, logDomain, logPosition } from "../../model/lanes/lane_items.ts";
 import { h } from "../elements.ts";
-import { type Figure, figure, type FigureParts, PLOT_STYLE } from "../figure.ts";
+import { type Chart, type ChartOptions, createChart, PLOT_STYLE } from "../figure.ts";
 import { formatCount, processColor } from "../../model/formats.ts";
 import { processSymbol } from "./process_shapes.ts";
 
@@ -23,7 +23,7 @@ export interface Duration {
   readonly tip: string;
 }
 
-export interface DurationsParts extends Omit<FigureParts, "draw"> {
+export interface DurationsChartOptions extends Omit<ChartOptions, "draw"> {
   readonly durations: readonly Duration[];
   /** The duration of the run. */
   readonly durationMs: number;
@@ -42,7 +42,7 @@ const MIN_MS = 0.01;
 /** The label of the lowest tick if any durations were clamped. */
 const MIN_LABEL = `≤ ${MIN_MS}`;
 
-export function durationsFigure(options: DurationsParts): Figure {
+export function durationsChart(options: DurationsChartOptions): Chart {
   const { durations, durationMs, xLabel, yLabel, markedAt, markedMs, ...rest } = options;
   const shown = durations.map((duration) => ({
     ...duration,
@@ -75,10 +75,10 @@ export function durationsFigure(options: DurationsParts): Figure {
         markedAt === undefined ? null : Plot.ruleX([markedAt / 1000], line),
         markedMs === undefined ? null : Plot.ruleY([markedMs], line),
         Plot.dot(
-          thinOut(shown, ({ at, tookMs, shape, isFilled }) => ({
+          dropOverlapping(shown, ({ at, tookMs, shape, isFilled }) => ({
             x: at * width / durationMs,
-            y: logPlace(tookMs, domain, HEIGHT),
-            look: `${shape} ${isFilled}`,
+            y: logPosition(tookMs, domain, HEIGHT),
+            styleKey: `${shape} ${isFilled}`,
           })),
           {
             x: ({ at }) => at / 1000,
@@ -102,5 +102,5 @@ export function durationsFigure(options: DurationsParts): Figure {
     } took less than ${MIN_MS} ms, and ` +
       `are drawn at ${MIN_LABEL}.`,
   );
-  return figure({ ...rest, draw, legend: h("div", {}, rest.legend ?? null, remark) });
+  return createChart({ ...rest, draw, legend: h("div", {}, rest.legend ?? null, remark) });
 }

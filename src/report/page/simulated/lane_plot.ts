@@ -6,11 +6,11 @@
 
 import * as Plot from "@observablehq/plot";
 import {
+  dropOverlapping,
   type LaneBar,
   type LaneItems,
   type LaneMark,
   type LaneRule,
-  thinOut,
   visibleBars,
 } from "../../model/lanes/lane_items.ts";
 import { type BarLabel, barLabels, LETTER_PX, ruleLabels } from "../../model/lanes/lane_labels.ts";
@@ -48,12 +48,12 @@ export function lanePlot(items: LaneItems, window: TimeSpan, sizes: LaneSizes): 
   const { width, laneHeight } = sizes;
   const msPerPixel = pixelMs(lanes, window, width);
   const bars = visibleBars(items.bars, window, msPerPixel);
-  const marks = thinOut(
+  const marks = dropOverlapping(
     items.marks.filter(({ at }) => at >= from && at <= to),
-    ({ at, lane, place: y, symbol, color }) => ({
+    ({ at, lane, y, symbol, color }) => ({
       x: at / msPerPixel,
       y: (lane + y) * laneHeight,
-      look: `${symbol} ${color}`,
+      styleKey: `${symbol} ${color}`,
     }),
   );
   const labels = barLabels(bars, marks, { msPerPixel, laneHeight });
@@ -111,7 +111,7 @@ const middle = ({ lane, top, bottom }: LaneBar) => lane + (top + bottom) / 2;
 
 function barMarks(bars: readonly LaneBar[], labels: readonly BarLabel[]): Plot.Markish[] {
   // Labels in other colours are on bars with enough contrast, so they need no halo.
-  const isPlain = ({ bar }: BarLabel) => bar.ink === "var(--fg)";
+  const isPlain = ({ bar }: BarLabel) => bar.labelColor === "var(--fg)";
   const textMark = (subset: readonly BarLabel[], halo: Plot.TextOptions) =>
     Plot.text(subset, {
       x: "at",
@@ -211,7 +211,7 @@ function clickable(marks: readonly LaneMark[]): Plot.RenderFunction {
 function tips(bars: readonly LaneBar[], marks: readonly LaneMark[]): Plot.Markish {
   const points = [
     ...bars.map((item) => ({ x: (item.from + item.to) / 2, y: middle(item), tip: item.tip })),
-    ...marks.map(({ lane, place: y, at, tip }) => ({ x: at, y: lane + y, tip })),
+    ...marks.map(({ lane, y, at, tip }) => ({ x: at, y: lane + y, tip })),
   ];
   return Plot.tip(
     points,

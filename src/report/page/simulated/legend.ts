@@ -4,11 +4,11 @@
  * @module
  */
 
-import type { ShownBreach } from "../../model/lanes/breaches.ts";
+import type { LocatedViolation } from "../../model/lanes/breaches.ts";
 import { h, svgElement } from "../elements.ts";
-import type { Choice } from "./choice.ts";
-import type { BreachLinks } from "./run_verdict.ts";
-import { type Sign, SIGNS } from "./signs.ts";
+import type { Dropdown } from "./choice.ts";
+import type { ViolationLinks } from "./run_verdict.ts";
+import { type Icon, ICONS } from "./signs.ts";
 import type { Timeline } from "./timeline.ts";
 
 /**
@@ -17,45 +17,45 @@ import type { Timeline } from "./timeline.ts";
  *
  * @param messages The message selector; null if there is none.
  */
-export function breachLinks(
-  breaches: readonly ShownBreach[],
-  messages: Choice | null,
+export function violationLinks(
+  violations: readonly LocatedViolation[],
+  messages: Dropdown | null,
   lanes: Timeline,
-): BreachLinks {
-  return new Map(breaches.map(({ property, message, at }) => [property, () => {
-    if (message !== null) messages?.choose(message);
+): ViolationLinks {
+  return new Map(violations.map(({ property, message, at }) => [property, () => {
+    if (message !== null) messages?.select(message);
     lanes.show(at);
     lanes.element.scrollIntoView({ block: "nearest" });
   }]));
 }
 
 /** Returns the legend entry for violations, if there are any. */
-export function breachLegend(breaches: readonly ShownBreach[]): LegendEntry[] {
-  return breaches.length === 0 ? [] : [{ sign: SIGNS.breach, text: "violation" }];
+export function violationLegend(violations: readonly LocatedViolation[]): LegendEntry[] {
+  return violations.length === 0 ? [] : [{ icon: ICONS.violation, text: "violation" }];
 }
 
 export interface LegendEntry {
-  readonly sign: Sign;
+  readonly icon: Icon;
   readonly text: string;
 }
 
 /** The legend entries for the faults of nodes and links. */
 export const FAULT_LEGEND: readonly LegendEntry[] = [
-  { sign: SIGNS.pause, text: "paused, or links blocked" },
-  { sign: SIGNS.crash, text: "crashed, or links cut" },
-  { sign: SIGNS.absent, text: "left, or not started" },
+  { icon: ICONS.pause, text: "paused, or links blocked" },
+  { icon: ICONS.crash, text: "crashed, or links cut" },
+  { icon: ICONS.absent, text: "left, or not started" },
 ];
 
 /** Creates a legend from icons and their meanings. */
-export function legendOf(entries: readonly LegendEntry[]): HTMLElement {
+export function createLegend(entries: readonly LegendEntry[]): HTMLElement {
   return h(
     "ul",
     { class: "legend signs" },
-    ...entries.map(({ sign: icon, text }) => h("li", {}, signElement(icon), ` ${text}`)),
+    ...entries.map(({ icon, text }) => h("li", {}, iconElement(icon), ` ${text}`)),
   );
 }
 
-export function signElement({ tag, attributes }: Sign): Element {
+export function iconElement({ tag, attributes }: Icon): Element {
   const svg = svgElement("svg", { width: 22, height: 14, "aria-hidden": "true" });
   svg.append(svgElement(tag, attributes));
   return svg;

@@ -1,9 +1,9 @@
 /** The shapes that identify processes in scatter plots, and their legend. */
 
 import { processColor } from "../../model/formats.ts";
-import { shapeOf } from "../../model/shapes.ts";
+import { processShape } from "../../model/shapes.ts";
 import { h } from "../elements.ts";
-import { signElement } from "./legend.ts";
+import { iconElement } from "./legend.ts";
 
 /** More names would take more room than the plot. */
 const NAMED_MAX = 24;
@@ -17,7 +17,7 @@ export function processSymbol(process: number): PlotSymbol {
   return {
     draw(context, size) {
       const radius = Math.sqrt(size / Math.PI);
-      shapeOf(process).forEach(([x, y], i) => {
+      processShape(process).forEach(([x, y], i) => {
         if (i === 0) context.moveTo(radius * x, radius * y);
         else context.lineTo(radius * x, radius * y);
       });
@@ -29,9 +29,9 @@ export function processSymbol(process: number): PlotSymbol {
 /** Lists the processes with their shapes and colours. */
 export function processLegend(names: readonly string[]): HTMLElement {
   const items = names.slice(0, NAMED_MAX).map((name, process) => {
-    const corners = shapeOf(process).map(([x, y]) => `${11 + 4 * x} ${7 + 4 * y}`);
+    const corners = processShape(process).map(([x, y]) => `${11 + 4 * x} ${7 + 4 * y}`);
     const attributes = { d: `M${corners.join("L")}Z`, fill: processColor(process) };
-    return h("li", {}, signElement({ tag: "path", attributes }), ` ${name}`);
+    return h("li", {}, iconElement({ tag: "path", attributes }), ` ${name}`);
   });
   const rest = names.length - items.length;
   return h(

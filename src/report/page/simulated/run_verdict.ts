@@ -4,19 +4,19 @@
  */
 
 import { plural } from "../../../core/protocol/plural.ts";
-import { capital, formatCount } from "../../model/formats.ts";
-import type { Excerpt, JudgedProperty, ShownRun } from "../../simulated_run.ts";
+import { capitalize, formatCount } from "../../model/formats.ts";
+import type { Excerpt, PropertyVerdict, ShownRun } from "../../simulated_run.ts";
 import { h } from "../elements.ts";
 import { outcomeMark } from "../verdict/signs.ts";
 
 /** For each property, a function that shows its violation. */
-export type BreachLinks = ReadonlyMap<string, () => void>;
+export type ViolationLinks = ReadonlyMap<string, () => void>;
 
 /** Creates the elements that precede the charts. */
 export function runVerdict(
   run: ShownRun,
   summary: readonly string[],
-  links: BreachLinks = new Map(),
+  links: ViolationLinks = new Map(),
 ): HTMLElement[] {
   const violated = run.properties.filter(({ sentence }) => sentence !== null);
   return [
@@ -27,7 +27,7 @@ export function runVerdict(
   ];
 }
 
-function countViolations(violated: readonly JudgedProperty[]): string {
+function countViolations(violated: readonly PropertyVerdict[]): string {
   const promised = violated.filter(({ isPromised }) => isPromised).length;
   const others = violated.length - promised;
   if (violated.length === 0) return "No violations.";
@@ -41,8 +41,8 @@ function countViolations(violated: readonly JudgedProperty[]): string {
 }
 
 function propertyTable(
-  properties: readonly JudgedProperty[],
-  links: BreachLinks,
+  properties: readonly PropertyVerdict[],
+  links: ViolationLinks,
 ): HTMLElement {
   return h(
     "table",
@@ -67,12 +67,12 @@ function propertyTable(
   );
 }
 
-function violatedFirst(a: JudgedProperty, b: JudgedProperty): number {
+function violatedFirst(a: PropertyVerdict, b: PropertyVerdict): number {
   return Number(a.sentence === null) - Number(b.sentence === null);
 }
 
 function propertyRow(
-  { property, meaning: description, isPromised, sentence }: JudgedProperty,
+  { property, description, isPromised, sentence }: PropertyVerdict,
   show: (() => void) | undefined,
 ): HTMLElement {
   return h(
@@ -89,7 +89,7 @@ function propertyRow(
       "td",
       {},
       description === "" ? null : h("span", { class: "muted" }, `${description}. `),
-      sentence === null ? null : witness(`${capital(sentence)}.`, show),
+      sentence === null ? null : witness(`${capitalize(sentence)}.`, show),
     ),
   );
 }
@@ -140,7 +140,7 @@ function indentLevel(name: string): number {
 }
 
 /** Returns a note for each list that is only partly shown. */
-export function leftOut(
+export function excerptNotes(
   excerpts: readonly (readonly [excerpt: Excerpt<unknown>, noun: string])[],
 ): HTMLElement[] {
   return excerpts.filter(([{ items, total }]) => items.length < total)
@@ -156,7 +156,7 @@ export function leftOut(
 }
 
 /** Returns a note on items omitted from the end of a list, or null if there are none. */
-export function leftBehind(omitted: number, noun: string): HTMLElement | null {
+export function omittedNote(omitted: number, noun: string): HTMLElement | null {
   return omitted === 0
     ? null
     : h("p", { class: "legend muted" }, `${formatCount(omitted)} more ${noun} are not shown.`);

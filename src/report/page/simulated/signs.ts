@@ -1,7 +1,7 @@
 /** Icons for the legends of several charts. */
 
 /** One SVG shape in a 22 by 14 box. */
-export interface Sign {
+export interface Icon {
   readonly tag: "rect" | "circle" | "path";
   readonly attributes: Readonly<Record<string, string | number>>;
 }
@@ -9,14 +9,14 @@ export interface Sign {
 const FG = "var(--fg)";
 const DIAMOND = "M11 1.5L16.5 7L11 12.5L5.5 7Z";
 
-export const SIGNS = {
+export const ICONS = {
   use: box(2, 10, { fill: "var(--s0)" }),
   wait: box(5, 4, { fill: "var(--s0)", "fill-opacity": 0.35 }),
   token: box(4, 6, { fill: FG, "fill-opacity": 0.65 }),
   pause: box(0, 14, { fill: "url(#delayed)" }),
   crash: box(0, 14, { fill: "url(#stopped)" }),
   absent: box(0, 14, { fill: "var(--muted)", "fill-opacity": 0.3 }),
-  life: box(4, 6, { fill: "var(--s0)", "fill-opacity": 0.5 }),
+  running: box(4, 6, { fill: "var(--s0)", "fill-opacity": 0.5 }),
   offline: box(5, 4, { fill: "var(--bg)", stroke: FG }),
   missed: box(6, 2, { fill: "var(--muted)" }),
   circle: {
@@ -26,23 +26,23 @@ export const SIGNS = {
   dot: { tag: "circle", attributes: { cx: 11, cy: 7, r: 4, fill: FG } },
   diamond: line(DIAMOND),
   times: line("M7 3L15 11M15 3L7 11"),
-  breach: line("M7 3L15 11M15 3L7 11", "var(--bad)"),
-  made: { tag: "path", attributes: { d: DIAMOND, fill: FG } },
+  violation: line("M7 3L15 11M15 3L7 11", "var(--bad)"),
+  newToken: { tag: "path", attributes: { d: DIAMOND, fill: FG } },
   tick: line("M11 2V12"),
-} as const satisfies Readonly<Record<string, Sign>>;
+} as const satisfies Readonly<Record<string, Icon>>;
 
 /** Returns a line sample with a colour and a dash pattern. */
-export function lineSign(stroke: string, dashes: string): Sign {
+export function lineIcon(stroke: string, dashes: string): Icon {
   return {
     tag: "path",
     attributes: { d: "M0 7H22", stroke, "stroke-width": 2.4, "stroke-dasharray": dashes },
   };
 }
 
-function box(y: number, height: number, style: Sign["attributes"]): Sign {
+function box(y: number, height: number, style: Icon["attributes"]): Icon {
   return { tag: "rect", attributes: { x: 1, y, width: 20, height, ...style } };
 }
 
-function line(d: string, stroke: string = FG): Sign {
+function line(d: string, stroke: string = FG): Icon {
   return { tag: "path", attributes: { d, fill: "none", stroke, "stroke-width": 1.6 } };
 }

@@ -6,22 +6,22 @@
 import type { FaultSpan } from "../../../core/history/network_trace.ts";
 import { faultRows } from "../../model/lanes/fault_bars.ts";
 import type { LaneItems } from "../../model/lanes/lane_items.ts";
-import { type TimeSpan, WindowFrame } from "../../model/lanes/window_frame.ts";
+import { type TimeSpan, WindowBounds } from "../../model/lanes/window_frame.ts";
 import type { Step } from "../../model/steps/step.ts";
 import { formatAt } from "../../model/formats.ts";
 import { h } from "../elements.ts";
-import { dataTable, type Figure, figure, type FigureParts } from "../figure.ts";
+import { type Chart, type ChartOptions, createChart, dataTable } from "../figure.ts";
 import { Stepper } from "../steps/stepper.ts";
 import { faultPatterns } from "./fault_patterns.ts";
 import { lanePlot, marginFor, pixelMs } from "./lane_plot.ts";
-import { listenToKeys, listenToPointer, type Moves, windowBar } from "./window_controls.ts";
+import { listenToKeys, listenToPointer, type WindowActions, windowBar } from "./window_controls.ts";
 
-export interface TimelineParts extends Omit<FigureParts, "draw"> {
+export interface TimelineOptions extends Omit<ChartOptions, "draw"> {
   /** Returns what to draw, which may depend on a selection. */
   readonly items: () => LaneItems;
   readonly durationMs: number;
   /** The initial time window; null for the whole run. */
-  readonly opensWith: TimeSpan | null;
+  readonly initialWindow: TimeSpan | null;
   /** Returns the steps, which may also depend on the selection. */
   readonly steps: () => readonly Step[];
   /**
@@ -30,10 +30,10 @@ export interface TimelineParts extends Omit<FigureParts, "draw"> {
    */
   readonly names: readonly string[];
   /** Other charts with the same time axis (in seconds), which also show the stepper's cursor. */
-  readonly others: readonly Figure[];
+  readonly linkedCharts: readonly Chart[];
 }
 
-export interface Timeline extends Figure {
+export interface Timeline extends Chart {
   /** Moves the cursor to a time, and scrolls the window there if necessary. */
   show(at: number): void;
 }
@@ -45,18 +45,17 @@ const LANE_MAX_PX = 46;
 
 const ZOOM = 0.5;
 
-export function timeline(
-  { items, durationMs, opensWith: initialWindow, steps, names, others: linkedCharts, ...options }:
-    TimelineParts,
+export function createTimeline(
+  { items, durationMs, initialWindow, steps, names, linkedCharts, ...options }: TimelineOptions,
 ): Timeline {
-  const bounds = new WindowFrame(durationMs);
+  const bounds = new WindowBounds(durationMs);
   const lanes = items().lanes;
   const laneHeight = Math.min(LANE_MAX_PX, Math.max(LANE_MIN_PX, HEIGHT_PX / lanes.length));
   let window = initialWindow === null ? bounds.whole : bounds.fit(initialWindow);
   let width = 0;
   let cursorAt = NaN;
   const windowLabel = h("output", { class: "muted" });
-  const chart = figure({
+  const chart = createChart({
     ...options,
     isInteractive: true,
     description:
@@ -76,7 +75,7 @@ export function timeline(
   const zoomAnchor = () => cursorAt >= window.from && cursorAt <= window.to ? cursorAt : undefined;
   const timeAt = (px: number) => window.from + (px - marginFor(lanes, width)) * perPixel();
   const perPixel = () => pixelMs(lanes, window, width);
-  const actions: Moves = {
+  const actions: WindowActions = {
     earlier: () => setWindow(bounds.step(window, -1)),
     later: () => setWindow(bounds.step(window, 1)),
     zoomIn: () => setWindow(bounds.scale(window, ZOOM, zoomAnchor())),
@@ -104,8 +103,10 @@ export function timeline(
       if (isUserAction) reveal(cursorAt);
       const firstLane = lanes.length - names.length;
       const shown = step?.processes.map((process) => firstLane + process) ?? [];
-      chart.mark(step === null ? null : { x: step.at, lanes: shown });
-      for (const other of linkedCharts) other.mark(step === null ? null : { x: step.at / 1000 });
+      chart.setCursor(step === null ? null : { x: step.at, lanes: shown });
+      for (const other of linkedCharts) {
+        other.setCursor(step === null ? null : { x: step.at / 1000 });
+      }
     },
   });
   plot.after(stepper.element);
@@ -141,7 +142,7 @@ export function faultTable(
   );
 }
 
-function describeWindow(window: TimeSpan, bounds: WindowFrame): string {
+function describeWindow(window: TimeSpan, bounds: WindowBounds): string {
   if (bounds.isWhole(window)) return `the whole run, ${formatAt(bounds.durationMs)}`;
   return `${formatAt(window.from)} to ${formatAt(window.to)} of ${formatAt(bounds.durationMs)}`;
 }

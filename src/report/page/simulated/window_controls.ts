@@ -6,7 +6,7 @@
 
 import { h } from "../elements.ts";
 
-export interface Moves {
+export interface WindowActions {
   readonly earlier: () => void;
   readonly later: () => void;
   readonly zoomIn: () => void;
@@ -15,7 +15,7 @@ export interface Moves {
 }
 
 /** Creates the bar with the buttons and a label for the current window. */
-export function windowBar(actions: Moves, label: HTMLElement): HTMLElement {
+export function windowBar(actions: WindowActions, label: HTMLElement): HTMLElement {
   return h(
     "div",
     { class: "window", role: "group", "aria-label": "Time window" },
@@ -25,7 +25,7 @@ export function windowBar(actions: Moves, label: HTMLElement): HTMLElement {
   );
 }
 
-function buttons(actions: Moves): HTMLElement[] {
+function buttons(actions: WindowActions): HTMLElement[] {
   const button = (text: string, name: string, onclick: () => void) =>
     h("button", { type: "button", "aria-label": name, title: name, onclick }, text);
   return [
@@ -38,7 +38,7 @@ function buttons(actions: Moves): HTMLElement[] {
 }
 
 /** Makes the plot focusable, and handles its keys. */
-export function listenToKeys(plot: HTMLElement, actions: Moves): void {
+export function listenToKeys(plot: HTMLElement, actions: WindowActions): void {
   const keys: Readonly<Record<string, () => void>> = {
     ArrowLeft: actions.earlier,
     ArrowRight: actions.later,
@@ -57,13 +57,13 @@ export function listenToKeys(plot: HTMLElement, actions: Moves): void {
 }
 
 /** Pointer gestures; positions are in pixels from the plot's left edge. */
-export interface PointerMoves {
+export interface PointerActions {
   readonly drag: (px: number) => void;
   readonly wheel: (px: number, factor: number) => void;
 }
 
 /** Dragging moves the window. The wheel zooms only with Ctrl, so that it can scroll the page. */
-export function listenToPointer(plot: HTMLElement, { drag, wheel }: PointerMoves): void {
+export function listenToPointer(plot: HTMLElement, { drag, wheel }: PointerActions): void {
   let last: number | null = null;
   // Use the capture phase, because Plot's own listeners stop the event.
   plot.addEventListener("pointerdown", (event) => {

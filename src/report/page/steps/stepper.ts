@@ -4,9 +4,9 @@
  */
 
 import { formatAt, formatCount } from "../../model/formats.ts";
-import { type Step, STEP_KINDS, StepWalk } from "../../model/steps/step.ts";
+import { type Step, STEP_KINDS, StepCursor } from "../../model/steps/step.ts";
 import { h } from "../elements.ts";
-import { type Choice, choice } from "../simulated/choice.ts";
+import { createDropdown, type Dropdown } from "../simulated/choice.ts";
 
 /** How long playback shows each step: long enough to read a sentence. */
 const STEP_MS = 1200;
@@ -16,7 +16,7 @@ const NEAR = 2;
 const BEFORE = 8;
 const AFTER = 12;
 
-export interface StepperParts<S extends Step> {
+export interface StepperOptions<S extends Step> {
   /**
    * The process names for the filter, indexed by the numbers that steps use. Null if the diagram
    * has its own process filter and violation buttons.
@@ -31,20 +31,20 @@ export interface StepperParts<S extends Step> {
 
 export class Stepper<S extends Step> {
   readonly element: HTMLElement;
-  readonly #onStep: StepperParts<S>["onStep"];
+  readonly #onStep: StepperOptions<S>["onStep"];
   readonly #slider = h("input", { type: "range", min: 0, "aria-label": "Current step" });
   readonly #count = h("span", { class: "muted" });
   readonly #list = h("ol");
   readonly #announcement = h("p", { class: "unseen", role: "status" });
   readonly #play = h("button", { type: "button" }, "Play");
   readonly #violation = h("button", { type: "button", title: "Go to the next violation" });
-  readonly #process: Choice | null;
-  readonly #kind: Choice;
-  #cursor = new StepWalk<S>([]);
+  readonly #process: Dropdown | null;
+  readonly #kind: Dropdown;
+  #cursor = new StepCursor<S>([]);
   /** The playback timer; null while paused. */
   #playing: number | null = null;
 
-  constructor({ names, onStep }: StepperParts<S>) {
+  constructor({ names, onStep }: StepperOptions<S>) {
     this.#onStep = onStep;
     const button = (text: string, key: string, by: number) =>
       h("button", { type: "button", title: `Key ${key}`, onclick: () => this.step(by) }, text);
@@ -53,13 +53,13 @@ export class Stepper<S extends Step> {
     this.#violation.addEventListener("click", () => this.#move((cursor) => cursor.goToViolation()));
     this.#slider.addEventListener(
       "input",
-      () => this.#move((cursor) => cursor.go(this.#slider.valueAsNumber)),
+      () => this.#move((cursor) => cursor.seek(this.#slider.valueAsNumber)),
     );
     const filter = () => this.#move((cursor) => cursor.filter(this.#filter));
     this.#process = names === null || names.length < 2
       ? null
-      : choice("Process", "all", names, filter);
-    this.#kind = choice("Show", "everything", [
+      : createDropdown("Process", "all", names, filter);
+    this.#kind = createDropdown("Show", "everything", [
       "without routine steps",
       "only faults and violations",
     ], filter);
@@ -84,7 +84,7 @@ export class Stepper<S extends Step> {
 
   get #filter() {
     const minKind = STEP_KINDS[(this.#kind.value ?? -1) + 1]!;
-    return { process: this.#process?.value ?? null, from: minKind };
+    return { process: this.#process?.value ?? null, minKind };
   }
 
   /**
@@ -93,27 +93,27 @@ export class Stepper<S extends Step> {
    */
   show(steps: readonly S[], isTarget?: (step: S) => boolean): void {
     this.#pause();
-    this.#cursor = new StepWalk(steps, this.#filter, isTarget);
+    this.#cursor = new StepCursor(steps, this.#filter, isTarget);
     this.element.hidden = steps.length === 0;
     this.#render(false);
   }
 
   /** Replaces the steps with others of the same run, keeping the cursor's time. */
   replace(steps: readonly S[]): void {
-    const { present: current } = this.#cursor;
+    const { current } = this.#cursor;
     this.show(steps);
     if (current !== null) this.follow((cursor) => cursor.goToTime(current.at));
   }
 
   /** Moves the cursor to follow a selection elsewhere on the page, without announcing it again. */
-  follow(action: (cursor: StepWalk<S>) => void): void {
+  follow(action: (cursor: StepCursor<S>) => void): void {
     this.#pause();
     action(this.#cursor);
     this.#render(false);
   }
 
   step(by: number): void {
-    this.#move((cursor) => cursor.go(cursor.place + by));
+    this.#move((cursor) => cursor.seek(cursor.index + by));
   }
 
   /** Handles comma and full stop on an enclosing element, as in video players. */
@@ -127,12 +127,12 @@ export class Stepper<S extends Step> {
     });
   }
 
-  #move(action: (cursor: StepWalk<S>) => void): void {
+  #move(action: (cursor: StepCursor<S>) => void): void {
     this.#pause();
     this.#apply(action);
   }
 
-  #apply(action: (cursor: StepWalk<S>) => void): void {
+  #apply(action: (cursor: StepCursor<S>) => void): void {
     action(this.#cursor);
     this.element.classList.add("used");
     this.#render(true);
@@ -147,8 +147,8 @@ export class Stepper<S extends Step> {
 
   /** Advances playback by one step, and pauses at a violation. */
   #playNext(): void {
-    this.#apply((cursor) => cursor.go(cursor.place + 1));
-    const { present: current, place: index, length } = this.#cursor;
+    this.#apply((cursor) => cursor.seek(cursor.index + 1));
+    const { current, index, length } = this.#cursor;
     if (current?.kind === "violation" || index >= length - 1) this.#pause();
   }
 
@@ -159,11 +159,11 @@ export class Stepper<S extends Step> {
   }
 
   #render(isUserAction: boolean): void {
-    const { place: index, length, present: current, hasViolation } = this.#cursor;
+    const { index, length, current, hasViolation } = this.#cursor;
     const count = length === 0
       ? "no such steps"
       : `${formatCount(index + 1)} of ${formatCount(length)}`;
-    const text = current === null ? count : `${formatAt(current.at)}: ${current.words}`;
+    const text = current === null ? count : `${formatAt(current.at)}: ${current.text}`;
     this.#slider.max = String(Math.max(0, length - 1));
     this.#slider.value = String(index);
     this.#slider.setAttribute("aria-valuetext", `${count}, ${text}`);
@@ -179,7 +179,7 @@ export class Stepper<S extends Step> {
 
   /** Near either end of the run, the visible part shifts so that the list keeps its length. */
   #rows(): HTMLElement[] {
-    const { place: index, length } = this.#cursor;
+    const { index, length } = this.#cursor;
     const first = Math.max(0, index - BEFORE);
     const near = Math.max(0, Math.min(index - NEAR, length - 1 - 2 * NEAR));
     return this.#cursor.slice(first, index + AFTER + 1).map((step, i) => {
@@ -190,7 +190,7 @@ export class Stepper<S extends Step> {
 }
 
 function stepRow(
-  { at, words: text, kind }: Step,
+  { at, text, kind }: Step,
   isCurrent: boolean,
   isNear: boolean,
 ): HTMLElement {

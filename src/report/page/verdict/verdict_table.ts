@@ -4,21 +4,21 @@
  * @module
  */
 
-import { describeStanding, isDemanded } from "../../judged_properties.ts";
+import { describePropertyStatus, isDemanded } from "../../judged_properties.ts";
 import { NONE } from "../../model/event_index.ts";
-import { formatCount, formatEach, formatMs } from "../../model/formats.ts";
+import { formatAverage, formatCount, formatMs } from "../../model/formats.ts";
 import { eventOfVerdict } from "../../model/violation_events.ts";
 import type { OrderReport, ReportedVerdict } from "../../report_data.ts";
 import {
-  lostForGood,
+  mayBePending,
   mayStillAgree,
-  mayStillCome,
+  permanentlyLost,
   REPORTED_PROPERTIES,
   type RunEvent,
 } from "../../run_event.ts";
 import { type Child, h, sectionElement } from "../elements.ts";
 import { orderNames } from "../labels.ts";
-import { eventIndexOf } from "../page_data.ts";
+import { getEventIndex } from "../page_data.ts";
 import type { LoadedOrder, PageContext } from "../section.ts";
 import { outcomeMark } from "./signs.ts";
 
@@ -79,7 +79,7 @@ function countRows(runs: readonly RunEvent[]): HTMLElement[] {
     cells("messages", runs, ({ messages }) => formatCount(messages)),
     cells("rounds", runs, ({ rounds }) => formatCount(rounds)),
     cells("rounds out of order", runs, (run) => alarm(run.roundsOutOfOrder, mayStillAgree(run))),
-    cells("lost", runs, (run) => alarm(lostForGood(run), mayStillCome(run))),
+    cells("lost", runs, (run) => alarm(permanentlyLost(run), mayBePending(run))),
     ...(runs.some(({ undelivered }) => undelivered !== undefined)
       ? [cells("still undelivered", runs, ({ undelivered = 0 }) => formatCount(undelivered))]
       : []),
@@ -113,7 +113,7 @@ function verdictCell(verdict: ReportedVerdict | undefined): Child {
   const isRequired = isDemanded(verdict);
   const mark = outcomeMark(verdict.outcome, isRequired);
   if (isRequired || verdict.isPromised) {
-    mark.append(h("span", { class: "promise" }, ` ${describeStanding(verdict)}`));
+    mark.append(h("span", { class: "promise" }, ` ${describePropertyStatus(verdict)}`));
   }
   return mark;
 }
@@ -148,9 +148,9 @@ function costRows(runs: readonly RunEvent[]): HTMLElement[] {
     ...row(
       "datagrams per message",
       isCounted,
-      ({ datagrams, messages }) => formatEach(datagrams, messages),
+      ({ datagrams, messages }) => formatAverage(datagrams, messages),
     ),
-    ...row("bytes per message", isCounted, ({ bytes, messages }) => formatEach(bytes, messages)),
+    ...row("bytes per message", isCounted, ({ bytes, messages }) => formatAverage(bytes, messages)),
     ...row(
       "delivered per second",
       ({ deliveredPerSecond }) => (deliveredPerSecond ?? null) !== null,
@@ -206,7 +206,7 @@ function alarm(count: number | null, isAllowed = false): Child {
 export function verdictSection(context: PageContext): HTMLElement | null {
   const { report } = context;
   // `mpcomm test` has its own verdict section.
-  if (report.orders.length === 0 || report.trial !== undefined) return null;
+  if (report.orders.length === 0 || report.testRun !== undefined) return null;
   return sectionElement(
     "verdict",
     "Verdict",
@@ -217,7 +217,7 @@ export function verdictSection(context: PageContext): HTMLElement | null {
       h(
         "div",
         {},
-        ...report.story.map((sentence) => h("p", { class: "prose" }, sentence)),
+        ...report.summary.map((sentence) => h("p", { class: "prose" }, sentence)),
         ...findings(context),
       ),
     ),
@@ -259,7 +259,7 @@ function finding(
     h("strong", {}, property),
     " ",
     outcomeMark(outcome, isDemanded(verdict)),
-    h("span", { class: "muted" }, ` (${describeStanding(verdict)}): `),
+    h("span", { class: "muted" }, ` (${describePropertyStatus(verdict)}): `),
     outcome === "violated"
       ? witness(context, order, number, verdict)
       : h("span", {}, sentence(verdict.reason ?? "Unknown")),
@@ -274,7 +274,7 @@ function witness(
   verdict: ReportedVerdict,
 ): HTMLElement {
   const text = sentence(verdict.sentence ?? "Violated");
-  const index = eventIndexOf(order);
+  const index = getEventIndex(order);
   const event = index === null ? NONE : eventOfVerdict(index, verdict);
   if (event === NONE) return h("span", { class: "witness" }, text);
   const show = () => selection.select({ order: number, event, reveal: true });

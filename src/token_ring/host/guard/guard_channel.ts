@@ -14,7 +14,7 @@ export { FENCE_VARIABLE } from "./guard_protocol.ts";
 const GUARD_FLAG = "--guard";
 
 /** Returns the arguments for a guard that connects to this Unix socket. */
-export function guardWords(socket: string): string[] {
+export function guardArgs(socket: string): string[] {
   return [GUARD_FLAG, socket];
 }
 
@@ -23,7 +23,7 @@ export function isGuard(args: readonly string[]): boolean {
 }
 
 /** Runs a guard, then exits the process. */
-export async function guardToExit(args: readonly string[]): Promise<never> {
+export async function runGuardAndExit(args: readonly string[]): Promise<never> {
   const { runGuard } = await import("./guard_process.ts");
   Deno.exit(await runGuard(args[1]!));
 }

@@ -6,12 +6,12 @@ import { makeSocketFolder } from "../../../core/host/files.ts";
 import {
   type EndedMessage,
   GuardChannel,
-  type OrderMessage,
+  type GuardReport,
+  type GuardRequest,
   type ReadyMessage,
-  type ReportMessage,
 } from "./guard_protocol.ts";
-import { guardWords } from "./guard_channel.ts";
-import { startCopy } from "../../../core/host/self_command.ts";
+import { guardArgs } from "./guard_channel.ts";
+import { spawnSelf } from "../../../core/host/self_command.ts";
 
 const SOCKET_NAME = "guard";
 
@@ -28,7 +28,7 @@ const ON_TERMINAL = `exec 3>&2 2>/dev/tty; exec /bin/sh -mc '
 ' sh "$@"`;
 
 /** How a guard and its command are attached to the terminal. */
-export interface GuardPlace {
+export interface GuardPlacement {
   /**
    * Whether their process group gets this process's terminal. Otherwise they get their own session,
    * which the terminal's signals don't reach.
@@ -39,8 +39,8 @@ export interface GuardPlace {
 
 export class GuardConnection {
   readonly #process: Deno.ChildProcess;
-  readonly #channel: GuardChannel<OrderMessage, ReportMessage>;
-  readonly #messages: AsyncGenerator<ReportMessage>;
+  readonly #channel: GuardChannel<GuardRequest, GuardReport>;
+  readonly #messages: AsyncGenerator<GuardReport>;
   readonly #clockWaiters: (() => void)[] = [];
   #disconnected: Promise<void> = Promise.resolve();
 
@@ -59,7 +59,7 @@ export class GuardConnection {
   /** Whether the guard is terminating the command because of its lease. */
   isEnding = false;
   /** Whether the connection has closed. */
-  isGone = false;
+  isDisconnected = false;
   /** Called when the command has started. */
   onStarted: () => void = () => {};
 
@@ -69,7 +69,7 @@ export class GuardConnection {
    * @returns Null if the guard should have taken the terminal but couldn't.
    * @throws {Error} if the guard doesn't start.
    */
-  static async open(placement: GuardPlace): Promise<GuardConnection | null> {
+  static async open(placement: GuardPlacement): Promise<GuardConnection | null> {
     const folder = makeSocketFolder(SOCKET_NAME.length);
     try {
       const path = `${folder}/${SOCKET_NAME}`;
@@ -88,7 +88,7 @@ export class GuardConnection {
     }
   }
 
-  private constructor(child: Deno.ChildProcess, connection: Deno.Conn, placement: GuardPlace) {
+  private constructor(child: Deno.ChildProcess, connection: Deno.Conn, placement: GuardPlacement) {
     this.#process = child;
     this.#channel = new GuardChannel(connection);
     this.#messages = this.#channel.messages();
@@ -96,7 +96,7 @@ export class GuardConnection {
   }
 
   /** Resolves when the connection has closed. */
-  async untilGone(): Promise<void> {
+  async untilDisconnected(): Promise<void> {
     await this.#disconnected;
   }
 
@@ -107,12 +107,12 @@ export class GuardConnection {
     await this.#process.status;
   }
 
-  send(request: OrderMessage): void {
+  send(request: GuardRequest): void {
     this.#channel.send(request);
   }
 
   /** Reads the guard's clock again. */
-  async askClock(): Promise<void> {
+  async syncClock(): Promise<void> {
     const replied = new Promise<void>((resolve) => this.#clockWaiters.push(resolve));
     this.send({ type: "clock" });
     await Promise.race([replied, this.#disconnected]);
@@ -146,10 +146,10 @@ export class GuardConnection {
 
   async #listen(): Promise<void> {
     for await (const message of this.#messages) this.#handle(message);
-    this.isGone = true;
+    this.isDisconnected = true;
   }
 
-  #handle(message: ReportMessage): void {
+  #handle(message: GuardReport): void {
     switch (message.type) {
       case "ready":
         return; // Handled by `#handshake`.
@@ -177,12 +177,12 @@ export class GuardConnection {
   }
 }
 
-function startProcess(socket: string, { takesTerminal, stdin }: GuardPlace): Deno.ChildProcess {
+function startProcess(socket: string, { takesTerminal, stdin }: GuardPlacement): Deno.ChildProcess {
   const streams = { stdin, stdout: "inherit", stderr: "inherit" } as const;
   const placement = takesTerminal
     ? { wrapper: ["/bin/sh", "-c", ON_TERMINAL, "sh"] }
     : { detached: true };
-  return startCopy(guardWords(socket), { ...streams, ...placement });
+  return spawnSelf(guardArgs(socket), { ...streams, ...placement });
 }
 
 async function accept(listener: Deno.UnixListener, child: Deno.ChildProcess): Promise<Deno.Conn> {

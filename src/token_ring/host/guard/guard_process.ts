@@ -18,16 +18,16 @@
 
 import type { Millis } from "../../../core/protocol/process.ts";
 import { type GuardDeadline, guardDeadline } from "./guard_deadline.ts";
-import { SleepWatch } from "../sleep_watch.ts";
+import { SleepDetector } from "../sleep_watch.ts";
 import { pause } from "../../../core/host/pause.ts";
 import {
-  askGroup,
   groupExists,
-  groupLives,
+  isGroupAlive,
+  signalAndResumeGroup,
   signalGroup,
 } from "../../../core/host/process_groups.ts";
 import {
-  groupsBelow,
+  descendantGroups,
   isTerminalTaken,
   listProcesses,
   type ProcessTable,
@@ -36,8 +36,8 @@ import { startError } from "../../../core/host/find_command.ts";
 import {
   FENCE_VARIABLE,
   GuardChannel,
-  type OrderMessage,
-  type ReportMessage,
+  type GuardReport,
+  type GuardRequest,
   type StartMessage,
 } from "./guard_protocol.ts";
 import { startProgram } from "../../../core/host/subprocess.ts";
@@ -99,7 +99,7 @@ async function removeSocket(socket: string): Promise<void> {
 }
 
 class Guard {
-  #channel: GuardChannel<ReportMessage, OrderMessage> | null = null;
+  #channel: GuardChannel<GuardReport, GuardRequest> | null = null;
   #child: Deno.ChildProcess | null = null;
   #lease = { until: Infinity, leaseMs: Infinity };
   #deadline: GuardDeadline | null = null;
@@ -144,7 +144,7 @@ class Guard {
     else this.#terminate();
   }
 
-  #handle(request: OrderMessage): void {
+  #handle(request: GuardRequest): void {
     switch (request.type) {
       case "start":
         return this.#start(request);
@@ -195,7 +195,7 @@ class Guard {
   }
 
   #watchSleep(): void {
-    const watch = new SleepWatch();
+    const watch = new SleepDetector();
     setInterval(() => {
       const sleptMs = watch.sleptMs();
       if (sleptMs > 0) this.#setDeadline(this.#lease.until - sleptMs, this.#lease.leaseMs);
@@ -239,13 +239,13 @@ class Guard {
   async #sendSigterm(): Promise<void> {
     const listTimeoutMs = Math.max(POLL_MS, this.#leftMs / 2);
     let groups = await Promise.race([this.#otherGroups(), pause(listTimeoutMs)]);
-    askGroup(Deno.pid, "SIGTERM");
+    signalAndResumeGroup(Deno.pid, "SIGTERM");
     this.#killIn(GRACE_MS);
     for (;;) {
       for (const group of groups ?? []) {
         if (this.#signaledGroups.has(group)) continue;
         this.#signaledGroups.add(group);
-        askGroup(group, "SIGTERM");
+        signalAndResumeGroup(group, "SIGTERM");
       }
       await pause(POLL_MS);
       groups = await this.#otherGroups();
@@ -262,7 +262,7 @@ class Guard {
   }
 
   #otherGroupsIn(table: ProcessTable): Set<number> {
-    const groups = groupsBelow(table, this.#child!.pid);
+    const groups = descendantGroups(table, this.#child!.pid);
     groups.delete(Deno.pid);
     return groups;
   }
@@ -311,18 +311,18 @@ class Guard {
   }
 
   async #hasSurvivors(): Promise<boolean> {
-    for (const group of this.#signaledGroups) if (await groupLives(group)) return true;
-    return await groupLives(Deno.pid, Deno.pid);
+    for (const group of this.#signaledGroups) if (await isGroupAlive(group)) return true;
+    return await isGroupAlive(Deno.pid, Deno.pid);
   }
 
   /** Forwards a signal, even if the command has created its own group. */
   #forward(signal: Deno.Signal): void {
     if (this.#child === null) return;
-    askGroup(Deno.pid, signal);
+    signalAndResumeGroup(Deno.pid, signal);
     const { pid } = this.#child;
     void listProcesses().then((table) => {
       const group = table.get(pid)?.group ?? Deno.pid;
-      if (group !== Deno.pid) askGroup(group, signal);
+      if (group !== Deno.pid) signalAndResumeGroup(group, signal);
     }).catch(() => {}); // The guard's own group has received the signal regardless.
   }
 
@@ -343,7 +343,7 @@ class Guard {
     }, CONTINUE_MS);
   }
 
-  #report(message: ReportMessage): void {
+  #report(message: GuardReport): void {
     this.#channel!.send(message);
   }
 }

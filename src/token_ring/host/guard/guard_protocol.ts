@@ -37,7 +37,7 @@ export interface StartMessage {
 }
 
 /** Messages from mpcomm to the guard. */
-export type OrderMessage =
+export type GuardRequest =
   | StartMessage
   | { readonly type: "extend"; readonly until: Millis; readonly leaseMs: Millis }
   /** Forwards a signal to the command. */
@@ -61,7 +61,7 @@ export interface EndedMessage {
 }
 
 /** Messages from the guard to mpcomm. */
-export type ReportMessage =
+export type GuardReport =
   | ReadyMessage
   | { readonly type: "clock"; readonly clock: Millis }
   | { readonly type: "started"; readonly pid: number }

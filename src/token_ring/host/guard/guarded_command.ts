@@ -29,16 +29,20 @@
 
 import type { Millis } from "../../../core/protocol/process.ts";
 import { findCommand } from "../../../core/host/find_command.ts";
-import { GuardConnection, type GuardPlace } from "./guard_connection.ts";
+import { GuardConnection, type GuardPlacement } from "./guard_connection.ts";
 import { guardDeadline } from "./guard_deadline.ts";
 import { GRACE_MS } from "./guard_process.ts";
 import { pause } from "../../../core/host/pause.ts";
-import { askGroup, groupLives, signalGroup } from "../../../core/host/process_groups.ts";
 import {
-  groupsBelow,
+  isGroupAlive,
+  signalAndResumeGroup,
+  signalGroup,
+} from "../../../core/host/process_groups.ts";
+import {
+  canPassTerminal,
+  descendantGroups,
   isInBackground,
   listProcesses,
-  mayHandOnTerminal,
 } from "../../../core/host/process_table.ts";
 import { userEnvironment } from "../../../core/host/environment.ts";
 
@@ -70,7 +74,7 @@ export interface CommandGrant {
   readonly countedFrom?: Millis;
 }
 
-export interface CommandEnd {
+export interface CommandExit {
   /** The exit code; 128 + n if signal n killed the command. */
   readonly code: number;
   readonly signal: string | null;
@@ -84,7 +88,7 @@ export interface CommandEnd {
 export class GuardedCommand {
   readonly #line: CommandLine;
   readonly #path: string;
-  #ended = Promise.withResolvers<CommandEnd>();
+  #ended = Promise.withResolvers<CommandExit>();
   #launched = Promise.withResolvers<boolean>();
   /** Signals received before the command started. */
   #signals: Deno.Signal[] = [];
@@ -127,7 +131,7 @@ export class GuardedCommand {
    * Rejects with a {@linkcode CommandError} if the command could not be started, and with an
    * `Error` if its guard could not.
    */
-  get ended(): Promise<CommandEnd> {
+  get ended(): Promise<CommandExit> {
     return this.#ended.promise;
   }
 
@@ -135,7 +139,7 @@ export class GuardedCommand {
    * Resolves with true when the command runs or may have run. Resolves with false if the lease
    * expired or the lock was lost before it ran, in which case it may be started again.
    */
-  get begun(): Promise<boolean> {
+  get launched(): Promise<boolean> {
     return this.#launched.promise;
   }
 
@@ -235,12 +239,12 @@ export class GuardedCommand {
     this.#backupTimer = setTimeout(() => this.#killLate(), Math.max(0, Math.floor(delayMs)));
   }
 
-  async #run(fence: number): Promise<CommandEnd> {
+  async #run(fence: number): Promise<CommandExit> {
     try {
       const guard = await this.#openGuard();
       this.#guard = guard;
       guard.onStarted = () => this.#launched.resolve(true);
-      await guard.askClock();
+      await guard.syncClock();
       if (!await this.#waitForEnoughLease() || this.#isLost) {
         if (guard.hasTerminal) await guard.close(); // Return the terminal to the user during the wait.
         return { ...KILLED, wasEnded: "lease" };
@@ -256,7 +260,7 @@ export class GuardedCommand {
       });
       this.#isRunning = this.#wasSent = true;
       for (const signal of this.#signals) guard.send({ type: "signal", signal });
-      await guard.untilGone();
+      await guard.untilDisconnected();
       return await this.#finish(guard);
     } finally {
       this.#isRunning = false;
@@ -266,7 +270,7 @@ export class GuardedCommand {
 
   /** Returns the existing guard or starts a new one, on the terminal if that is still available. */
   async #openGuard(): Promise<GuardConnection> {
-    if (this.#guard !== null && !this.#guard.isGone) return this.#guard;
+    if (this.#guard !== null && !this.#guard.isDisconnected) return this.#guard;
     const placement = await choosePlacement();
     const guard = await GuardConnection.open(placement) ??
       await GuardConnection.open({ ...placement, takesTerminal: false });
@@ -276,7 +280,7 @@ export class GuardedCommand {
   /**
    * After the guard has disconnected, makes sure that the command has exited too, and returns how.
    */
-  async #finish(guard: GuardConnection): Promise<CommandEnd> {
+  async #finish(guard: GuardConnection): Promise<CommandExit> {
     const { end, failure, isEnding } = guard;
     if (end === null && failure === null) await this.#terminateAll(guard);
     await Promise.race([guard.untilExited(), pause(EXIT_TIMEOUT_MS)]);
@@ -296,7 +300,7 @@ export class GuardedCommand {
     const isUrgent = guard.isEnding || this.#isOverdue;
     const endAt = isUrgent ? 0 : Math.min(killAt, performance.now() + GRACE_MS);
     const groups = await listGroups(guard);
-    for (const group of groups) askGroup(group, "SIGTERM");
+    for (const group of groups) signalAndResumeGroup(group, "SIGTERM");
     await waitForExit(groups, endAt);
     for (const group of groups) signalGroup(group, "SIGKILL");
   }
@@ -308,7 +312,7 @@ export class GuardedCommand {
     // If the command isn't running yet, the guard won't start it this late.
     if (!this.#isRunning || guard === null) return;
     if (guard.pid === null) await this.#awaitReport(guard);
-    if (guard.isGone) return;
+    if (guard.isDisconnected) return;
     // The guard dies with the command, so list the command's processes first. On a busy machine
     // that may take longer than the lease has left.
     const leftMs = this.#lease!.until - performance.now();
@@ -324,14 +328,14 @@ export class GuardedCommand {
   async #awaitReport(guard: GuardConnection): Promise<void> {
     const leftMs = this.#lease!.until - performance.now();
     const waitMs = leftMs > 0 ? leftMs / 3 : Math.min(GRACE_MS, -leftMs);
-    await Promise.race([guard.askClock(), pause(waitMs)]);
+    await Promise.race([guard.syncClock(), pause(waitMs)]);
   }
 }
 
 /** Returns the process groups known to belong to a guard's command. */
 async function listGroups({ group, pid }: GuardConnection): Promise<Set<number>> {
   try {
-    return new Set([group, ...pid === null ? [] : groupsBelow(await listProcesses(), pid)]);
+    return new Set([group, ...pid === null ? [] : descendantGroups(await listProcesses(), pid)]);
   } catch {
     return new Set([group]); // The main group is known without the process table.
   }
@@ -340,7 +344,7 @@ async function listGroups({ group, pid }: GuardConnection): Promise<Set<number>>
 /** Waits until these groups have no live processes, or until `endAt`. */
 async function waitForExit(groups: Iterable<number>, endAt: Millis): Promise<void> {
   for (const group of groups) {
-    while (performance.now() < endAt && await groupLives(group)) await pause(POLL_MS);
+    while (performance.now() < endAt && await isGroupAlive(group)) await pause(POLL_MS);
   }
 }
 
@@ -354,7 +358,7 @@ async function interruptOwnGroup(): Promise<void> {
 }
 
 /** Decides whether the guard and the command get the terminal and stdin. */
-async function choosePlacement(): Promise<GuardPlace> {
+async function choosePlacement(): Promise<GuardPlacement> {
   const streams = [Deno.stdin, Deno.stdout, Deno.stderr];
   if (!streams.some((stream) => stream.isTerminal())) {
     return { takesTerminal: false, stdin: "inherit" };
@@ -362,7 +366,7 @@ async function choosePlacement(): Promise<GuardPlace> {
   const table = await listProcesses();
   const isBackgroundJob = Deno.stdin.isTerminal() && isInBackground(table, Deno.pid);
   return {
-    takesTerminal: mayHandOnTerminal(table, Deno.pid),
+    takesTerminal: canPassTerminal(table, Deno.pid),
     stdin: isBackgroundJob ? "null" : "inherit",
   };
 }

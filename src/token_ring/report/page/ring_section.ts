@@ -5,18 +5,22 @@
 
 import { plural } from "../../../core/protocol/plural.ts";
 import { ringLanes } from "../model/lanes/ring_lanes.ts";
-import { ringBreaches, ringSteps } from "../model/steps/ring_steps.ts";
+import { ringSteps, ringViolations } from "../model/steps/ring_steps.ts";
 import type { TimeSpan } from "../../../report/model/lanes/window_frame.ts";
 import type { RingReport } from "../ring_report.ts";
 import { sectionElement } from "../../../report/page/elements.ts";
-import type { Figure } from "../../../report/page/figure.ts";
+import type { Chart } from "../../../report/page/figure.ts";
 import type { Section } from "../../../report/page/section.ts";
-import { fencesFigure } from "./simulated/fences_figure.ts";
-import { leftOut, runVerdict } from "../../../report/page/simulated/run_verdict.ts";
-import { breachLinks, FAULT_LEGEND, legendOf } from "../../../report/page/simulated/legend.ts";
-import { SIGNS } from "../../../report/page/simulated/signs.ts";
-import { faultTable, timeline } from "../../../report/page/simulated/timeline.ts";
-import { waitsFigure } from "./simulated/waits_figure.ts";
+import { fencesChart } from "./simulated/fences_figure.ts";
+import { excerptNotes, runVerdict } from "../../../report/page/simulated/run_verdict.ts";
+import {
+  createLegend,
+  FAULT_LEGEND,
+  violationLinks,
+} from "../../../report/page/simulated/legend.ts";
+import { ICONS } from "../../../report/page/simulated/signs.ts";
+import { createTimeline, faultTable } from "../../../report/page/simulated/timeline.ts";
+import { waitsChart } from "./simulated/waits_figure.ts";
 
 /** How many lock requests and token visits to show initially. */
 const INITIAL_ITEMS = 240;
@@ -24,43 +28,43 @@ const INITIAL_ITEMS = 240;
 const ITEMS_AROUND = 40;
 
 export const ringSection: Section = ({ report }) => {
-  const { story: summary } = report;
+  const { summary } = report;
   const ring = report.ring as RingReport | null;
   if (ring === null) return null;
-  const linkedCharts = [fencesFigure(ring), waitsFigure(ring)];
+  const linkedCharts = [fencesChart(ring), waitsChart(ring)];
   const lanes = lanesChart(ring, linkedCharts);
   return sectionElement(
     "ring",
     "Token ring",
-    ...runVerdict(ring.run, summary, breachLinks(ringBreaches(ring), null, lanes)),
-    ...leftOut([
-      [ring.stays, "visits of the token"],
+    ...runVerdict(ring.run, summary, violationLinks(ringViolations(ring), null, lanes)),
+    ...excerptNotes([
+      [ring.visits, "visits of the token"],
       [ring.requests, "requests for the lock"],
     ]),
     ...[lanes, ...linkedCharts].map(({ element }) => element),
   );
 };
 
-function lanesChart(ring: RingReport, linkedCharts: readonly Figure[]) {
-  const { durationMs, stays: visits, requests } = ring;
+function lanesChart(ring: RingReport, linkedCharts: readonly Chart[]) {
+  const { durationMs, visits, requests } = ring;
   const items = ringLanes(ring);
-  return timeline({
+  return createTimeline({
     title: "Token and lock holders",
     durationMs,
     items: () => items,
     steps: () => ringSteps(ring),
     names: ring.nodes,
-    others: linkedCharts,
+    linkedCharts,
     description: `${plural(ring.nodes.length, "node")}, one lane each: ` +
       `${plural(visits.items.length, "visit")} of the token and ` +
       `${plural(requests.items.length, "request")} for the lock`,
-    opensWith: initialWindow(ring),
-    legend: legendOf([
-      { sign: SIGNS.use, text: "holds the lock, with its fencing number" },
-      { sign: SIGNS.wait, text: "waits for the lock" },
-      { sign: SIGNS.token, text: "has the token, until another node gets it" },
-      { sign: SIGNS.made, text: "new token, with a new epoch" },
-      { sign: SIGNS.times, text: "token never seen again" },
+    initialWindow: initialWindow(ring),
+    legend: createLegend([
+      { icon: ICONS.use, text: "holds the lock, with its fencing number" },
+      { icon: ICONS.wait, text: "waits for the lock" },
+      { icon: ICONS.token, text: "has the token, until another node gets it" },
+      { icon: ICONS.newToken, text: "new token, with a new epoch" },
+      { icon: ICONS.times, text: "token never seen again" },
       ...FAULT_LEGEND,
     ]),
     table: () => faultTable(ring.faults, ring.nodes),
@@ -72,12 +76,12 @@ function lanesChart(ring: RingReport, linkedCharts: readonly Figure[]) {
  * the whole of a short run.
  */
 function initialWindow(
-  { focusAt, stays: visits, requests, durationMs }: RingReport,
+  { focusAt, visits, requests, durationMs }: RingReport,
 ): TimeSpan | null {
   const count = visits.items.length + requests.items.length;
-  const from = Math.min(visits.items[0]?.from ?? 0, requests.items[0]?.askedAt ?? 0);
+  const from = Math.min(visits.items[0]?.from ?? 0, requests.items[0]?.requestedAt ?? 0);
   if (count <= INITIAL_ITEMS && focusAt === null) return null;
-  const last = Math.max(visits.items.at(-1)?.to ?? 0, requests.items.at(-1)?.askedAt ?? 0);
+  const last = Math.max(visits.items.at(-1)?.to ?? 0, requests.items.at(-1)?.requestedAt ?? 0);
   const wanted = focusAt === null ? INITIAL_ITEMS : ITEMS_AROUND;
   const span = Math.max(1, Math.min(durationMs, (last - from) * wanted / count));
   const granted = requests.items.find(({ grantedAt }) => grantedAt !== null);

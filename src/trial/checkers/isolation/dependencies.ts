@@ -25,7 +25,7 @@ export interface Dependency {
    * Explains the dependency, given the names of the two transactions; null for a link in the
    * real-time chain.
    */
-  readonly why: ((from: string, to: string) => string) | null;
+  readonly explain: ((from: string, to: string) => string) | null;
 }
 
 /** The maximum number of start vertices to try in the search for the shortest cycle. */
@@ -67,7 +67,7 @@ interface Edge {
 type Edges = ReadonlyMap<number, readonly Edge[]>;
 
 function cycleLength(cycle: readonly Dependency[]): number {
-  return cycle.filter(({ why: explain }) => explain !== null).length;
+  return cycle.filter(({ explain }) => explain !== null).length;
 }
 
 /**
@@ -111,7 +111,7 @@ function cycleThrough(start: number, edges: Edges, component: ReadonlySet<number
       for (const { dependency, to } of edges.get(from) ?? []) {
         if (!component.has(to) || parents.has(to)) continue;
         parents.set(to, [from, dependency]);
-        (dependency.why === null ? level : next).push(to);
+        (dependency.explain === null ? level : next).push(to);
       }
     }
     level = next;

@@ -12,7 +12,7 @@ import type { Dependency } from "./dependencies.ts";
 import type { Transactions, Write } from "./transactions.ts";
 
 /** A value of a key, and the transactions that read it. */
-export interface ReadWrite {
+export interface WriteWithReaders {
   readonly write: Write;
   readonly readers: readonly number[];
 }
@@ -27,7 +27,7 @@ const ROUNDS_MAX = 20;
 const windowOf = (transaction: number) => Math.floor(transaction / WINDOW);
 
 /** Adds the dependencies that follow from the known ones, ignoring real time. */
-export function forceOrders(history: Transactions, versions: readonly ReadWrite[]): void {
+export function forceOrders(history: Transactions, versions: readonly WriteWithReaders[]): void {
   const known = Map.groupBy(
     history.dependencies.filter(({ from, to, kind }) =>
       kind !== "time" && kind !== "survival" && windowOf(from) === windowOf(to)
@@ -64,12 +64,12 @@ export function forceOrders(history: Transactions, versions: readonly ReadWrite[
  */
 function addForcedOrder(
   history: Transactions,
-  earlier: ReadWrite,
+  earlier: WriteWithReaders,
   later: Write,
   follower: number,
 ): void {
   const { write: { by, key, value }, readers } = earlier;
-  const { node, askedAt: requestedAt } = history.requests[follower]!;
+  const { node, requestedAt } = history.requests[follower]!;
   const reason = `(other reads put the write of ${value} before the ${
     follower === later.by ? "write" : "read"
   } of ${later.value} that n${node} was asked for ${at(requestedAt)})`;
@@ -77,8 +77,8 @@ function addForcedOrder(
     `${b} replaced the ${value} of ${a} in key ${key} with ${later.value} ${reason}`;
   const read = (a: string, b: string) =>
     `${a} read ${value} from key ${key}, which ${b} replaced with ${later.value} ${reason}`;
-  history.depend(by, later.by, "forced", replaced);
-  for (const reader of readers) history.depend(reader, later.by, "forced", read);
+  history.addDependency(by, later.by, "forced", replaced);
+  for (const reader of readers) history.addDependency(reader, later.by, "forced", read);
 }
 
 /**

@@ -6,8 +6,8 @@
  * read.
  */
 
-import type { Finding, TrialRecord } from "../../history/trial_history.ts";
-import { type Breach, finding } from "../finding.ts";
+import type { Finding, RunRecord } from "../../history/trial_history.ts";
+import { finding, type Violation } from "../finding.ts";
 import { type Dependency, type DependencyKind, findCycle } from "./dependencies.ts";
 import { inferFromLists } from "./list_versions.ts";
 import { inferFromRegisters } from "./register_versions.ts";
@@ -18,35 +18,35 @@ import { ISOLATION_LEVELS, type IsolationLevel, Transactions } from "./transacti
  * cycle.
  */
 interface Level {
-  readonly meaning: string;
+  readonly description: string;
   readonly kinds: readonly DependencyKind[];
   readonly cycle: string;
 }
 
 const LEVELS: Readonly<Record<IsolationLevel, Level>> = {
   "read-uncommitted": {
-    meaning:
+    description:
       "Reads return only values that were written, and writes have one order across all keys",
     kinds: ["ww"],
     cycle: "A cycle of writes (G0)",
   },
   "read-committed": {
-    meaning: "Reads return only committed values",
+    description: "Reads return only committed values",
     kinds: ["ww", "wr"],
     cycle: "A circular flow of information (G1c)",
   },
   "snapshot-isolation": {
-    meaning: "A transaction reads from one state, and no update is lost",
+    description: "A transaction reads from one state, and no update is lost",
     kinds: ["ww", "wr", "rw"],
     cycle: "A read skew (G-single, G-nonadjacent)",
   },
   "serializable": {
-    meaning: "Transactions appear to run one after the other",
+    description: "Transactions appear to run one after the other",
     kinds: ["ww", "wr", "rw", "forced"],
     cycle: "A cycle with anti-dependencies (G2), such as a write skew",
   },
   "strict-serializable": {
-    meaning:
+    description:
       "Transactions appear to run one after the other, each between its request and its answer",
     kinds: ["ww", "wr", "rw", "time", "survival", "forced"],
     cycle: "A stale read or write",
@@ -55,7 +55,7 @@ const LEVELS: Readonly<Record<IsolationLevel, Level>> = {
 
 /** Checks all levels. Those up to `claimed` are promised. */
 export function checkIsolation(
-  { requests }: TrialRecord,
+  { requests }: RunRecord,
   of: "registers" | "lists",
   claimed: IsolationLevel,
 ): Finding[] {
@@ -63,11 +63,11 @@ export function checkIsolation(
   if (of === "lists") inferFromLists(history);
   else inferFromRegisters(history);
   addRealTime(history);
-  let breach: Breach | null = null;
+  let violation: Violation | null = null;
   return ISOLATION_LEVELS.map((property, index) => {
-    breach ??= history.anomalies.get(property) ?? findCycleAt(property, history);
+    violation ??= history.anomalies.get(property) ?? findCycleAt(property, history);
     const isPromised = index <= ISOLATION_LEVELS.indexOf(claimed);
-    return finding({ property, meaning: LEVELS[property].meaning, isPromised }, breach);
+    return finding({ property, description: LEVELS[property].description, isPromised }, violation);
   });
 }
 
@@ -78,21 +78,26 @@ export function checkIsolation(
 function addRealTime(history: Transactions): void {
   const { length } = history.requests;
   const ended = [...history.succeeded()].map(([number]) => number)
-    .sort((a, b) => history.endOf(a) - history.endOf(b));
+    .sort((a, b) => history.endTime(a) - history.endTime(b));
   for (const [index, number] of ended.entries()) {
-    history.depend(number, length + index, "time", (a, b) => `${a} had ended before ${b} began`);
-    history.depend(length + index, length + index + 1, "time", null);
+    history.addDependency(
+      number,
+      length + index,
+      "time",
+      (a, b) => `${a} had ended before ${b} began`,
+    );
+    history.addDependency(length + index, length + index + 1, "time", null);
   }
   let endedCount = 0;
-  for (const [number, { askedAt: requestedAt }] of history.requests.entries()) {
-    while (endedCount < ended.length && history.endOf(ended[endedCount]!) < requestedAt) {
+  for (const [number, { requestedAt }] of history.requests.entries()) {
+    while (endedCount < ended.length && history.endTime(ended[endedCount]!) < requestedAt) {
       endedCount++;
     }
-    if (endedCount > 0) history.depend(length + endedCount - 1, number, "time", null);
+    if (endedCount > 0) history.addDependency(length + endedCount - 1, number, "time", null);
   }
 }
 
-function findCycleAt(level: IsolationLevel, history: Transactions): Breach | null {
+function findCycleAt(level: IsolationLevel, history: Transactions): Violation | null {
   const { kinds, cycle: name } = LEVELS[level];
   const dependencies = history.dependencies.filter(({ kind }) => kinds.includes(kind));
   const anyCycle = findCycle(dependencies, level === "snapshot-isolation");
@@ -102,13 +107,11 @@ function findCycleAt(level: IsolationLevel, history: Transactions): Breach | nul
     dependencies.filter(({ kind }) => kind !== "survival" && kind !== "forced"),
     level === "snapshot-isolation",
   );
-  const cycle = (simpleCycle ?? anyCycle).filter(({ why: explain }) => explain !== null);
+  const cycle = (simpleCycle ?? anyCycle).filter(({ explain }) => explain !== null);
   const describe = (...names: string[]) =>
     `no order explains these transactions: ${
-      cycle.map(({ why: explain }: Dependency, i) =>
-        explain!(names[i]!, names[(i + 1) % names.length]!)
-      )
+      cycle.map(({ explain }: Dependency, i) => explain!(names[i]!, names[(i + 1) % names.length]!))
         .join("; ")
     }`;
-  return history.breach(cycle.map(({ from }) => from), describe, name);
+  return history.violation(cycle.map(({ from }) => from), describe, name);
 }

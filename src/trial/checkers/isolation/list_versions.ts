@@ -3,8 +3,8 @@
  * longest read of a key orders everything in it, and all other appends came later.
  */
 
-import { briefText } from "../../../core/protocol/json_text.ts";
-import type { Step, Transactions, Write } from "./transactions.ts";
+import { briefJson } from "../../../core/protocol/json_text.ts";
+import type { MicroOp, Transactions, Write } from "./transactions.ts";
 
 interface Read {
   readonly by: number;
@@ -22,10 +22,10 @@ export function inferFromLists(history: Transactions): void {
     for (const [index, [kind, key, value]] of steps.entries()) {
       if (kind !== "r") continue;
       const list = (value ?? []) as readonly unknown[];
-      const writes = list.map((item) => history.sourceOf(by, key, item));
-      const read = (a: string) => `${a} read ${briefText(list)} from key ${key}`;
+      const writes = list.map((item) => history.writerOf(by, key, item));
+      const read = (a: string) => `${a} read ${briefJson(list)} from key ${key}`;
       if (new Set(list).size < list.length) {
-        history.note("read-uncommitted", [by], (a) => `${read(a)}, with an element twice`);
+        history.addAnomaly("read-uncommitted", [by], (a) => `${read(a)}, with an element twice`);
       } else if (writes.every((write) => write !== null)) {
         const others = writes.slice(0, writes.findLastIndex((write) => write.by !== by) + 1);
         keys.getOrInsertComputed(key, () => []).push({ by, writes: others });
@@ -37,10 +37,10 @@ export function inferFromLists(history: Transactions): void {
         if (early !== undefined) {
           const describe = (a: string) =>
             `${read(a)}, where ${early.value} comes earlier than it was appended`;
-          history.note("read-uncommitted", [...new Set([by, early.by])], describe);
+          history.addAnomaly("read-uncommitted", [...new Set([by, early.by])], describe);
         } else if (!isInternallyConsistent(list, writes, by, before)) {
           const describe = (a: string) => `${read(a)}, which doesn't fit its own steps before that`;
-          history.note("snapshot-isolation", [by], describe);
+          history.addAnomaly("snapshot-isolation", [by], describe);
         }
       }
     }
@@ -56,7 +56,7 @@ function isInternallyConsistent(
   list: readonly unknown[],
   writes: readonly Write[],
   by: number,
-  before: readonly Step[],
+  before: readonly MicroOp[],
 ): boolean {
   const lastRead = before.findLastIndex(([kind]) => kind === "r");
   const since = before.slice(lastRead + 1).map(([, , value]) => value);
@@ -69,7 +69,7 @@ function isInternallyConsistent(
 
 function orderAppends(history: Transactions, key: number, reads: readonly Read[]): void {
   const longest = reads.reduce((a, b) => b.writes.length > a.writes.length ? b : a);
-  const formatList = ({ writes }: Read) => briefText(writes.map(({ value }) => value));
+  const formatList = ({ writes }: Read) => briefJson(writes.map(({ value }) => value));
   const unseen = history.committedTo(key).filter((write) => !longest.writes.includes(write));
   const successors = (count: number) =>
     count < longest.writes.length ? [longest.writes[count]!] : unseen;
@@ -77,7 +77,7 @@ function orderAppends(history: Transactions, key: number, reads: readonly Read[]
     for (const next of successors(index + 1)) {
       const explain = (a: string, b: string) =>
         `${b} appended ${next.value} to key ${key} after the ${value} of ${a}`;
-      history.depend(by, next.by, "ww", explain);
+      history.addDependency(by, next.by, "ww", explain);
     }
   }
   for (const read of reads) {
@@ -88,7 +88,7 @@ function orderAppends(history: Transactions, key: number, reads: readonly Read[]
           formatList(longest)
         }: neither is ` +
         "a prefix of the other";
-      history.note("read-uncommitted", [by, longest.by], describe);
+      history.addAnomaly("read-uncommitted", [by, longest.by], describe);
       continue;
     }
     const latest = writes.at(-1);
@@ -96,7 +96,7 @@ function orderAppends(history: Transactions, key: number, reads: readonly Read[]
     for (const next of successors(writes.length)) {
       const explain = (a: string, b: string) =>
         `${a} read key ${key} without the ${next.value} that ${b} appended`;
-      history.depend(by, next.by, "rw", explain);
+      history.addDependency(by, next.by, "rw", explain);
     }
   }
 }

@@ -7,9 +7,9 @@
  * derives more from them. So the checker may miss a rare anomaly, but never reports a false one.
  */
 
-import { briefText } from "../../../core/protocol/json_text.ts";
+import { briefJson } from "../../../core/protocol/json_text.ts";
 import { forceOrders } from "./forced_orders.ts";
-import type { Step, Transactions, Write } from "./transactions.ts";
+import type { MicroOp, Transactions, Write } from "./transactions.ts";
 
 /** A value of a key, and the transactions that read it. */
 interface Version {
@@ -30,7 +30,7 @@ export function inferFromRegisters(history: Transactions): void {
     for (const [index, [kind, key, value]] of steps.entries()) {
       versionOf(key, null);
       if (kind !== "r" || readsOwnWrite(history, number, steps, index)) continue;
-      const write = value === null ? null : history.sourceOf(number, key, value);
+      const write = value === null ? null : history.writerOf(number, key, value);
       if (value !== null && write === null) continue;
       if (write !== null) history.readFrom(number, write);
       if (write?.isLast === false || write?.by === number) continue;
@@ -56,21 +56,29 @@ export function inferFromRegisters(history: Transactions): void {
 function readsOwnWrite(
   history: Transactions,
   number: number,
-  steps: readonly Step[],
+  steps: readonly MicroOp[],
   index: number,
 ): boolean {
   const [, key, value] = steps[index]!;
   const before = steps.slice(0, index).findLast((step) => step[1] === key);
-  const read = `read ${briefText(value)} from key ${key}`;
+  const read = `read ${briefJson(value)} from key ${key}`;
   if (
     steps.some((step, i) => i > index && step[0] === "w" && step[1] === key && step[2] === value)
   ) {
-    history.note("read-uncommitted", [number], (a) => `${a} ${read} before it wrote that itself`);
+    history.addAnomaly(
+      "read-uncommitted",
+      [number],
+      (a) => `${a} ${read} before it wrote that itself`,
+    );
   }
   if (before === undefined) return false;
   if (before[2] === value) return before[0] === "w";
-  const did = `${before[0] === "w" ? "written" : "read"} ${briefText(before[2])}`;
-  history.note("snapshot-isolation", [number], (a) => `${a} ${read} after it had ${did} there`);
+  const did = `${before[0] === "w" ? "written" : "read"} ${briefJson(before[2])}`;
+  history.addAnomaly(
+    "snapshot-isolation",
+    [number],
+    (a) => `${a} ${read} after it had ${did} there`,
+  );
   return false;
 }
 
@@ -85,40 +93,43 @@ function orderVersion(
   const found = write === null ? `found key ${key} empty` : `read ${write.value} from key ${key}`;
   if (overwriters.size > 1) {
     const describe = (a: string, b: string) => `${a} and ${b} both ${found}, and both wrote it`;
-    history.note(
+    history.addAnomaly(
       "snapshot-isolation",
       [...overwriters].slice(0, 2),
       describe,
       "A lost update (P4)",
     );
   }
-  const seenAt = write === null
-    ? -Infinity
-    : readers.reduce((min, each) => Math.min(min, history.endOf(each)), history.endOf(write.by));
+  const seenAt = write === null ? -Infinity : readers.reduce(
+    (min, each) => Math.min(min, history.endTime(each)),
+    history.endTime(write.by),
+  );
   const lastReadAt = readers.reduce(
-    (max, each) => Math.max(max, history.requests[each]!.askedAt),
+    (max, each) => Math.max(max, history.requests[each]!.requestedAt),
     -1,
   );
   for (const { by, value } of writes) {
     if (by === write?.by) continue;
     const isKnown = write === null || overwriters.has(by);
-    if (isKnown || seenAt < history.requests[by]!.askedAt) {
+    if (isKnown || seenAt < history.requests[by]!.requestedAt) {
       const explain = (a: string, b: string) => `${a} ${found}, which ${b} replaced with ${value}`;
-      for (const reader of readers) history.depend(reader, by, isKnown ? "rw" : "time", explain);
+      for (const reader of readers) {
+        history.addDependency(reader, by, isKnown ? "rw" : "time", explain);
+      }
     }
     if (write === null) continue;
     if (isKnown) {
-      history.depend(
+      history.addDependency(
         write.by,
         by,
         "ww",
         (a, b) => `${b} ${found}, which ${a} wrote, and replaced it`,
       );
-    } else if (history.endOf(by) < lastReadAt) {
+    } else if (history.endTime(by) < lastReadAt) {
       const explain = (a: string, b: string) =>
         `after ${a} had written ${value} and ended, another transaction ${found}, which ${b} ` +
         "wrote";
-      history.depend(by, write.by, "survival", explain);
+      history.addDependency(by, write.by, "survival", explain);
     }
   }
 }

@@ -4,9 +4,9 @@
  * Each value is written to a key only once, so a read identifies its writer.
  */
 
-import { briefText } from "../../../core/protocol/json_text.ts";
+import { briefJson } from "../../../core/protocol/json_text.ts";
 import type { Request } from "../../history/trial_history.ts";
-import { at, type Breach } from "../finding.ts";
+import { at, type Violation } from "../finding.ts";
 import type { Dependency, DependencyKind } from "./dependencies.ts";
 
 /** From weakest to strongest. Each level forbids everything that the earlier ones do. */
@@ -21,7 +21,7 @@ export const ISOLATION_LEVELS = [
 export type IsolationLevel = (typeof ISOLATION_LEVELS)[number];
 
 /** A micro-operation of a transaction: a read or a write. */
-export type Step = readonly [kind: string, key: number, value: unknown];
+export type MicroOp = readonly [kind: string, key: number, value: unknown];
 
 /** The write that produced a value. */
 export interface Write {
@@ -39,7 +39,7 @@ export class Transactions {
   readonly requests: readonly Request[];
   readonly dependencies: Dependency[] = [];
   /** The first anomaly that needs no cycle, keyed by the weakest level that forbids it. */
-  readonly anomalies = new Map<IsolationLevel, Breach>();
+  readonly anomalies = new Map<IsolationLevel, Violation>();
   /** By key and value. */
   readonly #writes = new Map<number, Map<unknown, Write>>();
   readonly #observed = new Set<number>();
@@ -48,7 +48,7 @@ export class Transactions {
     this.requests = requests;
     for (const [by, { body }] of requests.entries()) {
       const latest = new Map<number, Write>();
-      for (const [kind, key, value] of body.txn as readonly Step[]) {
+      for (const [kind, key, value] of body.txn as readonly MicroOp[]) {
         if (kind === "r") continue;
         const write = { by, key, value, previous: latest.get(key) ?? null, isLast: true };
         if (write.previous !== null) write.previous.isLast = false;
@@ -59,9 +59,9 @@ export class Transactions {
   }
 
   /** Yields the number and the completed steps of each successful transaction. */
-  *succeeded(): Generator<readonly [number, readonly Step[]]> {
+  *succeeded(): Generator<readonly [number, readonly MicroOp[]]> {
     for (const [number, { outcome, answer }] of this.requests.entries()) {
-      if (outcome === "ok") yield [number, answer!.txn as readonly Step[]];
+      if (outcome === "ok") yield [number, answer!.txn as readonly MicroOp[]];
     }
   }
 
@@ -79,20 +79,20 @@ export class Transactions {
    * Returns the write that produced a value that was read. If no write can have done so, records an
    * anomaly and returns null.
    */
-  sourceOf(reader: number, key: number, value: unknown): Write | null {
+  writerOf(reader: number, key: number, value: unknown): Write | null {
     const write = this.#writes.get(key)?.get(value);
-    const read = `read ${briefText(value)} from key ${key}`;
-    if (write === undefined || this.requests[write.by]!.askedAt > this.endOf(reader)) {
+    const read = `read ${briefJson(value)} from key ${key}`;
+    if (write === undefined || this.requests[write.by]!.requestedAt > this.endTime(reader)) {
       const describe = (a: string) => `${a} ${read}, which no transaction had written`;
       // Values start at 1, so this is some language's default value.
       const advice = value === 0 ? "A key without a value must be read as null" : undefined;
-      this.note("read-uncommitted", [reader], describe, advice);
+      this.addAnomaly("read-uncommitted", [reader], describe, advice);
       return null;
     }
     if (this.requests[write.by]!.outcome === "failed") {
       const describe = (a: string, b: string) =>
         `${b} ${read}, although ${a}, which wrote it, aborted`;
-      this.note("read-committed", [write.by, reader], describe, "An aborted read (G1a)");
+      this.addAnomaly("read-committed", [write.by, reader], describe, "An aborted read (G1a)");
       return null;
     }
     this.#observed.add(write.by);
@@ -102,21 +102,26 @@ export class Transactions {
   /** Records that a transaction observed a write as the latest one to its key. */
   readFrom(reader: number, { by, key, value, isLast }: Write): void {
     const read = `read ${value} from key ${key}`;
-    this.depend(by, reader, "wr", (a, b) => `${b} ${read}, which ${a} wrote`);
+    this.addDependency(by, reader, "wr", (a, b) => `${b} ${read}, which ${a} wrote`);
     if (isLast || by === reader) return;
     const describe = (a: string, b: string) =>
       `${b} ${read}, which ${a} wrote before it wrote again`;
-    this.note("read-committed", [by, reader], describe, "An intermediate read (G1b)");
+    this.addAnomaly("read-committed", [by, reader], describe, "An intermediate read (G1b)");
   }
 
   /** Returns the time by which a transaction is known to have ended. */
-  endOf(number: number): number {
+  endTime(number: number): number {
     const { outcome, answeredAt } = this.requests[number]!;
     return outcome === "ok" ? answeredAt : Infinity;
   }
 
-  depend(from: number, to: number, kind: DependencyKind, explain: Dependency["why"]): void {
-    if (from !== to) this.dependencies.push({ from, to, kind, why: explain });
+  addDependency(
+    from: number,
+    to: number,
+    kind: DependencyKind,
+    explain: Dependency["explain"],
+  ): void {
+    if (from !== to) this.dependencies.push({ from, to, kind, explain });
   }
 
   /**
@@ -124,26 +129,26 @@ export class Transactions {
    *
    * @param describe Receives the names of the transactions.
    */
-  note(
+  addAnomaly(
     level: IsolationLevel,
     involved: readonly number[],
     describe: (...names: string[]) => string,
     kind?: string,
   ): void {
     if (!this.anomalies.has(level)) {
-      this.anomalies.set(level, this.breach(involved, describe, kind));
+      this.anomalies.set(level, this.violation(involved, describe, kind));
     }
   }
 
   /** Creates a violation that names the transactions T1, T2, and so on. */
-  breach(
+  violation(
     involved: readonly number[],
     describe: (...names: string[]) => string,
     kind?: string,
-  ): Breach {
+  ): Violation {
     const requests = involved.map((number) => this.requests[number]!);
-    const legend = requests.map(({ node, body, answer, outcome, askedAt: requestedAt }, i) => {
-      const steps = briefText((outcome === "ok" ? answer! : body).txn, 120);
+    const legend = requests.map(({ node, body, answer, outcome, requestedAt }, i) => {
+      const steps = briefJson((outcome === "ok" ? answer! : body).txn, 120);
       return `T${i + 1} is ${steps}, sent to n${node} ${at(requestedAt)}`;
     });
     return {

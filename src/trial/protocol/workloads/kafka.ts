@@ -4,12 +4,12 @@ import type { Random } from "../../../core/protocol/random.ts";
 import type { Body } from "../messages.ts";
 import { RotatingKeys } from "./rotating_keys.ts";
 import {
-  type Errand,
+  type ClientOperation,
+  integerField,
   isListOf,
   isMapOf,
-  type Question,
-  type Steps,
-  whole,
+  type OperationSteps,
+  type RequestBody,
   type Workload,
 } from "./workload.ts";
 
@@ -30,7 +30,7 @@ export function kafka(random: Random): Workload {
   const usedKeys = new Set<string>();
   let sent = 0;
 
-  function send(): Errand {
+  function send(): ClientOperation {
     const active = keys.draw();
     active.written++;
     const key = String(active.key);
@@ -45,7 +45,7 @@ export function kafka(random: Random): Workload {
    * Polls, and commits the offsets that it received. Occasionally the consumer restarts with other
    * logs.
    */
-  function consume(): Errand {
+  function consume(): ClientOperation {
     const wanted = [...new Set([keys.draw(), keys.draw()])].map(({ key }) => String(key));
     const isFresh = random.chance(1 / 4);
     return function* (client) {
@@ -61,7 +61,7 @@ export function kafka(random: Random): Workload {
   }
 
   /** Reads all logs to their ends, continuing from the previous final read. */
-  function* final(_client: string, node: number): Steps {
+  function* final(_client: string, node: number): OperationSteps {
     const offsets = finalOffsets.get(node) ?? new Map<string, number>();
     finalOffsets.set(node, offsets);
     const all = [...usedKeys];
@@ -77,16 +77,16 @@ export function kafka(random: Random): Workload {
 
   return {
     fields: {
-      send: whole("offset"),
+      send: integerField("offset"),
       poll: {
         name: "msgs",
         kind: 'an object with lists of offsets and messages, such as {"0": [[4, 17], [5, 20]]}',
-        fits: (msgs) => isMapOf(msgs, (log) => isListOf(log, isEntry)),
+        isValid: (msgs) => isMapOf(msgs, (log) => isListOf(log, isEntry)),
       },
       list_committed_offsets: {
         name: "offsets",
         kind: 'an object with whole numbers, such as {"0": 5}',
-        fits: (offsets) => isMapOf(offsets, Number.isSafeInteger),
+        isValid: (offsets) => isMapOf(offsets, Number.isSafeInteger),
       },
     },
     draw: () => random.chance(1 / 2) ? send() : consume(),
@@ -107,7 +107,7 @@ const UNANSWERED: ReadonlyMap<string, number> = new Map();
 function* poll(
   offsets: Offsets,
   keys: readonly string[],
-): Generator<Question, ReadonlyMap<string, number>, Body | null> {
+): Generator<RequestBody, ReadonlyMap<string, number>, Body | null> {
   const from = Object.fromEntries(keys.map((key) => [key, offsets.get(key) ?? 0]));
   const answer = yield { type: "poll", offsets: from };
   if (answer === null) return UNANSWERED;

@@ -7,60 +7,60 @@ import type { Body } from "../messages.ts";
 import type { Request } from "../trial_record.ts";
 
 /** A request without its `msg_id`. */
-export type Question = Request["body"];
+export type RequestBody = Request["body"];
 
 /**
  * The steps of one operation. The generator yields each request and receives its answer, or null
  * after an error or a timeout.
  */
-export type Steps = Generator<Question, void, Body | null>;
+export type OperationSteps = Generator<RequestBody, void, Body | null>;
 
 /** An operation that any client of a node can run. */
-export type Errand = (client: string, node: number) => Steps;
+export type ClientOperation = (client: string, node: number) => OperationSteps;
 
 /** A field that an answer must have. */
 export interface Field {
   readonly name: string;
   /** Describes the expected value, such as "a whole number". */
   readonly kind: string;
-  fits(value: unknown, request: Question): boolean;
+  isValid(value: unknown, request: RequestBody): boolean;
 }
 
 export interface Workload {
   /** The required field of the answer, by request type. Some answers have none. */
   readonly fields: Readonly<Record<string, Field>>;
   /** Draws the next operation. The draw doesn't depend on any answer. */
-  draw(): Errand;
+  draw(): ClientOperation;
   /** The request that each node receives after `init`. */
-  readonly setUp?: Question;
+  readonly setUp?: RequestBody;
   /**
    * The operation that polls each node's state until it converges. Only eventually consistent
    * workloads have one.
    */
-  readonly final?: Errand;
+  readonly final?: ClientOperation;
   /** The error codes that are valid results, by request type. */
   readonly results?: Readonly<Record<string, readonly number[]>>;
   /** Whether a node gets its next request only after it has answered the previous one. */
-  readonly isInTurn?: boolean;
+  readonly isSequential?: boolean;
 }
 
 /** Creates an operation with a single request. */
-export function asking(request: Question): Errand {
+export function singleRequest(request: RequestBody): ClientOperation {
   return function* () {
     yield request;
   };
 }
 
-export function anything(name: string): Field {
-  return { name, kind: "any value", fits: () => true };
+export function anyField(name: string): Field {
+  return { name, kind: "any value", isValid: () => true };
 }
 
-export function whole(name: string): Field {
-  return { name, kind: "a whole number", fits: Number.isSafeInteger };
+export function integerField(name: string): Field {
+  return { name, kind: "a whole number", isValid: Number.isSafeInteger };
 }
 
-export function list(name: string): Field {
-  return { name, kind: "a list", fits: (value) => isListOf(value, () => true) };
+export function listField(name: string): Field {
+  return { name, kind: "a list", isValid: (value) => isListOf(value, () => true) };
 }
 
 /**

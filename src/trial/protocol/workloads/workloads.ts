@@ -1,12 +1,19 @@
 /** Creates workloads by name. */
 
-import { sortedText } from "../../../core/protocol/json_text.ts";
+import { canonicalJson } from "../../../core/protocol/json_text.ts";
 import type { Random } from "../../../core/protocol/random.ts";
 import { ErrorCode, type Neighbourhood, nodeName, type WorkloadName } from "../messages.ts";
 import { kafka } from "./kafka.ts";
 import { neighboursIn } from "./neighbours.ts";
 import { RotatingKeys } from "./rotating_keys.ts";
-import { anything, asking, list, type Question, whole, type Workload } from "./workload.ts";
+import {
+  anyField,
+  integerField,
+  listField,
+  type RequestBody,
+  singleRequest,
+  type Workload,
+} from "./workload.ts";
 
 export interface WorkloadSettings {
   readonly workload: WorkloadName;
@@ -14,7 +21,7 @@ export interface WorkloadSettings {
   readonly neighbours: Neighbourhood;
 }
 
-const READ = asking({ type: "read" });
+const READ = singleRequest({ type: "read" });
 
 /** The largest amount that is added to a counter. */
 const DELTA_MAX = 5;
@@ -26,21 +33,24 @@ const WRITES_PER_KEY = 16;
 export function createWorkload(settings: WorkloadSettings, random: Random): Workload {
   let count = 0;
   const delta = () => 1 + random.below(DELTA_MAX);
-  const orRead = (write: () => Question) => ({
-    draw: () => random.chance(1 / 2) ? asking(write()) : READ,
+  const orRead = (write: () => RequestBody) => ({
+    draw: () => random.chance(1 / 2) ? singleRequest(write()) : READ,
     final: READ,
   });
   switch (settings.workload) {
     case "echo":
       return {
-        fields: { echo: anything("echo") },
-        draw: () => asking({ type: "echo", echo: `Please echo ${count++}` }),
+        fields: { echo: anyField("echo") },
+        draw: () => singleRequest({ type: "echo", echo: `Please echo ${count++}` }),
       };
     case "unique-ids":
-      return { fields: { generate: anything("id") }, draw: () => asking({ type: "generate" }) };
+      return {
+        fields: { generate: anyField("id") },
+        draw: () => singleRequest({ type: "generate" }),
+      };
     case "broadcast":
       return {
-        fields: { read: list("messages") },
+        fields: { read: listField("messages") },
         setUp: { type: "topology", topology: neighboursIn(settings.neighbours, settings.nodes) },
         ...orRead(() => ({ type: "broadcast", message: count++ })),
       };
@@ -48,17 +58,17 @@ export function createWorkload(settings: WorkloadSettings, random: Random): Work
       return multicast();
     case "g-set":
       return {
-        fields: { read: list("value") },
+        fields: { read: listField("value") },
         ...orRead(() => ({ type: "add", element: count++ })),
       };
     case "g-counter":
       return {
-        fields: { read: whole("value") },
+        fields: { read: integerField("value") },
         ...orRead(() => ({ type: "add", delta: delta() })),
       };
     case "pn-counter":
       return {
-        fields: { read: whole("value") },
+        fields: { read: integerField("value") },
         ...orRead(() => ({ type: "add", delta: random.chance(1 / 2) ? delta() : -delta() })),
       };
     case "kafka":
@@ -84,23 +94,28 @@ function multicast(): Workload {
     yield { type: "multicast", message: `${nodeName(node)}:${seq}` };
   }
   // The final operation is empty, because the tester only has to wait for deliveries.
-  return { fields: {}, draw: () => operation, final: function* () {}, isInTurn: true };
+  return { fields: {}, draw: () => operation, final: function* () {}, isSequential: true };
 }
 
 function registers(random: Random): Workload {
   const keys = new RotatingKeys(random, 2, WRITES_PER_KEY);
   const { keyDoesNotExist, preconditionFailed } = ErrorCode;
   return {
-    fields: { read: anything("value") },
+    fields: { read: anyField("value") },
     results: { read: [keyDoesNotExist], cas: [keyDoesNotExist, preconditionFailed] },
     draw() {
       const active = keys.draw();
       const { key, written } = active;
-      if (random.chance(1 / 2)) return asking({ type: "read", key });
+      if (random.chance(1 / 2)) return singleRequest({ type: "read", key });
       const value = ++active.written;
-      if (random.chance(1 / 2)) return asking({ type: "write", key, value });
+      if (random.chance(1 / 2)) return singleRequest({ type: "write", key, value });
       // Expect one of the latest two values, so that some succeed and some fail.
-      return asking({ type: "cas", key, from: Math.max(0, written - random.below(2)), to: value });
+      return singleRequest({
+        type: "cas",
+        key,
+        from: Math.max(0, written - random.below(2)),
+        to: value,
+      });
     },
   };
 }
@@ -113,7 +128,7 @@ function transactions(random: Random, write: "w" | "append"): Workload {
   };
   const isAnswerTo = (requested: readonly unknown[], step: unknown) => {
     if (!Array.isArray(step) || step.length !== 3) return false;
-    if (requested[0] !== "r") return sortedText(step) === sortedText(requested);
+    if (requested[0] !== "r") return canonicalJson(step) === canonicalJson(requested);
     const isValue = write === "w" || step[2] === null || Array.isArray(step[2]);
     return step[0] === "r" && step[1] === requested[1] && isValue;
   };
@@ -122,7 +137,7 @@ function transactions(random: Random, write: "w" | "append"): Workload {
       txn: {
         name: "txn",
         kind: `the same steps, in which each read has its ${write === "w" ? "value" : "list"}`,
-        fits(steps, request) {
+        isValid(steps, request) {
           const requested = request.txn as readonly (readonly unknown[])[];
           return Array.isArray(steps) && steps.length === requested.length &&
             requested.every((step, i) => isAnswerTo(step, steps[i]));
@@ -130,6 +145,9 @@ function transactions(random: Random, write: "w" | "append"): Workload {
       },
     },
     draw: () =>
-      asking({ type: "txn", txn: Array.from({ length: 1 + random.below(TRANSACTION_MAX) }, step) }),
+      singleRequest({
+        type: "txn",
+        txn: Array.from({ length: 1 + random.below(TRANSACTION_MAX) }, step),
+      }),
   };
 }

@@ -3,8 +3,8 @@
 import type { FaultSpan } from "../../../core/history/network_trace.ts";
 import { processColor } from "../../../report/model/formats.ts";
 import { h, svgElement } from "../../../report/page/elements.ts";
-import type { TrialEvent } from "../trial_events.ts";
-import type { TrialReport } from "../trial_report.ts";
+import type { DiagramEvent } from "../trial_events.ts";
+import type { TestRunReport } from "../trial_report.ts";
 
 /** The height of a row. The style sheet has the same value. */
 export const ROW_PX = 20;
@@ -17,7 +17,7 @@ const LANE_MAX_PX = 72;
 /** The height over which a long message crosses to its receiver's side. */
 const BEND_PX = 3 * ROW_PX;
 
-const SHAPES: Readonly<Partial<Record<TrialEvent["kind"], string>>> = {
+const SHAPES: Readonly<Partial<Record<DiagramEvent["kind"], string>>> = {
   request: "m-4 0a4 4 0 1 0 8 0a4 4 0 1 0 -8 0",
   answer: "m-4 0a4 4 0 1 0 8 0a4 4 0 1 0 -8 0",
   delivery: "m0 -6l6 6l-6 6l-6 -6z",
@@ -27,10 +27,10 @@ const SHAPES: Readonly<Partial<Record<TrialEvent["kind"], string>>> = {
 
 export class LaneDrawing {
   readonly width: number;
-  readonly #report: TrialReport;
+  readonly #report: TestRunReport;
   readonly #lanePx: number;
 
-  constructor(report: TrialReport) {
+  constructor(report: TestRunReport) {
     const { length } = report.lanes;
     this.#report = report;
     this.#lanePx = Math.max(

@@ -5,13 +5,13 @@
 
 import { formatAt, formatCount } from "../../../report/model/formats.ts";
 import { h } from "../../../report/page/elements.ts";
-import { choice } from "../../../report/page/simulated/choice.ts";
+import { createDropdown } from "../../../report/page/simulated/choice.ts";
 import { faultPatterns } from "../../../report/page/simulated/fault_patterns.ts";
-import { legendOf } from "../../../report/page/simulated/legend.ts";
-import { lineSign, SIGNS } from "../../../report/page/simulated/signs.ts";
-import { EVENT_GROUPS, headOf, rowsOf, textOf } from "../event_rows.ts";
+import { createLegend } from "../../../report/page/simulated/legend.ts";
+import { ICONS, lineIcon } from "../../../report/page/simulated/signs.ts";
+import { EVENT_GROUPS, eventHeading, eventText, filterRows } from "../event_rows.ts";
 import type { EventKind } from "../trial_events.ts";
-import type { TrialReport } from "../trial_report.ts";
+import type { TestRunReport } from "../trial_report.ts";
 import { LaneDrawing, ROW_PX } from "./lane_drawing.ts";
 
 /** How many extra rows are rendered above and below the view. */
@@ -20,13 +20,13 @@ const SPARE_ROWS = 10;
 const HINT = "Click a row, or use the arrow keys, to see its full text.";
 
 /** Creates the diagram with its controls. It opens at the violation. */
-export function messageDiagram(report: TrialReport): HTMLElement {
+export function messageDiagram(report: TestRunReport): HTMLElement {
   return new MessageDiagram(report).element;
 }
 
 class MessageDiagram {
   readonly element: HTMLElement;
-  readonly #report: TrialReport;
+  readonly #report: TestRunReport;
   readonly #drawing: LaneDrawing;
   readonly #hidden = new Set<EventKind>();
   readonly #lane;
@@ -39,12 +39,12 @@ class MessageDiagram {
   #rows: readonly number[];
   #selected: number | null = null;
 
-  constructor(report: TrialReport) {
+  constructor(report: TestRunReport) {
     const { lanes, events } = report;
     this.#report = report;
     this.#drawing = new LaneDrawing(report);
     this.#rows = [...events.keys()];
-    this.#lane = choice("Node", "all", lanes, () => this.#filter());
+    this.#lane = createDropdown("Node", "all", lanes, () => this.#filter());
     const hasStderr = events.some(({ kind }) => kind === "stderr");
     this.#view = h(
       "div",
@@ -105,7 +105,7 @@ class MessageDiagram {
     const middle = Math.floor((this.#view.scrollTop + this.#view.clientHeight / 2) / ROW_PX);
     const anchor = this.#selected ?? this.#rows[Math.min(middle, this.#rows.length - 1)] ?? 0;
     const filter = { hidden: this.#hidden, lane: this.#lane.value, search: this.#search.value };
-    this.#rows = rowsOf(this.#report, filter);
+    this.#rows = filterRows(this.#report, filter);
     this.#draw();
     this.#centre(this.#rows.findLastIndex((index) => index <= anchor));
   }
@@ -139,8 +139,8 @@ class MessageDiagram {
     const suffix = event.kind === "send" ? `; it arrives${took}` : took;
     this.#selected = index;
     this.#detail.textContent =
-      `${formatAt(event.at)}: ${headOf(lanes, event)}${twin ? suffix : ""}\n` +
-      textOf(events, event);
+      `${formatAt(event.at)}: ${eventHeading(lanes, event)}${twin ? suffix : ""}\n` +
+      eventText(events, event);
     this.#draw();
   }
 
@@ -184,23 +184,27 @@ class MessageDiagram {
       h(
         "span",
         { class: "tester-event" },
-        h("b", {}, `${event.isWitness && event.lane >= 0 ? "✗ " : ""}${headOf(lanes, event)} `),
-        textOf(events, event),
+        h(
+          "b",
+          {},
+          `${event.isWitness && event.lane >= 0 ? "✗ " : ""}${eventHeading(lanes, event)} `,
+        ),
+        eventText(events, event),
       ),
     );
   }
 }
 
 function legend(): HTMLElement {
-  return legendOf([
-    { sign: lineSign("var(--fg)", "none"), text: "message, in the colour of its sender" },
-    { sign: lineSign("var(--fg)", "5 3"), text: "duplicated by the network" },
-    { sign: SIGNS.breach, text: "lost, cut off, or sent to a dead node" },
-    { sign: SIGNS.circle, text: "client request" },
-    { sign: SIGNS.dot, text: "answer" },
-    { sign: SIGNS.made, text: "delivery" },
-    { sign: SIGNS.tick, text: "line of stderr" },
-    { sign: SIGNS.crash, text: "dead; between lanes: cut" },
-    { sign: SIGNS.pause, text: "stopped" },
+  return createLegend([
+    { icon: lineIcon("var(--fg)", "none"), text: "message, in the colour of its sender" },
+    { icon: lineIcon("var(--fg)", "5 3"), text: "duplicated by the network" },
+    { icon: ICONS.violation, text: "lost, cut off, or sent to a dead node" },
+    { icon: ICONS.circle, text: "client request" },
+    { icon: ICONS.dot, text: "answer" },
+    { icon: ICONS.newToken, text: "delivery" },
+    { icon: ICONS.tick, text: "line of stderr" },
+    { icon: ICONS.crash, text: "dead; between lanes: cut" },
+    { icon: ICONS.pause, text: "stopped" },
   ]);
 }

@@ -3,15 +3,15 @@
 import * as Plot from "@observablehq/plot";
 import { formatSpan, processColor } from "../../../report/model/formats.ts";
 import { logDomain } from "../../../report/model/lanes/lane_items.ts";
-import { type Figure, figure, PLOT_STYLE } from "../../../report/page/figure.ts";
-import { legendOf } from "../../../report/page/simulated/legend.ts";
-import { SIGNS } from "../../../report/page/simulated/signs.ts";
-import type { TrialReport } from "../trial_report.ts";
+import { type Chart, createChart, PLOT_STYLE } from "../../../report/page/figure.ts";
+import { createLegend } from "../../../report/page/simulated/legend.ts";
+import { ICONS } from "../../../report/page/simulated/signs.ts";
+import type { TestRunReport } from "../trial_report.ts";
 
 const ROW_PX = 130;
 
 /** Creates the chart, with one row for each type of request. */
-export function requestFigure({ requests, faults, summary }: TrialReport): Figure {
+export function requestChart({ requests, faults, summary }: TestRunReport): Chart {
   const types = summary.requests.map(({ type }) => type);
   const [min, max] = logDomain(requests.flatMap(([, , ms]) => ms ? [ms] : []));
   // Unanswered requests are drawn above all others.
@@ -23,14 +23,14 @@ export function requestFigure({ requests, faults, summary }: TrialReport): Figur
     { kind, from: Math.min(at / 1000, endS), to: Math.min((end ?? Infinity) / 1000, endS) }
   ));
   const channels = { x: "at", y: "ms", fy: "type" } as const;
-  return figure({
+  return createChart({
     title: "How long each request took",
     description: "A dot for each request, by when it was sent and how long its answer took",
-    legend: legendOf([
-      { sign: SIGNS.dot, text: "succeeded" },
-      { sign: SIGNS.breach, text: "error; at the top: no answer" },
-      { sign: SIGNS.crash, text: "a node is dead, or links are cut" },
-      { sign: SIGNS.pause, text: "a node is stopped" },
+    legend: createLegend([
+      { icon: ICONS.dot, text: "succeeded" },
+      { icon: ICONS.violation, text: "error; at the top: no answer" },
+      { icon: ICONS.crash, text: "a node is dead, or links are cut" },
+      { icon: ICONS.pause, text: "a node is stopped" },
     ]),
     draw: (width) =>
       Plot.plot({

@@ -1,25 +1,25 @@
 /** The sections of a test run's report: its verdict, its messages, and their cost. */
 
-import { capital, formatCount, formatEach } from "../../../report/model/formats.ts";
+import { capitalize, formatAverage, formatCount } from "../../../report/model/formats.ts";
 import { h, sectionElement } from "../../../report/page/elements.ts";
 import { dataTable } from "../../../report/page/figure.ts";
 import type { PageContext, Section } from "../../../report/page/section.ts";
 import { outcomeMark } from "../../../report/page/verdict/signs.ts";
-import type { TrialReport } from "../trial_report.ts";
+import type { TestRunReport } from "../trial_report.ts";
 import { requestTable } from "../trial_summary.ts";
 import { messageDiagram } from "./message_diagram.ts";
-import { requestFigure } from "./request_figure.ts";
+import { requestChart } from "./request_figure.ts";
 
-export const TRIAL_SECTIONS: readonly Section[] = [verdictSection, messageSection, costSection]
+export const TESTER_SECTIONS: readonly Section[] = [verdictSection, messageSection, costSection]
   .map((create) => (context) => {
-    const testRun = context.report.trial as TrialReport | undefined;
+    const testRun = context.report.testRun as TestRunReport | undefined;
     return testRun === undefined ? null : create(testRun, context);
   });
 
-function verdictSection(testRun: TrialReport, { report }: PageContext): HTMLElement {
-  const { findings, reason, lastWords: stderrExcerpt } = testRun;
+function verdictSection(testRun: TestRunReport, { report }: PageContext): HTMLElement {
+  const { findings, reason, stderrExcerpt } = testRun;
   const advice = findings.find(({ property }) => property === reason)?.advice ?? null;
-  const rows = findings.map(({ property, meaning: description, isPromised, outcome, sentence }) =>
+  const rows = findings.map(({ property, description, isPromised, outcome, sentence }) =>
     h(
       "tr",
       { "data-property": property },
@@ -36,7 +36,7 @@ function verdictSection(testRun: TrialReport, { report }: PageContext): HTMLElem
         h("span", { class: "muted" }, `${description}. `),
         sentence === null || property === reason
           ? null
-          : `${outcome === "violated" ? `✗ ${sentence}` : capital(sentence)}.`,
+          : `${outcome === "violated" ? `✗ ${sentence}` : capitalize(sentence)}.`,
       ),
     )
   );
@@ -44,7 +44,7 @@ function verdictSection(testRun: TrialReport, { report }: PageContext): HTMLElem
   return sectionElement(
     "verdict",
     "Verdict",
-    ...report.story.map((sentence) => h("p", { class: "prose" }, h("strong", {}, sentence))),
+    ...report.summary.map((sentence) => h("p", { class: "prose" }, h("strong", {}, sentence))),
     advice === null
       ? null
       : h("p", { class: "prose" }, advice.endsWith("?") ? advice : `${advice}.`),
@@ -65,11 +65,11 @@ function verdictSection(testRun: TrialReport, { report }: PageContext): HTMLElem
   );
 }
 
-function messageSection(testRun: TrialReport): HTMLElement {
+function messageSection(testRun: TestRunReport): HTMLElement {
   return sectionElement(
     "messages",
     "Messages and stderr",
-    testRun.isWhole ? null : h(
+    testRun.isComplete ? null : h(
       "p",
       { class: "legend muted" },
       "There was too much output to keep, so later messages or lines of stderr are missing.",
@@ -78,15 +78,15 @@ function messageSection(testRun: TrialReport): HTMLElement {
   );
 }
 
-function costSection(testRun: TrialReport): HTMLElement | null {
-  const { summary, numbers: statsText, requests } = testRun;
+function costSection(testRun: TestRunReport): HTMLElement | null {
+  const { summary, statsText, requests } = testRun;
   if (requests.length === 0) return null;
   const requestCount = summary.requests.reduce(
     (sum, { asked: requestCount }) => sum + requestCount,
     0,
   );
   const types = Object.entries(summary.messageTypes)
-    .map(([type, count]) => [type, formatCount(count), formatEach(count, requestCount)]);
+    .map(([type, count]) => [type, formatCount(count), formatAverage(count, requestCount)]);
   const table = (caption: string, header: readonly string[], rows: readonly string[][]) =>
     rows.length === 0
       ? null
@@ -101,6 +101,6 @@ function costSection(testRun: TrialReport): HTMLElement | null {
       table("Requests", ...requestTable(summary)),
       table("Messages between nodes", ["type", "sent", "per request"], types),
     ),
-    requestFigure(testRun).element,
+    requestChart(testRun).element,
   );
 }

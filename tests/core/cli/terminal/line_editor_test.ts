@@ -50,7 +50,7 @@ class Desk implements Disposable {
   }
 
   /** Waits until this has happened and nothing else. */
-  async tells(...happened: string[]): Promise<void> {
+  async reports(...happened: string[]): Promise<void> {
     await this.#until(() => this.happened.join("\n"), happened.join("\n"));
   }
 
@@ -95,13 +95,13 @@ Deno.test("a line that is being typed survives other output", async () => {
   desk.press("X");
   await desk.shows("bob: hi\nmpcomm chat: warning: somebody is late\nme> hello wXor");
   desk.press("\r");
-  await desk.tells("line hello wXor");
+  await desk.reports("line hello wXor");
 });
 
 Deno.test("a line that is entered leaves the screen", async () => {
   using desk = new Desk();
   desk.press("hello\r");
-  await desk.tells("line hello");
+  await desk.reports("line hello");
   assert.equal(desk.screen.text, "me>");
   desk.terminal.result("me: hello");
   assert.equal(desk.screen.text, "me: hello\nme>");
@@ -123,7 +123,7 @@ Deno.test("a line of several rows makes room and leaves as a whole", async () =>
   assert.deepEqual(desk.screen.cursor, { row: 4, column: 5 });
   desk.press("\r");
   await desk.shows("one\ntwo\nthree\nfour\nme>");
-  await desk.tells(`line w${line}`);
+  await desk.reports(`line w${line}`);
 });
 
 Deno.test("the arrow keys bring back earlier lines, and those that begin like what is typed", async () => {
@@ -133,7 +133,7 @@ Deno.test("the arrow keys bring back earlier lines, and those that begin like wh
   desk.press(DOWN);
   await desk.shows("me> second");
   desk.press("!\r");
-  await desk.tells("line first", "line second", "line second!");
+  await desk.reports("line first", "line second", "line second!");
   desk.press("fi", UP);
   await desk.shows("me> first");
 });
@@ -141,17 +141,17 @@ Deno.test("the arrow keys bring back earlier lines, and those that begin like wh
 Deno.test("lines that are pasted are entered one by one", async () => {
   using desk = new Desk();
   desk.press("one\rtwo\rthr");
-  await desk.tells("line one", "line two");
+  await desk.reports("line one", "line two");
   await desk.shows("me> thr");
 });
 
 Deno.test("Ctrl-C is reported, and Ctrl-D ends the input only on an empty line", async () => {
   using desk = new Desk();
   desk.press("abc", CTRL_D, CTRL_C);
-  await desk.tells("interrupt");
+  await desk.reports("interrupt");
   await desk.shows("me> abc");
   desk.press(CTRL_U, CTRL_D);
-  await desk.tells("interrupt", "end");
+  await desk.reports("interrupt", "end");
 });
 
 Deno.test("a closed editor leaves nothing on the screen and ignores input", async () => {
@@ -165,7 +165,7 @@ Deno.test("a closed editor leaves nothing on the screen and ignores input", asyn
   desk.press("more\r", "x");
   await successor.shows("me> x");
   desk.press(CTRL_U, CTRL_D);
-  await successor.tells("line more", "end");
+  await successor.reports("line more", "end");
   desk.terminal.result("bye");
   assert.equal(desk.screen.text, "bye");
   assert.deepEqual(desk.happened, []);
@@ -177,12 +177,12 @@ Deno.test("a pasted line of 60,000 characters appears immediately, also in the m
   // A terminal delivers it in chunks.
   const parts = pasted.match(/.{1,4000}/g)!;
   desk.press("ab", LEFT, ...parts, "\r", ...parts, "ż\u{1f600}\r");
-  await desk.tells(`line a${pasted}b`, `line ${pasted}ż\u{1f600}`);
+  await desk.reports(`line a${pasted}b`, `line ${pasted}ż\u{1f600}`);
 });
 
 Deno.test("an input error closes the editor", async () => {
   using desk = new Desk();
   desk.press("half");
   desk.breakInput();
-  await desk.tells("end");
+  await desk.reports("end");
 });

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import type { Streams } from "../../../../src/core/cli/terminal/streams.ts";
 import {
+  MAX_QUEUED_BYTES,
   Terminal,
   type TerminalOptions,
-  WAITING_BYTES_MAX,
 } from "../../../../src/core/cli/terminal/terminal.ts";
 
 /** The most bytes that the reader accepts per write. */
@@ -78,13 +78,13 @@ Deno.test("output for a stalled reader arrives later, in order on both streams",
     const expected: string[] = [];
     for (let i = 0; i < 2000; i++) {
       if (i % 3 === 0) terminal.notice(`notice ${i}`);
-      else terminal.say(`line ${i}`);
+      else terminal.print(`line ${i}`);
       expected.push(`${i % 3 === 0 ? "notice" : "line"} ${i}\n`);
     }
     assert.equal(streams.screen, "");
-    assert.equal(await terminal.written(0), false);
+    assert.equal(await terminal.drain(0), false);
     streams.open("stdout", "stderr");
-    assert.equal(await terminal.written(), true);
+    assert.equal(await terminal.drain(), true);
     assert.equal(streams.screen, expected.join(""));
   }
 });
@@ -94,9 +94,9 @@ Deno.test("a stalled pipe doesn't block the other one", async () => {
     const streams = new SlowStreams(false);
     const terminal = terminalOn(streams);
     streams.open(read);
-    terminal.say("result");
+    terminal.print("result");
     terminal.notice("notice");
-    await terminal.written(0);
+    await terminal.drain(0);
     assert.deepEqual(streams.read, {
       [read]: read === "stdout" ? "result\n" : "notice\n",
       [other]: "",
@@ -108,9 +108,9 @@ Deno.test("writes are batched at line boundaries, and a long text is written by 
   const streams = new SlowStreams(false);
   streams.open("stdout");
   const terminal = terminalOn(streams);
-  for (let i = 0; i < 100; i++) terminal.say("x".repeat(99));
-  terminal.say("y".repeat(9999));
-  await terminal.written();
+  for (let i = 0; i < 100; i++) terminal.print("x".repeat(99));
+  terminal.print("y".repeat(9999));
+  await terminal.drain();
   // The first is written immediately; 40 of the others fit into one atomic pipe write. Writes are
   // partial.
   assert.deepEqual(streams.sizes, [100, 4000, 1000, 4000, 1000, 1900, 10_000, 7000, 4000, 1000]);
@@ -121,15 +121,15 @@ Deno.test("rapid writes are batched, and awaited writes aren't delayed", async (
   streams.open("stdout");
   const terminal = terminalOn(streams);
   for (let i = 0; i < 1000; i++) {
-    terminal.say("x");
-    await terminal.written();
+    terminal.print("x");
+    await terminal.drain();
   }
   assert.equal(streams.sizes.length, 1000);
   for (let i = 0; i < 1000; i++) {
-    terminal.say("x");
+    terminal.print("x");
     await new Promise((resolve) => setImmediate(resolve));
   }
-  await terminal.written();
+  await terminal.drain();
   assert.ok(streams.sizes.length < 1600, `${streams.sizes.length} writes`);
 });
 
@@ -139,14 +139,14 @@ for (const json of [true, false]) {
     const streams = new SlowStreams(false);
     const terminal = terminalOn(streams, { json });
     const line = "x".repeat(2 ** 20);
-    const print = (text: string) => json ? terminal.event({ text }) : terminal.say(text);
-    const fitting = WAITING_BYTES_MAX / 2 ** 20;
+    const print = (text: string) => json ? terminal.event({ text }) : terminal.print(text);
+    const fitting = MAX_QUEUED_BYTES / 2 ** 20;
     for (let i = 0; i < fitting + 3; i++) print(line);
     terminal.write("one\ntwo\n");
     streams.open("stdout");
-    await terminal.written();
+    await terminal.drain();
     print("after that");
-    await terminal.written();
+    await terminal.drain();
     const lines = streams.read.stdout.split("\n");
     const [omitted, last, end] = lines.slice(fitting);
     assert.ok(lines.slice(0, fitting).every((each) => each.includes(line)));
@@ -162,15 +162,15 @@ Deno.test("a command that applies backpressure loses nothing", async () => {
   const streams = new SlowStreams(false);
   const terminal = terminalOn(streams);
   const stop = new AbortController();
-  terminal.say("x".repeat(WAITING_BYTES_MAX));
-  const room = terminal.room(stop.signal);
+  terminal.print("x".repeat(MAX_QUEUED_BYTES));
+  const room = terminal.waitForRoom(stop.signal);
   stop.abort();
   await room; // An aborted caller doesn't wait.
   streams.open("stdout");
-  await terminal.room(new AbortController().signal);
-  terminal.say("all");
-  await terminal.written();
-  assert.equal(streams.read.stdout.length, WAITING_BYTES_MAX + "\nall\n".length);
+  await terminal.waitForRoom(new AbortController().signal);
+  terminal.print("all");
+  await terminal.drain();
+  assert.equal(streams.read.stdout.length, MAX_QUEUED_BYTES + "\nall\n".length);
 });
 
 Deno.test("a reader that closes late still determines the exit code", async () => {
@@ -178,10 +178,10 @@ Deno.test("a reader that closes late still determines the exit code", async () =
     const streams = new SlowStreams(false);
     const terminal = terminalOn(streams);
     if (watches) assert.ok(!terminal.closed.aborted);
-    terminal.say("lost");
-    terminal.say("lost too");
+    terminal.print("lost");
+    terminal.print("lost too");
     streams.break("stdout", new Deno.errors.BrokenPipe("Broken pipe"));
-    assert.equal(await terminal.written(), true);
+    assert.equal(await terminal.drain(), true);
     assert.deepEqual([terminal.exitCode(0), terminal.exitCode(130)], [code, 130]);
   }
 });
@@ -190,15 +190,15 @@ Deno.test("a full disk is reported once, to the next caller that prints or drain
   for (const next of ["print", "wait"]) {
     const streams = new SlowStreams(false);
     const terminal = terminalOn(streams);
-    terminal.say("lost");
+    terminal.print("lost");
     streams.break("stdout", new Error("No space left on device"));
     await new Promise((resolve) => setImmediate(resolve));
     const message = { message: "No space left on device" };
-    if (next === "print") assert.throws(() => terminal.say("lost"), message);
-    else await assert.rejects(terminal.written(), message);
+    if (next === "print") assert.throws(() => terminal.print("lost"), message);
+    else await assert.rejects(terminal.drain(), message);
     terminal.error("the disk is full");
     streams.open("stderr");
-    await terminal.written();
+    await terminal.drain();
     assert.equal(streams.read.stderr, "m: the disk is full\n");
   }
 });
@@ -207,12 +207,12 @@ Deno.test("an action runs in order between two writes", async () => {
   const streams = new SlowStreams(true, { terminals: true });
   const terminal = terminalOn(streams);
   const seen: string[] = [];
-  terminal.inTurn(() => seen.push(streams.screen));
-  terminal.say("one");
-  terminal.inTurn(() => seen.push(streams.screen));
-  terminal.say("two");
+  terminal.runInOrder(() => seen.push(streams.screen));
+  terminal.print("one");
+  terminal.runInOrder(() => seen.push(streams.screen));
+  terminal.print("two");
   assert.deepEqual(seen, [""]);
   streams.open("stdout");
-  await terminal.written();
+  await terminal.drain();
   assert.deepEqual([seen, streams.screen], [["", "one\n"], "one\ntwo\n"]);
 });

@@ -37,7 +37,7 @@ for (
   Deno.test(`${what}, and errors go to stderr`, () => {
     const { streams, terminal } = terminalOn([], options);
     terminal.event({ event: "ready", port: 1 });
-    terminal.say("said");
+    terminal.print("said");
     terminal.notice("noticed");
     terminal.result("result");
     terminal.warn("careful");
@@ -71,7 +71,7 @@ Deno.test("with JSON logs, stderr has a record for each message, and stdout is u
     ];
     assert.deepEqual(recordsIn(streams), logged);
     assert.equal(streams.out, json ? EVENT : "");
-    terminal.say(`a ${terminal.bold("table")}\nof two lines`);
+    terminal.print(`a ${terminal.bold("table")}\nof two lines`);
     if (json) {
       const table = { level: "info", message: "a table\nof two lines" };
       assert.deepEqual(recordsIn(streams), [...logged, table]);
@@ -109,7 +109,7 @@ Deno.test("progress is one line of a terminal, gone before anything else is prin
   terminal.progress("1 of 3\nprocesses");
   terminal.progress("2 of 3");
   terminal.progress("2 of 3");
-  terminal.say("all there");
+  terminal.print("all there");
   terminal.progress("x".repeat(100));
   terminal.progress("");
   terminal.progress("");
@@ -124,7 +124,7 @@ Deno.test("progress is one line of a terminal, gone before anything else is prin
 Deno.test("progress is shown again after other output", () => {
   const { streams, terminal } = terminalOn(ALL);
   terminal.progress("2 of 3");
-  terminal.say("by the way");
+  terminal.print("by the way");
   terminal.progress("2 of 3");
   assert.equal(streams.screen, "2 of 3\r\x1b[Kby the way\n2 of 3");
 });
@@ -155,12 +155,12 @@ Deno.test("a footer stays below all that is printed", () => {
   const { streams, terminal } = terminalOn(ALL);
   let typed = "a";
   terminal.setFooter({ erase: () => "<", draw: () => typed });
-  terminal.say("said");
+  terminal.print("said");
   typed = "ab";
   terminal.refreshFooter();
   terminal.warn("careful");
   terminal.setFooter(null);
-  terminal.say("alone");
+  terminal.print("alone");
   assert.equal(streams.screen, "a<said\na<ab<m: warning: careful\nab<alone\n");
 });
 
@@ -174,7 +174,7 @@ Deno.test("a footer isn't written to a file", () => {
 
 Deno.test("lines and answers come from the same input, and none is lost", async () => {
   const { terminal } = terminalOn([], { input: ["yes\nfirst\nsec", "ond"] });
-  assert.ok(!terminal.typed && !terminal.interactive);
+  assert.ok(!terminal.isStdinTerminal && !terminal.interactive);
   assert.equal(await terminal.ask("Sure?"), "yes");
   assert.equal(await terminal.nextLine(), "first");
   assert.equal(await terminal.nextLine(), "second");
@@ -193,7 +193,7 @@ Deno.test("interactive means that stdin and stdout are terminals, without --json
 Deno.test("what a script answers is shown after the question, and null is the end", async () => {
   const { streams, terminal } = terminalOn([], { input: ["50\n", "0"] });
   assert.equal(await terminal.ask("How many?"), "50");
-  terminal.say("Run.");
+  terminal.print("Run.");
   assert.equal(await terminal.ask("How many?"), "0");
   assert.equal(await terminal.ask("How many?"), null);
   assert.equal(streams.out, "How many? 50\nRun.\nHow many? 0\nHow many? \n");
@@ -228,9 +228,9 @@ Deno.test("once stdout loses its reader, further output is dropped and the comma
   };
   const terminal = new Terminal({ command: "mpcomm", streams });
   assert.ok(!terminal.closed.aborted);
-  terminal.say("lost");
+  terminal.print("lost");
   assert.ok(terminal.closed.aborted);
-  terminal.say("lost");
+  terminal.print("lost");
   assert.equal(writes, 1);
   terminal.error("still to be seen");
   assert.equal(streams.err, "mpcomm: still to be seen\n");

@@ -88,9 +88,9 @@ Deno.test("names are listed as in a sentence, and many are counted", () => {
 Deno.test("names of one group have different colors while there are enough, whatever comes first", () => {
   const names = ["alice", "bob", "carol", "dave", "erin", "frank"];
   const colors = new NameColors();
-  colors.meet(names);
+  colors.assign(names);
   const before = names.map((name) => colors.paint("x", name));
   assert.equal(new Set(before).size, names.length);
-  colors.meet(["grace", ...names]);
+  colors.assign(["grace", ...names]);
   assert.deepEqual(names.map((name) => colors.paint("x", name)), before);
 });

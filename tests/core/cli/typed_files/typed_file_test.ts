@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { type GroupMember, parseMembers } from "../../../../src/core/cli/members_file.ts";
-import { cellsOf, rowsOf, unquoted } from "../../../../src/core/cli/typed_files/rows.ts";
+import { parseRows, splitCells, unquote } from "../../../../src/core/cli/typed_files/rows.ts";
 import { formatAddress } from "../../../../src/core/protocol/address.ts";
 import { ioTest } from "../../../permissions.ts";
 
@@ -143,11 +143,11 @@ const VALUES: Readonly<Record<string, string>> = {
 
 Deno.test("a value is read without comments and quotes", () => {
   for (const [row, value] of Object.entries(VALUES)) {
-    assert.deepEqual(rowsOf(row).map(({ text }) => unquoted(text)), [value], row);
+    assert.deepEqual(parseRows(row).map(({ text }) => unquote(text)), [value], row);
   }
-  const rows = rowsOf("\uFEFF# all\r\n\r\n 7 \r\n\t\r\n'8' # last");
+  const rows = parseRows("\uFEFF# all\r\n\r\n 7 \r\n\t\r\n'8' # last");
   assert.deepEqual(rows.map(({ line, text }) => [line, text]), [[3, "7"], [5, "'8'"]]);
-  assert.deepEqual(cellsOf('a,"b, c", d ,,#e', ","), ["a", "b, c", "d", "", "#e"]);
+  assert.deepEqual(splitCells('a,"b, c", d ,,#e', ","), ["a", "b, c", "d", "", "#e"]);
 });
 
 /** Inputs on which a backtracking pattern would take minutes. */

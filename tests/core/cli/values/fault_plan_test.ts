@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import {
   checkPlan,
   parseCuts,
+  parseIntervals,
   parseMoments,
-  parseSpells,
   plannedCuts,
+  plannedIntervals,
   plannedMoments,
-  plannedSpells,
 } from "../../../../src/core/cli/values/fault_plan.ts";
 import { NO_PLAN } from "../../../../src/core/protocol/fault_plan.ts";
 import { refuses } from "./refuses.ts";
@@ -23,8 +23,8 @@ Deno.test("a crash has a process and a time", () => {
 });
 
 Deno.test("a stop has a process, a beginning and an end", () => {
-  assert.deepEqual(parseSpells("2@3s-5s"), [{ process: 2, fromMs: 3000, untilMs: 5000 }]);
-  assert.deepEqual(parseSpells("2@3-5s,1@500ms-1s"), [
+  assert.deepEqual(parseIntervals("2@3s-5s"), [{ process: 2, fromMs: 3000, untilMs: 5000 }]);
+  assert.deepEqual(parseIntervals("2@3-5s,1@500ms-1s"), [
     { process: 1, fromMs: 500, untilMs: 1000 },
     { process: 2, fromMs: 3000, untilMs: 5000 },
   ]);
@@ -44,7 +44,7 @@ Deno.test("a formatted plan reads back as the same one", () => {
   for (
     const [kind, text] of [
       [plannedMoments(), "2@3s,3@3s,0@70.5s"],
-      [plannedSpells(), "2@500ms-1s,2@3s-5s"],
+      [plannedIntervals(), "2@500ms-1s,2@3s-5s"],
       [plannedCuts(), "0,1/2,3,4@2s-8s,0/1@9s-1m"],
     ] as const
   ) {
@@ -65,7 +65,7 @@ Deno.test("what is not a plan is refused with the reason", () => {
     "2@3": '"3" has no unit: write 3ms or 3s',
     "2,@3s": '"" in "2," is not the number of a process',
   });
-  refuses(parseSpells, {
+  refuses(parseIntervals, {
     "2@3s": '"3s" is a single point in time: write a range such as 3s-5s',
     "2@3s-3s": '"3s-3s" is a single point in time: write a range such as 3s-5s',
   });
@@ -93,7 +93,7 @@ Deno.test("a plan must fit the group", () => {
   refused("2@3s,2@4s", "", "--crash: process 2 is dead at 4s: use --restart before that");
   refused("2@3s", "2@2s", "--restart: process 2 is alive at 2s: use --crash before that");
   refused("2@3s", "1@4s", "--restart: process 1 is alive at 4s: use --crash before that");
-  const stops = parseSpells("2@2s-4s,1@5s-6s");
+  const stops = parseIntervals("2@2s-4s,1@5s-6s");
   checkPlan({ ...NO_PLAN, crashes: parseMoments("2@3s"), stops }, 3);
   assert.throws(() => checkPlan({ ...NO_PLAN, crashes: parseMoments("1@3s"), stops }, 3), {
     name: "RangeError",

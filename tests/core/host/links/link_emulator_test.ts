@@ -6,9 +6,9 @@ import fc from "fast-check";
 import {
   EARLY_MS,
   LinkEmulator,
+  MAX_IN_FLIGHT_BYTES,
   OVERHEAD_BYTES,
   POLL_MS,
-  UNDER_WAY_LIMIT_BYTES,
 } from "../../../../src/core/host/links/link_emulator.ts";
 import { type LinkSpec, PERFECT_LINK } from "../../../../src/core/host/links/link_spec.ts";
 import { VirtualClock } from "../virtual_clock.ts";
@@ -92,7 +92,7 @@ Deno.test("drained waits until nothing is in flight, or everything is dropped", 
     assert.ok(!isDrained);
     end();
     await drained;
-    assert.equal(world.emulator.underWay, 0);
+    assert.equal(world.emulator.inFlight, 0);
   }
   assert.equal(world.transmitted.length, 1);
 });
@@ -102,13 +102,13 @@ Deno.test("a datagram is transmitted when its delay is over", () => {
     const world = new World({ delayMs });
     world.send(1, 7);
     assert.equal(world.transmitted.length, 0);
-    assert.equal(world.emulator.underWay, 1);
+    assert.equal(world.emulator.inFlight, 1);
     world.clock.settle();
     assert.equal(world.transmitted.length, 1);
     const { at, number } = world.transmitted[0]!;
     assert.ok(at >= delayMs - 1e-9 && at < delayMs + 0.02, `${at} after ${delayMs}`);
     assert.equal(number, 7);
-    assert.equal(world.emulator.underWay, 0);
+    assert.equal(world.emulator.inFlight, 0);
     assert.equal(world.emulator.counts.delayed, 1);
   }
 });
@@ -325,17 +325,17 @@ Deno.test("a timer that fires late catches up with all that is due, in order of 
 
 Deno.test("the bytes in flight are bounded, small datagrams included, and sending recovers", () => {
   for (const size of [4, 1400]) {
-    const room = Math.floor(UNDER_WAY_LIMIT_BYTES / (size + OVERHEAD_BYTES));
+    const room = Math.floor(MAX_IN_FLIGHT_BYTES / (size + OVERHEAD_BYTES));
     const { emulator, clock, transmitted } = new World({ delayMs: 40 });
     const datagram = new Uint8Array(size);
     for (let sent = 0; sent < room + 10; sent++) emulator.send(1, datagram);
-    assert.equal(emulator.underWay, room);
+    assert.equal(emulator.inFlight, room);
     assert.equal(emulator.counts.lost, 10);
     assert.equal(emulator.counts.overflowed, 10);
     clock.settle();
     assert.equal(transmitted.length, room);
     emulator.send(1, datagram);
-    assert.equal(emulator.underWay, 1);
+    assert.equal(emulator.inFlight, 1);
     emulator.close();
   }
 });
@@ -345,7 +345,7 @@ Deno.test("a datagram and its duplicate are both in flight, or neither is", () =
   const datagram = new Uint8Array(2 ** 20 - OVERHEAD_BYTES); // 64 fit
   world.emulator.send(1, new Uint8Array(4));
   for (let sent = 0; sent < 40; sent++) world.emulator.send(1, datagram);
-  assert.equal(world.emulator.underWay, 2 * (1 + 31));
+  assert.equal(world.emulator.inFlight, 2 * (1 + 31));
   assert.equal(world.emulator.counts.overflowed, 9);
   assert.equal(world.emulator.counts.duplicated, 32);
   world.emulator.close();
@@ -360,7 +360,7 @@ Deno.test("closing drops everything in flight and stops", () => {
     world.send(9, 6);
     world.clock.settle();
     assert.equal(world.transmitted.length, 0);
-    assert.equal(world.emulator.underWay, 0);
+    assert.equal(world.emulator.inFlight, 0);
     world.emulator.close();
   }
 });

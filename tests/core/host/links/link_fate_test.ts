@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 
-import { LinkFate } from "../../../../src/core/host/links/link_fate.ts";
+import { LinkModel } from "../../../../src/core/host/links/link_fate.ts";
 import { type LinkSpec, PERFECT_LINK } from "../../../../src/core/host/links/link_spec.ts";
 import { Random } from "../../../../src/core/protocol/random.ts";
 
@@ -12,7 +12,7 @@ interface Fates {
 }
 
 function decide(knobs: Partial<LinkSpec>, seed = 1, count = COUNT): Fates {
-  const fate = new LinkFate({ ...PERFECT_LINK, ...knobs }, new Random(seed));
+  const fate = new LinkModel({ ...PERFECT_LINK, ...knobs }, new Random(seed));
   let heldBack = 0;
   const delays = Array.from({ length: count }, () => {
     const copies = [...fate.next()];
@@ -90,7 +90,7 @@ Deno.test("reordering works on a link without delay", () => {
 
 Deno.test("held-back copies of one datagram are counted each, and of a lost one not at all", () => {
   const spec = { ...PERFECT_LINK, reorderRate: 1, duplicateRate: 1, lossRate: 0.5 };
-  const fate = new LinkFate(spec, new Random(3));
+  const fate = new LinkModel(spec, new Random(3));
   for (let i = 0; i < 100; i++) assert.equal(fate.next().length, fate.heldBack);
 });
 
@@ -107,5 +107,5 @@ Deno.test("the same seed decides the same, and another one doesn't", () => {
 });
 
 Deno.test("a parameter out of range is rejected", () => {
-  assert.throws(() => new LinkFate({ ...PERFECT_LINK, lossRate: 2 }, new Random(1)), RangeError);
+  assert.throws(() => new LinkModel({ ...PERFECT_LINK, lossRate: 2 }, new Random(1)), RangeError);
 });

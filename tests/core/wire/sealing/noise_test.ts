@@ -12,8 +12,8 @@ Deno.test("the handshake makes the bytes of the public test vectors", () => {
     ephemeral: EPHEMERAL[0],
     payload: fromHex(first[0]),
   });
-  assert.equal(initiator.question.toHex(), first[1]);
-  const answer = respond(SECRET, initiator.question, {
+  assert.equal(initiator.message.toHex(), first[1]);
+  const answer = respond(SECRET, initiator.message, {
     prologue: PROLOGUE,
     ephemeral: EPHEMERAL[1],
     payload: fromHex(second[0]),
@@ -32,8 +32,8 @@ Deno.test("the handshake makes the bytes of the public test vectors", () => {
 Deno.test("a peer with the wrong secret, or none, learns nothing and is rejected", () => {
   const other = new Uint8Array(32);
   const initiator = new Initiator(SECRET);
-  assert.equal(respond(other, initiator.question), null);
-  const answer = respond(SECRET, initiator.question)!;
+  assert.equal(respond(other, initiator.message), null);
+  const answer = respond(SECRET, initiator.message)!;
   assert.equal(
     new Initiator(SECRET).finish(answer.message),
     null,
@@ -44,14 +44,14 @@ Deno.test("a peer with the wrong secret, or none, learns nothing and is rejected
 });
 
 Deno.test("any changed byte of the handshake is noticed", () => {
-  const { question } = new Initiator(SECRET);
-  for (let i = 0; i < question.length; i++) {
-    const changed = question.with(i, question[i]! ^ 0x40);
+  const { message } = new Initiator(SECRET);
+  for (let i = 0; i < message.length; i++) {
+    const changed = message.with(i, message[i]! ^ 0x40);
     assert.equal(respond(SECRET, changed), null, `byte ${i}`);
   }
-  for (let i = 0; i < question.length; i++) {
+  for (let i = 0; i < message.length; i++) {
     const initiator = new Initiator(SECRET);
-    const { message } = respond(SECRET, initiator.question)!;
+    const { message } = respond(SECRET, initiator.message)!;
     assert.equal(initiator.finish(message.with(i, message[i]! ^ 0x40)), null, `byte ${i}`);
   }
 });

@@ -4,17 +4,17 @@ import { Random } from "../../../../src/core/protocol/random.ts";
 
 Deno.test("a number is accepted once, and only above the floor", () => {
   const window = new ReplayWindow(100);
-  assert.deepEqual([99, 100, 101, 103, 102, 102, 101].map((n) => window.take(n)), [
+  assert.deepEqual([99, 100, 101, 103, 102, 102, 101].map((n) => window.accept(n)), [
     ...[false, false, true, true, true, false, false],
   ]);
 });
 
 Deno.test("a number that is far behind counts as repeated", () => {
   const window = new ReplayWindow(0);
-  assert(window.take(2 ** 40));
-  assert(window.take(2 ** 40 - 30_000));
-  assert(!window.take(2 ** 40 - 32_768));
-  assert(!window.take(1));
+  assert(window.accept(2 ** 40));
+  assert(window.accept(2 ** 40 - 30_000));
+  assert(!window.accept(2 ** 40 - 32_768));
+  assert(!window.accept(1));
 });
 
 Deno.test("a window agrees with a set, for any order of numbers", () => {
@@ -26,7 +26,7 @@ Deno.test("a window agrees with a set, for any order of numbers", () => {
     const step = random.below(1000) === 0 ? 100_000 : 40;
     const number = Math.max(1, highest - random.below(32_700) * random.below(2) + step);
     if (number <= highest - 32_736) continue;
-    assert.equal(window.take(number), !had.has(number), `${number} after ${highest}`);
+    assert.equal(window.accept(number), !had.has(number), `${number} after ${highest}`);
     had.add(number);
     highest = Math.max(highest, number);
   }

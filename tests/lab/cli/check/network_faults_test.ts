@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parseInventory } from "../../../../src/lab/cli/hosts/inventory_file.ts";
-import { faultsOf, pathsOf } from "../../../../src/lab/cli/check/network_faults.ts";
+import { findFaults, requiredPaths } from "../../../../src/lab/cli/check/network_faults.ts";
 import type { Outcome, Path } from "../../../../src/lab/protocol/messages.ts";
 
 const INVENTORY = await parseInventory(
@@ -17,13 +17,13 @@ const { hosts } = INVENTORY;
 function said(outcomeOf: (path: string) => Outcome | undefined): string[] {
   const name = ({ from, to, transport, address: { port } }: Path) =>
     `${from}>${to} ${port}/${transport}`;
-  const paths = pathsOf(INVENTORY, hosts);
+  const paths = requiredPaths(INVENTORY, hosts);
   const tried = paths.map((path) => [path, outcomeOf(name(path)) ?? "reached"] as const);
-  return faultsOf(hosts, tried).map(({ text }) => text);
+  return findFaults(hosts, tried).map(({ text }) => text);
 }
 
 Deno.test("an experiment needs the manager from all, peers from peers, and their control", () => {
-  const paths = pathsOf(INVENTORY, hosts);
+  const paths = requiredPaths(INVENTORY, hosts);
   const count = (port: number, transport: string) =>
     paths.filter((path) => path.address.port === port && path.transport === transport).length;
   assert.deepEqual([count(5678, "tcp"), count(5680, "udp"), count(5690, "udp")], [3, 9, 3]);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { keepResults } from "../../../../src/lab/cli/deploy/run_results.ts";
+import { saveResults } from "../../../../src/lab/cli/deploy/run_results.ts";
 import { HAS_PERMISSIONS, ioTest } from "../../../permissions.ts";
 
 const parent = () => Deno.makeTempDir({ prefix: "mpcomm-results-" });
@@ -12,7 +12,7 @@ async function write(folder: string): Promise<void> {
 ioTest("concurrent fetches of the same results leave one complete copy", async () => {
   const folder = await parent();
   for (let round = 0; round < 20; round++) {
-    const kept = Array.from({ length: 5 }, () => keepResults(folder, "run", write));
+    const kept = Array.from({ length: 5 }, () => saveResults(folder, "run", write));
     assert.deepEqual(new Set(await Promise.all(kept)), new Set([`${folder}/run`]));
     assert.deepEqual(Array.from(Deno.readDirSync(folder), ({ name }) => name), ["run"]);
     assert.equal([...Deno.readDirSync(`${folder}/run`)].length, 3);
@@ -37,9 +37,9 @@ const ignore = !HAS_PERMISSIONS || !await canMakeImmutable();
 
 ioTest("older results that can't be removed are named", { ignore }, async () => {
   const folder = await parent();
-  await keepResults(folder, "run", write);
+  await saveResults(folder, "run", write);
   await chattr("+i", `${folder}/run/a`);
-  await assert.rejects(keepResults(folder, "run", write), /not permitted.*\/run'$/);
+  await assert.rejects(saveResults(folder, "run", write), /not permitted.*\/run'$/);
   await chattr("-i", `${folder}/run/a`);
   assert.deepEqual(Array.from(Deno.readDirSync(folder), ({ name }) => name), ["run"]);
   await Deno.remove(folder, { recursive: true });

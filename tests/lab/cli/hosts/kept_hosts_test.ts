@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Terminal } from "../../../../src/core/cli/terminal/terminal.ts";
 import { parseInventory } from "../../../../src/lab/cli/hosts/inventory_file.ts";
-import { KeptHosts } from "../../../../src/lab/cli/hosts/kept_hosts.ts";
+import { SupervisedHosts } from "../../../../src/lab/cli/hosts/kept_hosts.ts";
 import type { SshHost } from "../../../../src/lab/host/ssh/ssh_host.ts";
 import { FakeStreams } from "../../../core/cli/fake_streams.ts";
 import { inTime } from "../../../news.ts";
@@ -17,11 +17,11 @@ ioTest("a lab exits if only its compare host is unreachable", { ignore }, async 
   const stop = new AbortController();
   const labHosts = { connect: () => Promise.reject(new Error("nobody answers")) };
   const terminal = new Terminal({ command: "mpcomm", streams: new FakeStreams() });
-  const kept = new KeptHosts(labHosts, "secret", terminal, stop.signal, 1);
+  const kept = new SupervisedHosts(labHosts, "secret", terminal, stop.signal, 1);
   const [first, second] = hosts.map(() => new LocalConnection(`${folder}`));
-  const place = kept.place(hosts[0]!, first as unknown as SshHost, "sh");
-  await place.begin!();
-  await kept.place(hosts[1]!, second as unknown as SshHost, "sh").begin!();
+  const place = kept.createLauncher(hosts[0]!, first as unknown as SshHost, "sh");
+  await place.prepare!();
+  await kept.createLauncher(hosts[1]!, second as unknown as SshHost, "sh").prepare!();
   const server = place.spawn(["-c", "echo ready; exec cat"], {}, "piped");
   const said = new Response(server.stderr).text();
   for await (const bytes of server.stdout) if (bytes.length > 0) first!.break();

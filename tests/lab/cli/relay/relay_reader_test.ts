@@ -24,7 +24,7 @@ function slowTerminal(read: Promise<void>) {
 /** Reads a stream of these bytes. */
 async function read(bytes: readonly number[], terminal = slowTerminal(Promise.resolve()).terminal) {
   using files = new ReceivedFiles({ out: undefined, report: undefined, order: [] });
-  const targets = { terminal, files, onRing: () => {}, onLive: () => Promise.resolve() };
+  const targets = { terminal, files, onStartSignal: () => {}, onLive: () => Promise.resolve() };
   const stream = ReadableStream.from([Uint8Array.from(bytes)]);
   return await readRelay(stream, targets, () => {});
 }
@@ -39,7 +39,7 @@ Deno.test("output for a slow terminal arrives intact, and blocks nothing else", 
   const reading = read([...frame("stdout", "table\n"), ...frame("stderr", "\x1b]0;x")], terminal);
   resolve();
   assert.equal(await reading, "all");
-  await terminal.written();
+  await terminal.drain();
   assert.equal(shown(), "table\n\\u001b]0;x");
 });
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ownerOf } from "../../../../src/lab/host/check/host_survey.ts";
+import { findPortOwner } from "../../../../src/lab/host/check/host_survey.ts";
 import type { SshHost } from "../../../../src/lab/host/ssh/ssh_host.ts";
 import { readLines } from "../../../../src/lab/host/child_output.ts";
 import { ioTest } from "../../../permissions.ts";
@@ -24,7 +24,7 @@ ioTest("a port held by an earlier lab is reported with the command that stops th
       return new TextDecoder().decode(stdout);
     },
   } as SshHost;
-  const owner = await ownerOf(here, { transport: "tcp", port: await port.promise });
+  const owner = await findPortOwner(here, { transport: "tcp", port: await port.promise });
   // Without ss and lsof, nobody knows.
   if (owner !== null) {
     assert.match(owner, /^another lab: wait .*'rm -r \S+\/mpcomm-\S+' on that host/);

@@ -3,9 +3,9 @@ import { freePort } from "../../../free_ports.ts";
 import { type ProbePlan, type ProbeTarget } from "../../../../src/lab/host/check/probe_messages.ts";
 import { runProbe } from "../../../../src/lab/host/check/probe_process.ts";
 import { PeerHost } from "../../../../src/multicast/host/peer_host.ts";
-import { Door } from "../../../../src/core/host/door.ts";
-import { newSecret, sealOf } from "../../../../src/core/host/secret_file.ts";
-import type { PathNews } from "../../../../src/lab/protocol/messages.ts";
+import { Authenticator } from "../../../../src/core/host/door.ts";
+import { newSecret, sealFromLine } from "../../../../src/core/host/secret_file.ts";
+import type { PathUpdate } from "../../../../src/lab/protocol/messages.ts";
 import { ioTest } from "../../../permissions.ts";
 
 const LOCAL = "127.0.0.1";
@@ -35,10 +35,10 @@ class Probe implements AsyncDisposable {
   }
 
   /** Resolves when there are so many ends and arrivals. */
-  async news(count: number): Promise<string[]> {
+  async update(count: number): Promise<string[]> {
     const found = new Set<string>();
     while (found.size < count) {
-      const { ends = [], arrived = [] } = await this.next<PathNews>();
+      const { ends = [], arrived = [] } = await this.next<PathUpdate>();
       for (const [path, outcome] of ends) found.add(`${path} ${outcome}`);
       for (const [path, isLarge] of arrived) if (isLarge) found.add(`${path} arrived`);
     }
@@ -64,7 +64,10 @@ async function findAll(secret: string | null): Promise<void> {
     (["udp", "tcp"] as const).map((transport) => ({ transport, host: "0.0.0.0", port }));
   const complaints: string[] = [];
   const peer = await PeerHost.open({
-    door: new Door(secret === null ? null : sealOf(secret), (line) => complaints.push(line)),
+    authenticator: new Authenticator(
+      secret === null ? null : sealFromLine(secret),
+      (line) => complaints.push(line),
+    ),
     listen: { host: "0.0.0.0", port: 0 },
     controlPort: 0,
     topology: null,
@@ -95,8 +98,8 @@ async function findAll(secret: string | null): Promise<void> {
     );
     const ends = ["1 reached", "2 elsewhere", "3 refused", "4 reached", "5 reached"];
     await first.next();
-    assert.deepEqual(await first.news(ends.length), ends);
-    assert.deepEqual(await second.news(1), ["0 arrived"]);
+    assert.deepEqual(await first.update(ends.length), ends);
+    assert.deepEqual(await second.update(1), ["0 arrived"]);
   }
   assert.deepEqual([peer.strays, complaints], [0, []]);
   await peer.close();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { closeInput, typeInto } from "../../../../src/lab/host/lab_place.ts";
-import { KeptHost } from "../../../../src/lab/host/keeper/kept_host.ts";
+import { closeInput, writeText } from "../../../../src/lab/host/lab_place.ts";
+import { SupervisedHost } from "../../../../src/lab/host/keeper/kept_host.ts";
 import { writeExecutable } from "../../../executable_file.ts";
 import { inTime } from "../../../news.ts";
 import { LocalConnection } from "./local_connection.ts";
@@ -9,18 +9,18 @@ import { ioTest } from "../../../permissions.ts";
 /** Calls back with a host whose connections are made by `connect`, and the folder for its files. */
 async function onHost(
   connect: (folder: string) => Promise<LocalConnection>,
-  work: (host: KeptHost, first: LocalConnection, folder: string) => Promise<void>,
+  work: (host: SupervisedHost, first: LocalConnection, folder: string) => Promise<void>,
 ): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "mpcomm-kept-" });
   const first = new LocalConnection(folder);
   const stop = new AbortController();
-  const host = new KeptHost(first, {
+  const host = new SupervisedHost(first, {
     secret: "secret",
-    silenceMs: 4000,
+    orphanTimeoutMs: 4000,
     connect: () => connect(folder),
     stop: stop.signal,
     onLost: () => {},
-    onBack: () => {},
+    onReconnected: () => {},
   });
   try {
     await work(host, first, folder);
@@ -37,8 +37,8 @@ ioTest("a remote process's output arrives in full over two connections", { ignor
   await onHost(
     (folder) => Promise.resolve(new LocalConnection(folder)),
     async (host, first, folder) => {
-      const place = host.place("sh", "192.0.2.1");
-      await place.begin!();
+      const place = host.createLauncher("sh", "192.0.2.1");
+      await place.prepare!();
       const script =
         'read -r a; echo "$WORD $a"; read -r b; echo "$b, it\'s over"; echo no >&2; exit 3';
       const child = place.spawn(["-c", script], { WORD: "a b" }, "piped");
@@ -47,7 +47,7 @@ ioTest("a remote process's output arrives in full over two connections", { ignor
       for await (const bytes of child.stdout) {
         heard += new TextDecoder().decode(bytes);
         // Each connection begins with no bytes at all.
-        if (bytes.length === 0) await typeInto(child, heard === "" ? "one\n" : "two\n");
+        if (bytes.length === 0) await writeText(child, heard === "" ? "one\n" : "two\n");
         else if (heard === "a b one\n") first.break();
       }
       assert.equal(heard, "a b one\ntwo, it's over\n");
@@ -61,8 +61,8 @@ ioTest("a remote process's output arrives in full over two connections", { ignor
 
 ioTest("a supervisor without heartbeats stops by itself", { ignore }, async () => {
   await onHost(() => Promise.reject(new Error("no")), async (host, first, folder) => {
-    const place = host.place("sh", "192.0.2.1");
-    await place.begin!();
+    const place = host.createLauncher("sh", "192.0.2.1");
+    await place.prepare!();
     const child = place.spawn(["-c", "echo ready; exec cat"], {}, "piped");
     for await (const bytes of child.stdout) if (bytes.length > 0) break;
     await closeInput(child);
@@ -84,7 +84,7 @@ ioTest(
       writeExecutable(`${folder}/bin/sleep`, "#!/bin/sh\nexec /bin/sleep 1000\n");
       const spawn = first.spawn.bind(first);
       first.spawn = (script) => spawn(`PATH=${folder}/bin:$PATH\n${script}`);
-      await host.place("sh", "192.0.2.1").begin!();
+      await host.createLauncher("sh", "192.0.2.1").prepare!();
       await host.close();
       assert.equal(host.until, null, "it has ended");
     });

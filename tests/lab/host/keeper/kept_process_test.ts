@@ -1,13 +1,16 @@
 import assert from "node:assert/strict";
 import { RELAY_MARK } from "../../../../src/core/host/relay_frames.ts";
 import { END_MARK } from "../../../../src/lab/host/keeper/keeper.ts";
-import { type KeptConnection, KeptProcess } from "../../../../src/lab/host/keeper/kept_process.ts";
+import {
+  type SupervisedConnection,
+  SupervisedProcess,
+} from "../../../../src/lab/host/keeper/kept_process.ts";
 
 const PART_BYTES = 2 ** 20;
 const PARTS = 200;
 
 /** A connection over which a process sends many large parts, and ends. */
-function connection(): KeptConnection {
+function connection(): SupervisedConnection {
   const mark = new TextEncoder().encode(`${RELAY_MARK}\n`);
   const end = new TextEncoder().encode(`${END_MARK}0 ${PARTS * PART_BYTES}\n`);
   const session = {
@@ -19,11 +22,14 @@ function connection(): KeptConnection {
     stderr: ReadableStream.from([mark, end]),
     status: Promise.resolve({ code: 0 }),
   };
-  return { spawn: () => session, trouble: null } as unknown as KeptConnection;
+  return { spawn: () => session, trouble: null } as unknown as SupervisedConnection;
 }
 
 Deno.test("output that was read doesn't stay in memory", async () => {
-  const child = new KeptProcess({ connection: () => Promise.resolve(connection()) }, () => "");
+  const child = new SupervisedProcess(
+    { connection: () => Promise.resolve(connection()) },
+    () => "",
+  );
   const before = Deno.memoryUsage().external;
   let received = 0;
   for await (const { length } of child.stdout) received += length;

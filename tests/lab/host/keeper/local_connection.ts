@@ -2,7 +2,7 @@ import { SshPorts } from "../../../../src/lab/host/ssh/ssh_ports.ts";
 
 /** A connection to this machine, in place of one through ssh. */
 export class LocalConnection {
-  trouble: string | null = null;
+  closeReason: string | null = null;
   endsWithInput = false;
   readonly #lost = Promise.withResolvers<string>();
   readonly #folder: string;
@@ -27,7 +27,7 @@ export class LocalConnection {
 
   /** Ends all that belongs to it, without a last word. */
   break(): void {
-    this.trouble = "it broke";
+    this.closeReason = "it broke";
     for (const { pid } of this.#children) {
       try {
         Deno.kill(-pid, "SIGKILL");
@@ -35,10 +35,10 @@ export class LocalConnection {
         // It has ended already.
       }
     }
-    this.#lost.resolve(this.trouble);
+    this.#lost.resolve(this.closeReason);
   }
 
   readonly ports = new SshPorts("", "");
   untilLost = () => this.#lost.promise;
-  failure = () => Promise.resolve(this.trouble);
+  failure = () => Promise.resolve(this.closeReason);
 }

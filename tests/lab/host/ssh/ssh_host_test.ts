@@ -7,11 +7,11 @@ const hasSsh = HAS_PERMISSIONS &&
     .then(() => true, () => false);
 
 /** Tries to connect to a host that is a command in place of a network. */
-async function connect(command: string, patienceMs: number): Promise<void> {
+async function connect(command: string, failureTimeoutMs: number): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "mpcomm-" });
   const config = `${folder}/config`;
   await Deno.writeTextFile(config, `Host *\n  ProxyCommand ${command}\n`);
-  const options = { config, acceptNewHostKeys: false, folder, patienceMs };
+  const options = { config, acceptNewHostKeys: false, folder, loginTimeoutMs: failureTimeoutMs };
   try {
     await SshHost.connect("somewhere", 0, options, new AbortController().signal);
   } finally {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isStarting, reasonOf } from "../../../../src/lab/host/ssh/ssh_reasons.ts";
+import { explainSshError, mayBeBooting } from "../../../../src/lab/host/ssh/ssh_reasons.ts";
 
 const CLOSED = "kex_exchange_identification: Connection closed by remote host\r\n";
 
@@ -24,13 +24,13 @@ const SAID: Readonly<Record<string, string | null>> = {
 };
 
 Deno.test("ssh's stderr is reduced to one line with the reason and a fix", () => {
-  for (const [said, reason] of Object.entries(SAID)) assert.equal(reasonOf(said), reason);
+  for (const [said, reason] of Object.entries(SAID)) assert.equal(explainSshError(said), reason);
 });
 
 Deno.test("only errors that a boot can cause are retried", () => {
-  assert.ok(isStarting("connect to host a port 22: Connection refused"));
+  assert.ok(mayBeBooting("connect to host a port 22: Connection refused"));
   assert.ok(
-    isStarting('"System is booting up. Unprivileged users are not permitted to log in yet."'),
+    mayBeBooting('"System is booting up. Unprivileged users are not permitted to log in yet."'),
   );
-  assert.ok(!isStarting("a: Permission denied (publickey)."));
+  assert.ok(!mayBeBooting("a: Permission denied (publickey)."));
 });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { remoteCommand, usualOptions } from "../../../../src/lab/host/ssh/ssh_words.ts";
+import { defaultOptions, remoteCommand } from "../../../../src/lab/host/ssh/ssh_words.ts";
 import { ioTest } from "../../../permissions.ts";
 
 /** Login shells that people have. */
@@ -64,9 +64,9 @@ async function isNotThere(shell: string): Promise<boolean> {
 Deno.test("harmful user options are overridden if ssh supports them", () => {
   const known = ["OpenSSH_9.2p1 Debian-2, OpenSSL 3.0.19", "OpenSSH_8.7p1", "OpenSSH_10.0p2"];
   for (const version of [...known, "OpenSSH_for_Windows_9.5p1"]) {
-    assert.ok(usualOptions(version).includes("StdinNull=no"), version);
+    assert.ok(defaultOptions(version).includes("StdinNull=no"), version);
   }
   for (const version of ["OpenSSH_8.6p1", "OpenSSH_7.9p1", "Sun_SSH_1.1", ""]) {
-    assert.deepEqual(usualOptions(version), [], version);
+    assert.deepEqual(defaultOptions(version), [], version);
   }
 });

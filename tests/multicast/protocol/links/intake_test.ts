@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type Frame, FrameKind } from "../../../../src/multicast/protocol/frame.ts";
-import { Intake } from "../../../../src/multicast/protocol/links/intake.ts";
+import { ReceiveRateLimiter } from "../../../../src/multicast/protocol/links/intake.ts";
 
 const SELF = 0;
 
@@ -12,7 +12,7 @@ function play(waitMs: number, rates: readonly number[], ms = 2000): number[] {
   const advertised: number[] = [];
   let answerAt = Infinity;
   let now = 0;
-  const intake = new Intake(SELF, rates.length, {
+  const intake = new ReceiveRateLimiter(SELF, rates.length, {
     send(to: number, { kind, probed }: Frame) {
       assert.deepEqual([to, kind, probed], [SELF, FrameKind.size, SELF]);
       answerAt = now + 2 * waitMs;
@@ -28,7 +28,7 @@ function play(waitMs: number, rates: readonly number[], ms = 2000): number[] {
     }
     if (now >= answerAt) {
       answerAt = Infinity;
-      intake.hear(now);
+      intake.receiveProbe(now);
     }
     intake.tick(now);
   }

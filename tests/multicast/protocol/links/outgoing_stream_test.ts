@@ -17,7 +17,7 @@ function multicast(own: OutgoingStream, most = Infinity): number {
   let count = 0;
   for (; count < most && own.writable; count++) {
     for (let left = MESSAGE.length; left > 0;) {
-      const bytes = own.cut(left);
+      const bytes = own.nextFragmentBytes(left);
       own.push(0, bytes < left ? 1 : 0, MESSAGE.subarray(0, bytes));
       left -= bytes;
     }
@@ -28,7 +28,7 @@ function multicast(own: OutgoingStream, most = Infinity): number {
 /** The sizes of the datagrams in which the next segments leave. */
 function leave(own: OutgoingStream, mostBytes: number): number[] {
   const first = own.transmitted + 1;
-  const last = own.transmitted + own.openWindow(0);
+  const last = own.transmitted + own.takeSendable(0);
   const frame = new Frame(3);
   own.fill(frame, first, last, Infinity);
   const sizes: number[] = [];
@@ -38,7 +38,7 @@ function leave(own: OutgoingStream, mostBytes: number): number[] {
 
 Deno.test("messages are split so that they fill datagrams", () => {
   const own = stream();
-  own.moreBytes = 220;
+  own.extraDatagramBytes = 220;
   multicast(own, 20);
   const sizes = leave(own, DATAGRAM_BYTES + 220);
   assert.ok(sizes.length <= 16, `${sizes}`);
@@ -47,20 +47,20 @@ Deno.test("messages are split so that they fill datagrams", () => {
 Deno.test("a lone message isn't split", () => {
   const own = stream();
   assert.equal(multicast(own, 1), 1);
-  assert.equal(own.openWindow(0), 1);
-  assert.equal(own.cut(1000), 1000);
-  assert.equal(own.cut(5000), FRAGMENT_BYTES);
+  assert.equal(own.takeSendable(0), 1);
+  assert.equal(own.nextFragmentBytes(1000), 1000);
+  assert.equal(own.nextFragmentBytes(5000), FRAGMENT_BYTES);
 });
 
 Deno.test("a full window must open by several datagrams before more is sent", () => {
   const own = stream();
   multicast(own);
-  const sent = own.openWindow(0);
+  const sent = own.takeSendable(0);
   multicast(own);
-  assert.equal(own.openWindow(0), 0);
-  const acknowledge = (seq: number) => [1, 2].forEach((q) => own.arrive(q, seq, 0));
+  assert.equal(own.takeSendable(0), 0);
+  const acknowledge = (seq: number) => [1, 2].forEach((q) => own.onAcked(q, seq, 0));
   acknowledge(3);
-  assert.equal(own.openWindow(0), 0, "a single datagram isn't worth it");
+  assert.equal(own.takeSendable(0), 0, "a single datagram isn't worth it");
   acknowledge(Math.ceil(sent / 3));
-  assert.ok(own.openWindow(0) > 5);
+  assert.ok(own.takeSendable(0) > 5);
 });

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { PathWindow } from "../../../../src/multicast/protocol/links/path_window.ts";
+import { CongestionWindow } from "../../../../src/multicast/protocol/links/path_window.ts";
 
 const SHARE = 50_000;
 
 /** A path with a fixed rate, an unbounded queue, and optionally competing traffic. */
 class Path {
-  readonly window = new PathWindow(SHARE, true);
+  readonly window = new CongestionWindow(SHARE, true);
   now = 0;
   #sent = 0;
   /** The data in flight: total bytes, and when they arrive and are acknowledged. */
@@ -30,7 +30,7 @@ class Path {
   run(ms: number, lostRate = 0): number {
     const before = this.window.arrivedBytes;
     for (const end = this.now + ms; this.now < end; this.now++) {
-      if (this.window.takeSample(this.#sent, this.now)) {
+      if (this.window.startSample(this.#sent, this.now)) {
         const ms = this.roundTripMs + this.queueMs;
         this.#hellos.push({ at: this.now + ms, ms, thereMs: this.queueMs });
       }
@@ -39,9 +39,9 @@ class Path {
         this.window.sample(ms + this.now - at, thereMs, this.#sent, this.now);
       }
       while (this.#sent - this.window.arrivedBytes < this.window.bytes) this.#send(lostRate);
-      this.window.block(true);
+      this.window.markLimiting(true);
       while (this.#underWay.length > 0 && this.#underWay[0]!.at <= this.now) {
-        this.window.arrive(this.#underWay.shift()!.total, this.#sent, this.now);
+        this.window.onAcked(this.#underWay.shift()!.total, this.#sent, this.now);
       }
     }
     return this.window.arrivedBytes - before;
@@ -49,7 +49,7 @@ class Path {
 
   #send(lostRate: number): void {
     this.#sent += 1000;
-    if (lostRate > 0 && this.#sent % (1000 / lostRate) < 1000) this.window.lose(1000, 1000);
+    if (lostRate > 0 && this.#sent % (1000 / lostRate) < 1000) this.window.onLoss(1000, 1000);
     this.#freeAt = Math.max(this.#freeAt, this.now) + 1000 / this.bytesPerMs;
     this.#underWay.push({ total: this.#sent, at: this.#freeAt + this.roundTripMs });
   }
@@ -110,7 +110,7 @@ Deno.test("a queue that never overflows drains when the competing flows have lef
 Deno.test("a receiver can't set a rate limit that stops the stream", () => {
   const path = new Path(50, 5000);
   path.run(1000);
-  path.window.heed(0.001, path.now);
+  path.window.applyRateLimit(0.001, path.now);
   assert.equal(path.window.rate, 100);
 });
 
@@ -130,10 +130,10 @@ Deno.test("on one machine the window stays at the receiver's buffer share", () =
 });
 
 Deno.test("a window that isn't used doesn't grow", () => {
-  const window = new PathWindow(SHARE, true);
+  const window = new CongestionWindow(SHARE, true);
   for (let i = 1; i <= 100; i++) {
     window.sample(80, 0, 1000 * i, 80 * i);
-    window.arrive(1000 * i, 1000 * i + 1000, 80 * i);
+    window.onAcked(1000 * i, 1000 * i + 1000, 80 * i);
   }
   assert.equal(window.bytes, SHARE, "as at first");
   assert.equal(window.limitedBy, "sender");
@@ -145,12 +145,12 @@ Deno.test("a reduction is undone if the losses were only late arrivals", () => {
   const before = path.window.bytes;
   // A window shrinks at the end of the second round in which so much is lost.
   for (let ms = 0; ms < 400 && path.window.bytes >= 0.9 * before; ms++) {
-    if (ms % 80 === 0) path.window.lose(before / 4, 1000);
+    if (ms % 80 === 0) path.window.onLoss(before / 4, 1000);
     path.run(1);
   }
   const after = path.window.bytes;
   assert.ok(after < 0.9 * before, `${after} of ${before}`);
-  path.window.find(before / 4);
+  path.window.onSpuriousLoss(before / 4);
   assert.ok(path.window.bytes > after, `${path.window.bytes}`);
 });
 
@@ -166,7 +166,7 @@ Deno.test("after a long silence the window restarts, and is soon as large as bef
   const path = new Path(80, 5000);
   path.run(3000);
   const before = path.window.bytes;
-  path.window.silence();
+  path.window.onRepeatedTimeout();
   let least = Infinity;
   for (let i = 0; i < 200; i++) {
     path.run(1);
@@ -178,25 +178,25 @@ Deno.test("after a long silence the window restarts, and is soon as large as bef
 });
 
 Deno.test("busy processes on the same machine aren't mistaken for a long path", () => {
-  const window = new PathWindow(SHARE, true);
+  const window = new CongestionWindow(SHARE, true);
   const answersMs = [16, 14, 5, 9, 24, 21, 22, 9, 12, 5, 2, 8, 0.4, 3, 4, 1];
   for (const [i, ms] of [...answersMs, ...answersMs].entries()) {
     const now = 25 * (i + 1);
-    window.takeSample(SHARE * i, now - ms);
+    window.startSample(SHARE * i, now - ms);
     window.sample(ms, 0, SHARE * (i + 1), now);
-    window.block(true);
-    window.arrive(SHARE * (i + 1), SHARE * (i + 2), now);
+    window.markLimiting(true);
+    window.onAcked(SHARE * (i + 1), SHARE * (i + 2), now);
     assert.equal(window.bytes, SHARE, `after ${i + 1} answers`);
   }
 });
 
 Deno.test("on one machine only the receiver limits the stream", () => {
-  const window = new PathWindow(SHARE, false);
+  const window = new CongestionWindow(SHARE, false);
   for (let i = 1; i <= 100; i++) {
     window.sample(80, 0, SHARE * i, 80 * i);
-    window.block(true);
-    window.arrive(SHARE * i, SHARE * (i + 1), 80 * i);
-    window.pass(SHARE * (i + 1), SHARE * (i + 2), 80 * i);
+    window.markLimiting(true);
+    window.onAcked(SHARE * i, SHARE * (i + 1), 80 * i);
+    window.onAckedOrLost(SHARE * (i + 1), SHARE * (i + 2), 80 * i);
     assert.equal(window.arrivedBytes, SHARE * i, "what was lost has to arrive first");
   }
   assert.equal(window.bytes, SHARE);
@@ -206,7 +206,7 @@ Deno.test("on one machine only the receiver limits the stream", () => {
 Deno.test("a receiver's rate limit applies for as long as it is advertised", () => {
   const path = new Path(80, 5000);
   for (let i = 0; i < 20; i++) {
-    path.window.heed(100, path.now);
+    path.window.applyRateLimit(100, path.now);
     path.run(100);
     assert.equal(path.window.rate, 100);
   }

@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { Frame, FrameKind } from "../../../../src/multicast/protocol/frame.ts";
 import {
-  LossReport,
+  FecSender,
+  LossReporter,
   parityCount,
-  Protection,
 } from "../../../../src/multicast/protocol/links/protection.ts";
 
 const FAR_MS = 100;
 
 /** A datagram of process 1 comes, or a parity; whether its only segment was missing. */
-function come(report: LossReport, kind: number = FrameKind.data, isMissing = true): void {
+function come(report: LossReporter, kind: number = FrameKind.data, isMissing = true): void {
   const frame = Object.assign(new Frame(2), { kind, from: 1, firstSeq: 1, datagrams: 1 });
   frame.push(0, 0, new Uint8Array(1));
-  report.add(frame, { lacks: () => isMissing });
+  report.add(frame, { isMissing: () => isMissing });
 }
 
 /**
@@ -22,7 +22,7 @@ function come(report: LossReport, kind: number = FrameKind.data, isMissing = tru
 function reports(nth: number, roundTripMs = FAR_MS): [number, number][] {
   const sentReports: [number, number][] = [];
   let now = 0;
-  const report = new LossReport(0, 2, {
+  const report = new LossReporter(0, 2, {
     send(to: number, { kind, lostRate }: Frame) {
       assert.deepEqual([to, kind], [1, FrameKind.lost]);
       sentReports.push([now, lostRate]);
@@ -30,7 +30,7 @@ function reports(nth: number, roundTripMs = FAR_MS): [number, number][] {
     multicast: () => assert.fail(),
   });
   for (; now < 3000; now++) {
-    if (now % nth === nth - 1) report.lose(1, 1);
+    if (now % nth === nth - 1) report.onLoss(1, 1);
     else come(report);
     report.tick(1, roundTripMs, now);
   }
@@ -55,17 +55,17 @@ Deno.test("a higher loss rate adds parities to a stripe, but never more than it 
 });
 
 /** When parities leave, and which, if a datagram leaves every `everyMs`. */
-function parities(everyMs: number, { lastsMs = 200, toldAt: reportedAt = 0 } = {}): string[] {
+function parities(everyMs: number, { lastsMs = 200, reportedAt: reportedAt = 0 } = {}): string[] {
   const left: string[] = [];
   let now = 0;
-  const protection = new Protection(0, 3, {
+  const protection = new FecSender(0, 3, {
     send: (to: number, { parity }: Frame) => left.push(`${parity} to ${to} at ${now}`),
     multicast: () => assert.fail(),
   });
   for (; now < lastsMs; now++) {
-    if (now === reportedAt) protection.hear(2, 0.01, now);
+    if (now === reportedAt) protection.receiveLossReport(2, 0.01, now);
     if (now % everyMs === 0) {
-      const row = protection.cover(0.9, FAR_MS, now);
+      const row = protection.addToStripe(0.9, FAR_MS, now);
       assert.equal(row > 0, now >= reportedAt && now < reportedAt + 2000);
     }
     if (now >= protection.deadline) protection.tick(0, now);
@@ -86,15 +86,15 @@ Deno.test("a stripe's parities are sent among the next stripe's datagrams, to th
 });
 
 Deno.test("no parities are sent after a long time without losses", () => {
-  assert.deepEqual(parities(5, { toldAt: Infinity }), []);
+  assert.deepEqual(parities(5, { reportedAt: Infinity }), []);
   assert.match(parities(5, { lastsMs: 4000 }).at(-1)!, / at 19\d\d$/);
 });
 
 Deno.test("one loss isn't reported forever, and reports stop when the traffic does", () => {
   let reports = 0;
-  const report = new LossReport(0, 2, { send: () => reports++, multicast: () => assert.fail() });
+  const report = new LossReporter(0, 2, { send: () => reports++, multicast: () => assert.fail() });
   for (let i = 0; i < 100; i++) come(report);
-  report.lose(1, 1);
+  report.onLoss(1, 1);
   for (let now = 0; now < 60_000; now += 100) report.tick(1, FAR_MS, now);
   assert.equal(reports, 1);
   for (let now = 60_000; now < 600_000; now += 100) {
@@ -107,12 +107,12 @@ Deno.test("one loss isn't reported forever, and reports stop when the traffic do
 Deno.test("a burst gets no more parities than a stripe has datagrams, and they are spread out", () => {
   const left: number[] = [];
   let now = 0;
-  const protection = new Protection(0, 2, {
+  const protection = new FecSender(0, 2, {
     send: () => left.push(now),
     multicast: () => assert.fail(),
   });
-  protection.hear(1, 0.5, now);
-  protection.cover(400, FAR_MS, now);
+  protection.receiveLossReport(1, 0.5, now);
+  protection.addToStripe(400, FAR_MS, now);
   for (; now < 100; now += 0.1) if (now >= protection.deadline) protection.tick(0, now);
   assert.equal(left.length, 32);
   assert.ok(left.at(-1)! > 3, `${left.at(-1)}`);
@@ -121,13 +121,13 @@ Deno.test("a burst gets no more parities than a stripe has datagrams, and they a
 Deno.test("a late datagram doesn't count as lost", () => {
   const reports: number[] = [];
   let now = 0;
-  const report = new LossReport(0, 2, {
+  const report = new LossReporter(0, 2, {
     send: () => reports.push(now),
     multicast: () => assert.fail(),
   });
   // Every tenth arrives twice: recovered from a parity, and 20 ms later, when it already counted as
   // lost.
-  report.lose(1, 1);
+  report.onLoss(1, 1);
   for (; now < 10_000; now++) {
     come(report);
     if (now % 10 === 0) come(report, FrameKind.parity);

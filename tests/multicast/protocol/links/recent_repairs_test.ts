@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type Frame, FrameKind, SegmentKind } from "../../../../src/multicast/protocol/frame.ts";
-import { Knowledge } from "../../../../src/multicast/protocol/knowledge.ts";
+import { AckMatrix } from "../../../../src/multicast/protocol/knowledge.ts";
 import { GROUP_LIMITS } from "../../../../src/multicast/protocol/limits.ts";
 import { ReliableMulticast } from "../../../../src/multicast/protocol/links/reliable_multicast.ts";
 import { simulateOrder } from "../../../../src/multicast/simulator/order_simulation.ts";
@@ -24,7 +24,7 @@ function member({ roundTripMs = 40, hasParities = false } = {}) {
   const link = new ReliableMulticast(
     0,
     2,
-    new Knowledge(0, 2),
+    new AckMatrix(0, 2),
     outbox,
     0,
     GROUP_LIMITS,

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { Frame, FrameFlag, SegmentKind } from "../../../../src/multicast/protocol/frame.ts";
-import { Knowledge } from "../../../../src/multicast/protocol/knowledge.ts";
+import { AckMatrix } from "../../../../src/multicast/protocol/knowledge.ts";
 import { GROUP_LIMITS } from "../../../../src/multicast/protocol/limits.ts";
 import { IncomingStream } from "../../../../src/multicast/protocol/links/incoming_stream.ts";
 import { ReliableMulticast } from "../../../../src/multicast/protocol/links/reliable_multicast.ts";
-import { RoundTrip } from "../../../../src/multicast/protocol/links/round_trip.ts";
+import { RttEstimator } from "../../../../src/multicast/protocol/links/round_trip.ts";
 import { dataFrame, type Segment } from "../../wire/datagram_fixture.ts";
 
 /** Process 0 of a group of two, with what it sends and what it accepts. */
@@ -21,8 +21,8 @@ class Link {
     },
   };
 
-  constructor(aheadLimit = GROUP_LIMITS.aheadLimit) {
-    const limits = { ...GROUP_LIMITS, aheadLimit };
+  constructor(reorderLimit = GROUP_LIMITS.reorderLimit) {
+    const limits = { ...GROUP_LIMITS, reorderLimit };
     const keep = (frame: Frame) => {
       const copy = new Frame(2);
       const { flags, sent, clock, firstSeq } = frame;
@@ -34,7 +34,7 @@ class Link {
       this.sent.push(copy);
     };
     const outbox = { send: (_to: number, frame: Frame) => keep(frame), multicast: keep };
-    this.#multicast = new ReliableMulticast(0, 2, new Knowledge(0, 2), outbox, 0, limits);
+    this.#multicast = new ReliableMulticast(0, 2, new AckMatrix(0, 2), outbox, 0, limits);
   }
 
   /** Process 1's segments `first` to `last` come, of `total` that there are. */
@@ -269,7 +269,7 @@ Deno.test("a member that acknowledges nothing gets its first missing segments, w
   const pauses = times.slice(1).map((time, i) => time - times[i]!);
   assert.deepEqual(pauses, [200, 400, 800, 1000, 1000, 1000]);
   for (const { firstSeq, times, flags } of link.sent.slice(1)) {
-    assert.deepEqual([firstSeq, flags], [1, FrameFlag.replyWanted]);
+    assert.deepEqual([firstSeq, flags], [1, FrameFlag.replyRequested]);
     assert.ok(times.length <= 2, "the reply will report the other gaps");
   }
 });
@@ -286,10 +286,10 @@ Deno.test("requested segments are retransmitted immediately, and no others", () 
 
 Deno.test("each lost datagram of a burst is counted", () => {
   const taker = { hasRoom: () => true, take() {} };
-  const incoming = new IncomingStream(GROUP_LIMITS, new RoundTrip(), taker);
+  const incoming = new IncomingStream(GROUP_LIMITS, new RttEstimator(), taker);
   for (let seq = 1; seq < 10; seq += 2) {
     incoming.receive(seq, 0, 0, new Uint8Array(1), 0);
-    incoming.hearOf(10, 0);
+    incoming.noteExists(10, 0);
   }
-  assert.equal(incoming.ask(1000, []), 5);
+  assert.equal(incoming.collectNacks(1000, []), 5);
 });

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { RoundTrip } from "../../../../src/multicast/protocol/links/round_trip.ts";
+import { RttEstimator } from "../../../../src/multicast/protocol/links/round_trip.ts";
 
-function measured(...samples: number[]): RoundTrip {
-  const roundTrip = new RoundTrip();
+function measured(...samples: number[]): RttEstimator {
+  const roundTrip = new RttEstimator();
   for (const ms of samples) roundTrip.sample(ms);
   return roundTrip;
 }
 
 Deno.test("before the first measurement 200 ms are assumed", () => {
-  const roundTrip = new RoundTrip();
+  const roundTrip = new RttEstimator();
   assert.equal(roundTrip.smoothedMs, 200);
   assert.equal(roundTrip.timeoutMs(), 200);
 });
@@ -93,32 +93,32 @@ Deno.test("on a path slower than a second, failed attempts double the timeout on
 Deno.test("the initial reordering window is a sixteenth of the round trip, and at least 1 ms", () => {
   assert.equal(measured(0.4).reorderingMs, 1);
   assert.equal(measured(80).reorderingMs, 5);
-  assert.equal(new RoundTrip().reorderingMs, 1, "nothing is known: ask soon");
+  assert.equal(new RttEstimator().reorderingMs, 1, "nothing is known: ask soon");
 });
 
 Deno.test("after reordering, the window is slightly above the observed delay", () => {
   const roundTrip = measured(80);
-  roundTrip.overtaken(12, false, 1000);
+  roundTrip.onGapFilled(12, false, 1000);
   assert.equal(roundTrip.reorderingMs, 15);
-  roundTrip.overtaken(2, false, 1100);
+  roundTrip.onGapFilled(2, false, 1100);
   assert.equal(roundTrip.reorderingMs, 15, "it may happen again");
-  roundTrip.overtaken(500, false, 1200);
+  roundTrip.onGapFilled(500, false, 1200);
   assert.equal(roundTrip.reorderingMs, 20, "a quarter of a round trip");
-  for (let now = 1300; now <= 2000; now += 100) roundTrip.overtaken(500, true, now);
+  for (let now = 1300; now <= 2000; now += 100) roundTrip.onGapFilled(500, true, now);
   assert.equal(roundTrip.reorderingMs, 80, "a round trip, if less was too short");
 });
 
 Deno.test("the reordering window shrinks again when gaps keep being losses", () => {
   const roundTrip = measured(80);
-  for (let now = 0; now <= 30_000; now += 1000) roundTrip.overtaken(0, false, now);
+  for (let now = 0; now <= 30_000; now += 1000) roundTrip.onGapFilled(0, false, now);
   assert.equal(roundTrip.reorderingMs, 1);
 });
 
 Deno.test("after a timeout, the first timeout stays doubled until a measurement (Karn, Partridge)", () => {
   const roundTrip = measured(40);
   const base = roundTrip.timeoutMs();
-  roundTrip.expire();
-  roundTrip.expire();
+  roundTrip.onTimeout();
+  roundTrip.onTimeout();
   assert.equal(roundTrip.firstTimeoutMs, 4 * base);
   assert.equal(roundTrip.timeoutMs(), base, "what is asked for has its own attempts");
   roundTrip.sample(40);

@@ -11,7 +11,7 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { judge } from "../../../../src/multicast/checkers/judge.ts";
+import { checkRun } from "../../../../src/multicast/checkers/judge.ts";
 import { MAX_POSITIONS } from "../../../../src/multicast/protocol/frame.ts";
 import type { ProcessId } from "../../../../src/core/protocol/process.ts";
 import { faulty, runLoad, runOf, VirtualGroup } from "../virtual_group.ts";
@@ -91,7 +91,7 @@ Deno.test("BSS 5, safety: whatever arrives when, no effect comes before its caus
     const fate = faulty(seed, { delayMs: [1, 60], loss: 0.1, duplicate: 0.1 });
     const group = new VirtualGroup({ size: 3 + seed % 4, order: "causal", fate });
     assert.ok(runLoad(group, { messages: 12, seed, intervalMs: [0, 30] }), `seed ${seed} is stuck`);
-    const { verdicts } = judge(runOf(group));
+    const { verdicts } = checkRun(runOf(group));
     assert.equal(verdicts.causal.outcome, "holds", verdicts.causal.witness?.sentence);
     if (verdicts.total.outcome === "violated") concurrent++;
   }

@@ -4,7 +4,7 @@
 
 import assert from "node:assert/strict";
 import { MAX_POSITIONS, SegmentKind } from "../../../../src/multicast/protocol/frame.ts";
-import { Knowledge } from "../../../../src/multicast/protocol/knowledge.ts";
+import { AckMatrix } from "../../../../src/multicast/protocol/knowledge.ts";
 import { makeOrdering } from "../../../../src/multicast/protocol/ordering/make_ordering.ts";
 import type {
   Ordering,
@@ -29,7 +29,7 @@ export type Said = string | readonly Position[];
 
 /** One process of a group whose other members don't exist. */
 export class LoneProcess implements SegmentSink {
-  readonly isSated = false;
+  readonly isBudgetSpent = false;
   readonly ordering: Ordering;
   /** Its multicasts, in order. */
   readonly said: Said[] = [];
@@ -41,9 +41,9 @@ export class LoneProcess implements SegmentSink {
 
   /** @param limit The maximum number of held-back segments per sender. */
   constructor(order: Order, self: ProcessId, size: number, limit = 64) {
-    const ackMatrix = new Knowledge(self, size);
-    const link = new RecordingLink(self, size, ackMatrix, SILENT);
-    link.said = this.said;
+    const ackMatrix = new AckMatrix(self, size);
+    const transport = new RecordingLink(self, size, ackMatrix, SILENT);
+    transport.said = this.said;
     this.#self = self;
     this.#come = new Array(size).fill(0);
     this.ordering = makeOrdering(order, {
@@ -51,10 +51,10 @@ export class LoneProcess implements SegmentSink {
       size,
       limit,
       positionLimit: MAX_POSITIONS,
-      isLasting: false,
+      hasViewChanges: false,
       time: 0,
-      knowledge: ackMatrix,
-      link,
+      ackMatrix,
+      transport,
       sink: this,
     });
   }

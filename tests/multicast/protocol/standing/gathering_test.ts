@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
-import { Gathering } from "../../../../src/multicast/protocol/standing/gathering.ts";
+import { Bootstrap } from "../../../../src/multicast/protocol/standing/gathering.ts";
 
 /** A process that requests to join. */
 function joiner(id: number) {
-  return { id, name: `p${id}`, host: "10.0.0.1", port: id, life: 0 };
+  return { id, name: `p${id}`, host: "10.0.0.1", port: id, incarnation: 0 };
 }
 
 Deno.test("the last views of joiners are bounded, and those that keep requesting stay tracked", () => {
-  const bootstrap = new Gathering({ isStatic: false, isCareful: true }, 0);
+  const bootstrap = new Bootstrap({ isStatic: false, isStrict: true }, 0);
   const gone = joiner(1);
   const here = joiner(2);
-  bootstrap.note(gone, 5);
+  bootstrap.recordLastView(gone, 5);
   for (let id = 3; id < 5000; id++) {
-    bootstrap.note(here, 5);
-    bootstrap.note(joiner(id), 1);
+    bootstrap.recordLastView(here, 5);
+    bootstrap.recordLastView(joiner(id), 1);
   }
   assert.ok(bootstrap.isOutdated(4, [here]));
   assert.ok(!bootstrap.isOutdated(4, [gone]));

@@ -3,18 +3,18 @@ import { MemberRoutes } from "../../../../src/multicast/protocol/standing/member
 import type { Member, View } from "../../../../src/multicast/protocol/views/view.ts";
 import type { ViewMessage } from "../../../../src/multicast/protocol/views/view_messages.ts";
 
-const OLD: Member = { id: 1, life: 0, name: "b", host: "pod-b", port: 7000 };
+const OLD: Member = { id: 1, incarnation: 0, name: "b", host: "pod-b", port: 7000 };
 const NEW: Member = { ...OLD, id: 2 };
-const VIEW: View = { group: 1, number: 1, members: [OLD], newcomers: [] };
+const VIEW: View = { group: 1, number: 1, members: [OLD], joiners: [] };
 const INSIDE: ViewMessage = {
   group: 1,
   view: 1,
   from: OLD,
-  news: { type: "inside", members: [OLD] },
+  body: { type: "inside", members: [OLD] },
 };
 
 function join(from: Member, heard: number[] = []): ViewMessage {
-  return { group: 1, view: 0, from, news: { type: "join", heard } };
+  return { group: 1, view: 0, from, body: { type: "join", heard } };
 }
 
 function source(host: string) {
@@ -23,20 +23,22 @@ function source(host: string) {
 
 Deno.test("a joiner behind a host name gets a copy at its source, which doesn't admit it", () => {
   const routes = new MemberRoutes([OLD]);
-  for (const from of [OLD, NEW]) routes.note(join(from), source(`192.0.2.${from.id}`), VIEW);
-  assert.deepEqual(routes.copyOf(INSIDE, NEW, VIEW), {
+  for (const from of [OLD, NEW]) {
+    routes.recordSource(join(from), source(`192.0.2.${from.id}`), VIEW);
+  }
+  assert.deepEqual(routes.extraCopy(INSIDE, NEW, VIEW), {
     message: { ...INSIDE, view: 0 },
     address: { host: "192.0.2.2", port: 7000 },
   });
-  assert.equal(routes.copyOf(INSIDE, OLD, VIEW), null, "a member");
-  assert.equal(routes.copyOf({ ...INSIDE, news: { type: "alive" } }, NEW, VIEW), null);
+  assert.equal(routes.extraCopy(INSIDE, OLD, VIEW), null, "a member");
+  assert.equal(routes.extraCopy({ ...INSIDE, body: { type: "alive" } }, NEW, VIEW), null);
 });
 
 Deno.test("a second group behind the same host names is answered at its source", () => {
   const routes = new MemberRoutes([OLD]);
   const body = { type: "inside", members: [NEW] } as const;
-  routes.note({ group: 2, view: 0, from: NEW, news: body }, source("192.0.2.2"), VIEW);
-  assert.equal(routes.copyOf(INSIDE, NEW, VIEW)?.message, INSIDE);
+  routes.recordSource({ group: 2, view: 0, from: NEW, body }, source("192.0.2.2"), VIEW);
+  assert.equal(routes.extraCopy(INSIDE, NEW, VIEW)?.message, INSIDE);
 });
 
 Deno.test("a joiner that sends from the address that it advertises is reached there", () => {
@@ -44,9 +46,9 @@ Deno.test("a joiner that sends from the address that it advertises is reached th
   const moved = { ...NEW, host: "192.0.2.2" };
   const hostAfter = (message: ViewMessage, from: string) => {
     const routes = new MemberRoutes([listed]);
-    routes.note(message, source(from), null);
+    routes.recordSource(message, source(from), null);
     const view = { ...VIEW, members: [moved] };
-    for (let id = 10; id < 300; id++) routes.note(join({ ...OLD, id }), source(from), view);
+    for (let id = 10; id < 300; id++) routes.recordSource(join({ ...OLD, id }), source(from), view);
     return routes.addressOf(moved).host;
   };
   assert.equal(hostAfter(join(moved), "192.0.2.2"), moved.host);
@@ -58,10 +60,10 @@ Deno.test("a member that is silent at its listed address is asked where it adver
   const member = { ...OLD, host: "192.0.2.1" };
   const routes = new MemberRoutes([{ name: "b", host: "192.0.2.2", port: 7000 }]);
   const answer = { ...INSIDE, from: member };
-  routes.note(answer, source(member.host), null);
+  routes.recordSource(answer, source(member.host), null);
   assert.equal(routes.addressOf(member).host, "192.0.2.2", "a proxy may be listed");
-  const copies = Array.from({ length: 7 }, () => routes.copyOf(join(NEW), member, null));
+  const copies = Array.from({ length: 7 }, () => routes.extraCopy(join(NEW), member, null));
   assert.deepEqual(copies.map((copy) => copy?.address.host).filter(Boolean), [member.host]);
-  routes.note(answer, source(member.host), null);
+  routes.recordSource(answer, source(member.host), null);
   assert.equal(routes.addressOf(member).host, member.host);
 });

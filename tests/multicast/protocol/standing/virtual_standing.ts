@@ -8,10 +8,10 @@ import type { Millis, Order } from "../../../../src/core/protocol/process.ts";
 import { Random } from "../../../../src/core/protocol/random.ts";
 import { GroupNetwork } from "../../../../src/multicast/host/group_network.ts";
 import type { Removal } from "../../../../src/multicast/protocol/standing/group_status.ts";
-import type { StandingGroup } from "../../../../src/multicast/protocol/standing/standing_group.ts";
+import type { NamedGroup } from "../../../../src/multicast/protocol/standing/standing_group.ts";
 import type {
-  StandingGroupOptions,
-  StandingOutbox,
+  NamedGroupOptions,
+  NamedGroupOutbox,
 } from "../../../../src/multicast/protocol/standing/standing_options.ts";
 import type { Contact } from "../../../../src/multicast/protocol/standing/standing_news.ts";
 import type { Member } from "../../../../src/multicast/protocol/views/view.ts";
@@ -27,12 +27,12 @@ export type Fate = (from: number, to: number, now: Millis, bytes: Uint8Array) =>
 
 /** A process's group options. */
 type Place = Pick<
-  StandingGroupOptions,
+  NamedGroupOptions,
   "self" | "list" | "kind" | "fragmentBytes" | "random" | "order"
 >;
 
 /** One process, from its start to its end. */
-export class VirtualProcess<Group extends StandingGroup> {
+export class VirtualProcess<Group extends NamedGroup> {
   readonly self: Member;
   readonly group: Group;
   /** Killed: nothing comes in and nothing goes out. */
@@ -47,7 +47,7 @@ export class VirtualProcess<Group extends StandingGroup> {
     // deno-lint-ignore no-explicit-any
     world: VirtualStanding<any>,
     self: Member,
-    makeGroup: (place: Place, network: StandingOutbox, now: Millis) => Group,
+    makeGroup: (place: Place, network: NamedGroupOutbox, now: Millis) => Group,
   ) {
     this.self = self;
     const { kind, order } = world;
@@ -61,7 +61,7 @@ export class VirtualProcess<Group extends StandingGroup> {
     this.group = makeGroup({ self, list: LIST, kind, fragmentBytes, random, order }, {
       open: (...channel) => network.open(...channel),
       close: (run) => network.close(run),
-      tell: (to, message) => network.tell(to, message),
+      sendViewMessage: (to, message) => network.sendViewMessage(to, message),
     }, world.now);
   }
 
@@ -84,7 +84,7 @@ export class VirtualProcess<Group extends StandingGroup> {
 }
 
 /** The group's options. */
-export interface VirtualStandingOptions {
+export interface VirtualNamedGroupOptions {
   kind?: "static" | "open";
   seed?: number;
   fate?: Fate;
@@ -92,13 +92,13 @@ export interface VirtualStandingOptions {
   /** Names in the static list. */
   names?: string[];
   /** Whether deaths are noticed at once, as on connections that break. */
-  hasLifelines?: boolean;
+  hasLivenessConnections?: boolean;
   /** Whether nothing gets from one port to another; never by default. */
   isCut?: (from: number, to: number) => boolean;
 }
 
 /** Processes and the network between them. */
-export class VirtualStanding<Process extends VirtualProcess<StandingGroup>> {
+export class VirtualStanding<Process extends VirtualProcess<NamedGroup>> {
   readonly kind: "static" | "open";
   readonly seed: number;
   readonly order: Order;
@@ -119,7 +119,7 @@ export class VirtualStanding<Process extends VirtualProcess<StandingGroup>> {
   #ports = new Map<string, number>();
 
   constructor(
-    options: VirtualStandingOptions,
+    options: VirtualNamedGroupOptions,
     make: (world: VirtualStanding<Process>, self: Member) => Process,
   ) {
     const {
@@ -127,7 +127,7 @@ export class VirtualStanding<Process extends VirtualProcess<StandingGroup>> {
       seed = 1,
       fate = () => [1],
       names = [],
-      hasLifelines: hasLivenessConnections = true,
+      hasLivenessConnections = true,
     } = options;
     this.#make = make;
     this.#isCut = options.isCut ?? (() => false);
@@ -146,11 +146,11 @@ export class VirtualStanding<Process extends VirtualProcess<StandingGroup>> {
     const process = this.#make(this, {
       ...contact,
       id: 1 + this.#ids.below(2 ** 32 - 1),
-      life: 0,
+      incarnation: 0,
     });
     this.processes.push(process);
     if (this.kind === "open") this.register(process);
-    else process.group.meet(this.#contacts);
+    else process.group.setContacts(this.#contacts);
     return process;
   }
 
@@ -160,7 +160,7 @@ export class VirtualStanding<Process extends VirtualProcess<StandingGroup>> {
       this.#contacts = this.#contacts.filter((each) => each.name !== name);
       this.#contacts.push(this.#contact(name));
     }
-    for (const each of this.processes) if (each.isActive) each.group.meet(this.#contacts);
+    for (const each of this.processes) if (each.isActive) each.group.setContacts(this.#contacts);
   }
 
   /** Empties the manager's list. */
@@ -172,7 +172,7 @@ export class VirtualStanding<Process extends VirtualProcess<StandingGroup>> {
   add(self: Member): Process {
     const process = this.#make(this, self);
     this.processes.push(process);
-    process.group.meet(this.#contacts);
+    process.group.setContacts(this.#contacts);
     return process;
   }
 
@@ -207,13 +207,13 @@ export class VirtualStanding<Process extends VirtualProcess<StandingGroup>> {
     // End the turn of whatever the test has called. A resumed process reads the list again.
     for (const { group, isActive, contacts } of this.processes) {
       if (!isActive) continue;
-      group.meet(contacts ?? this.#contacts);
+      group.setContacts(contacts ?? this.#contacts);
       group.tick(this.now);
     }
     for (;;) {
       for (const { group, isActive, contacts } of this.processes) {
         if (!isActive || group.deadline > this.now) continue;
-        if (group.isSeeking) group.meet(contacts ?? this.#contacts); // It polls the manager.
+        if (group.isSeeking) group.setContacts(contacts ?? this.#contacts); // It polls the manager.
         group.tick(this.now);
       }
       if (condition()) return true;
@@ -246,10 +246,10 @@ export class VirtualStanding<Process extends VirtualProcess<StandingGroup>> {
         this.processes.every((other) => other.self.port !== port || isGone(other));
       for (const dead of this.#hasLivenessConnections ? this.processes.filter(isGone) : []) {
         const member = group.members.find(({ id }) => id === dead.self.id);
-        const key = `${self.id} ${dead.self.id} ${member?.life}`;
+        const key = `${self.id} ${dead.self.id} ${member?.incarnation}`;
         if (member === undefined || this.#shown.has(key) || !isVacant(dead.self.port)) continue;
         this.#shown.add(key);
-        group.end(member);
+        group.markDead(member);
       }
     }
   }

@@ -27,7 +27,7 @@ function startWithJoiner(order: Order): { world: World; peers: [Peer, Peer, Peer
 /** Kills a process, and gives all others proof of it. */
 function end(world: World, peer: Peer): void {
   world.kill(peer.id);
-  for (const { group } of world.alive) group.end(peer.self);
+  for (const { group } of world.alive) group.markDead(peer.self);
 }
 
 /** Asserts that the dead member's log is a prefix of the others'. */
@@ -81,13 +81,16 @@ Deno.test("a member vanishes with messages that only it has, after reporting the
   world.at(200, () => world.kill(4));
   world.passes = (from, _to, message) => {
     if (from !== fourth) return true;
-    if (message?.news.type === "frozen") fourth.isAlive = false;
+    if (message?.body.type === "frozen") fourth.isAlive = false;
     return message !== null || world.now < 200;
   };
   assert.ok(world.until(() => !fourth.isAlive));
   const since = world.now;
   assert.ok(world.until(() => world.peers[0]!.members.length === 3));
-  assert.ok(world.now - since < 1.5 * world.patienceMs, "nobody waits longer than for its silence");
+  assert.ok(
+    world.now - since < 1.5 * world.failureTimeoutMs,
+    "nobody waits longer than for its silence",
+  );
 });
 
 Deno.test("most members leave at once, and their decision is lost: the last one continues", () => {
@@ -96,7 +99,7 @@ Deno.test("most members leave at once, and their decision is lost: the last one 
   assert.ok(world.until(() => world.peers.every(({ group }) => group.ready)));
   let lost = 0;
   world.passes = (_from, to, message) =>
-    message?.news.type !== "decided" || to !== third || ++lost > 2;
+    message?.body.type !== "decided" || to !== third || ++lost > 2;
   first.group.leave();
   second.group.leave();
   assert.ok(world.until(() => third.members.length === 1));
@@ -109,13 +112,13 @@ Deno.test("a late request from an earlier incarnation changes nothing", () => {
   world.at(100, () => third.pausedUntil = 3000);
   assert.ok(world.until(() => first.members.length === 2));
   assert.ok(world.until(() => world.isSettled));
-  const length = first.told.length;
-  const from = { ...third.self, life: 0 };
+  const length = first.events.length;
+  const from = { ...third.self, incarnation: 0 };
   for (const { group } of [first, second]) {
-    group.receive({ group: 77, view: 0, from, news: { type: "join", heard: [0, 1] } }, world.now);
+    group.receive({ group: 77, view: 0, from, body: { type: "join", heard: [0, 1] } }, world.now);
   }
   world.pass(2000);
-  assert.equal(first.told.length, length);
+  assert.equal(first.events.length, length);
 });
 
 Deno.test("two halves that couldn't reach each other continue together, and no member is excluded", () => {
@@ -125,7 +128,7 @@ Deno.test("two halves that couldn't reach each other continue together, and no m
   world.pass(10_000);
   world.passes = () => true;
   assert.ok(world.until(() => world.isSettled));
-  assert.ok(world.peers.every(({ self }) => self.life === 0));
+  assert.ok(world.peers.every(({ self }) => self.incarnation === 0));
 });
 
 Deno.test("the only member with the state stays until the joiners have it", () => {
@@ -135,9 +138,9 @@ Deno.test("the only member with the state stays until the joiners have it", () =
   for (let i = 0; i < 4; i++) world.add().group.join([first.self]);
   // Only one of them hears that it is inside, and doesn't get the state yet.
   world.passes = (_from, to, message) =>
-    message !== null && (message.news.type !== "decided" || to.id < 2);
+    message !== null && (message.body.type !== "decided" || to.id < 2);
   assert.ok(world.until(() => first.members.length === 5));
-  world.pass(1.5 * world.patienceMs);
+  world.pass(1.5 * world.failureTimeoutMs);
   world.passes = () => true;
   assert.ok(world.until(() => world.isSettled));
 });
@@ -153,7 +156,7 @@ Deno.test("a member that was cut off until all members of its last view were gon
   assert.ok(world.until(() => last!.members.length === 3 && !last!.members.includes(lost!.id)));
   for (const { id, self } of [first!, second!]) {
     world.kill(id);
-    last!.group.end(self);
+    last!.group.markDead(self);
     assert.ok(world.until(() => !last!.members.includes(id)));
   }
   world.passes = () => true;

@@ -24,12 +24,12 @@ Deno.test("a member that leaves right after joining isn't admitted again", () =>
   // A request that was still on its way.
   const message = { group: 77, view: 0, from: third.group.self };
   for (const { group } of world.peers.slice(0, 2)) {
-    group.receive({ ...message, news: { type: "join", heard: [0, 1] } }, world.now);
+    group.receive({ ...message, body: { type: "join", heard: [0, 1] } }, world.now);
   }
   third.group.leave();
   assert.ok(world.until(() => third.group.left));
   world.pass(1000);
-  const views = world.peers[0]!.told.flatMap((body) =>
+  const views = world.peers[0]!.events.flatMap((body) =>
     body.type === "view" ? [body.members.length] : []
   );
   assert.deepEqual(views, [2, 3, 2]);
@@ -40,11 +40,11 @@ Deno.test("a group whose majority is dead knows that it can't continue", () => {
   assert.ok(world.until(() => world.peers.every(({ group }) => group.ready)));
   const [{ group }, ...others] = world.peers as [World["peers"][0], ...World["peers"]];
   world.kill(2, 3, 4);
-  for (const { self } of others.slice(1, 3)) group.end(self);
+  for (const { self } of others.slice(1, 3)) group.markDead(self);
   world.pass(5000);
-  assert.ok(!group.isForsaken, "one of them may only be cut off");
-  group.end(others[3]!.self);
-  assert.ok(world.until(() => group.isForsaken, 2000));
+  assert.ok(!group.hasLostQuorum, "one of them may only be cut off");
+  group.markDead(others[3]!.self);
+  assert.ok(world.until(() => group.hasLostQuorum, 2000));
 });
 
 Deno.test("a lone member of a group in FIFO order can leave after it has multicast", () => {

@@ -29,7 +29,7 @@ for (const order of VIEW_SYNC_ORDERS) {
     assert.ok(world.until(() => world.isSettled));
     checkLogs(world);
     assert.deepEqual(world.peers[0]!.members, [0, 1, 3, 4]);
-    const view = world.peers[0]!.told.at(-1)!;
+    const view = world.peers[0]!.events.at(-1)!;
     assert.ok(
       view.type === "view" && view.left[0]!.member.id === 2 && view.left[0]!.why === "silent",
     );
@@ -42,8 +42,8 @@ for (const order of VIEW_SYNC_ORDERS) {
     assert.ok(world.until(() => world.peers[3]!.members.length === 3));
     const minority = world.peers[0]!;
     const majority = world.peers[3]!;
-    assert.ok(world.until(() => minority.told.at(-1)!.type === "halted"));
-    const lastEvent = minority.told.at(-1)!;
+    assert.ok(world.until(() => minority.events.at(-1)!.type === "halted"));
+    const lastEvent = minority.events.at(-1)!;
     assert.deepEqual(lastEvent.type === "halted" && lastEvent.from.map(({ id }) => id), [
       2,
       3,
@@ -58,7 +58,7 @@ for (const order of VIEW_SYNC_ORDERS) {
     world.passes = () => true;
     assert.ok(world.until(() => world.isSettled));
     checkLogs(world);
-    assert.equal(world.peers[0]!.self.life, 1);
+    assert.equal(world.peers[0]!.self.incarnation, 1);
     assert.ok(world.peers.every(({ group }) => !group.isCutOff));
   });
 
@@ -77,7 +77,7 @@ Deno.test("a coordinator is killed between freezing the others and deciding: ano
   world.at(200, () => world.kill(4));
   let proposals = 0;
   world.passes = (from, _to, message) => {
-    if (message?.news.type !== "propose" || from.id !== 0) return from.isAlive;
+    if (message?.body.type !== "propose" || from.id !== 0) return from.isAlive;
     // One member accepts what the others never hear of.
     if (proposals++ === 0) return true;
     world.kill(0);
@@ -94,7 +94,7 @@ Deno.test("a coordinator is killed when one member has installed the next view: 
   world.at(200, () => world.kill(4));
   let events = 0;
   world.passes = (from, _to, message) => {
-    if (message?.news.type !== "decided" || from.id !== 0) return from.isAlive;
+    if (message?.body.type !== "decided" || from.id !== 0) return from.isAlive;
     if (events++ === 0) return true;
     world.kill(0);
     return false;
@@ -102,7 +102,7 @@ Deno.test("a coordinator is killed when one member has installed the next view: 
   assert.ok(world.until(() => !world.peers[0]!.isAlive));
   assert.ok(world.until(() => world.isSettled));
   checkLogs(world);
-  const second = world.alive.map(({ told: events }) =>
+  const second = world.alive.map(({ events }) =>
     events.find((n) => n.type === "view" && n.number === 2)
   );
   for (const view of second) {
@@ -122,7 +122,7 @@ Deno.test("two join during each other's state transfer: both get the state of th
   world.peers[4]!.group.join(world.peers.slice(0, 3).map(({ self }) => self));
   assert.ok(world.until(() => world.isSettled));
   checkLogs(world);
-  for (const { told: events, restored, log } of world.peers.slice(3)) {
+  for (const { events, restored, log } of world.peers.slice(3)) {
     assert.ok(restored > 0 && restored < log.length);
     assert.equal(events[0]!.type, "view");
   }
@@ -142,7 +142,7 @@ Deno.test("all cores are busy for a minute: nobody is excluded", () => {
   };
   world.at(0, busy);
   world.pass(60_000);
-  for (const { told: events, members } of world.peers) {
+  for (const { events, members } of world.peers) {
     assert.deepEqual([events.length, members.length], [1, 5]);
   }
 });
@@ -193,10 +193,10 @@ Deno.test("one link of three is cut: a majority goes on, and stays as it is", ()
   world.at(200, () => world.passes = (from, to) => from.id + to.id !== 1 || from.id === to.id);
   assert.ok(world.until(() => world.peers[2]!.members.length === 2));
   const members = [...world.peers[2]!.members];
-  const views = world.peers[2]!.told.length;
+  const views = world.peers[2]!.events.length;
   world.pass(5000);
   assert.deepEqual(world.peers[2]!.members, members);
-  assert.equal(world.peers[2]!.told.length, views, "nobody comes and goes");
+  assert.equal(world.peers[2]!.events.length, views, "nobody comes and goes");
   world.passes = () => true;
   assert.ok(world.until(() => world.isSettled, 60_000));
   checkLogs(world);
@@ -220,11 +220,11 @@ Deno.test("of two members, one blocks when the other is silent, and continues wh
   world.at(100, () => world.kill(1));
   const one = world.peers[0]!;
   const other = world.peers[1]!;
-  assert.ok(world.until(() => one.told.at(-1)!.type === "halted"));
+  assert.ok(world.until(() => one.events.at(-1)!.type === "halted"));
   const length = one.log.length;
   world.pass(5000);
   assert.equal(one.log.length, length);
-  one.group.end(other.self);
+  one.group.markDead(other.self);
   assert.ok(world.until(() => world.isSettled));
   assert.deepEqual(one.members, [0]);
 });
@@ -234,7 +234,7 @@ Deno.test("a paused process wakes up excluded, delivers nothing meanwhile, and r
   world.at(200, () => world.peers[1]!.pausedUntil = 5000);
   assert.ok(world.until(() => world.peers[0]!.members.length === 2));
   const length = world.peers[1]!.log.length;
-  assert.ok(world.until(() => world.peers[1]!.told.at(-1)!.type === "outside"));
+  assert.ok(world.until(() => world.peers[1]!.events.at(-1)!.type === "outside"));
   assert.equal(world.peers[1]!.log.length, length);
   assert.ok(world.until(() => world.isSettled, 60_000));
   checkLogs(world);
@@ -243,12 +243,12 @@ Deno.test("a paused process wakes up excluded, delivers nothing meanwhile, and r
 Deno.test("a leaving member is removed immediately, and all its messages are delivered", () => {
   const world = World.begin(4, 50);
   assert.ok(world.until(() => world.isSettled));
-  const { group, told: events } = world.peers[0]!;
+  const { group, events } = world.peers[0]!;
   const since = world.now;
   group.leave();
   assert.ok(world.until(() => group.left));
   assert.ok(world.until(() => world.peers[1]!.members.length === 3));
   assert.ok(world.now - since < 100);
-  const view = world.peers[1]!.told.at(-1)!;
+  const view = world.peers[1]!.events.at(-1)!;
   assert.ok(view.type === "view" && view.left[0]!.why === "left" && events.length === 1);
 });

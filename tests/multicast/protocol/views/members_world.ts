@@ -12,9 +12,9 @@ import {
   highestSegmentKind,
 } from "../../../../src/multicast/protocol/frame.ts";
 import {
-  type GroupNews,
-  LastingGroup,
-  type LastingOutbox,
+  type ViewSyncEvent,
+  ViewSyncGroup,
+  type ViewSyncOutbox,
 } from "../../../../src/multicast/protocol/views/lasting_group.ts";
 import type { Member } from "../../../../src/multicast/protocol/views/view.ts";
 import type { ViewMessage } from "../../../../src/multicast/protocol/views/view_messages.ts";
@@ -27,15 +27,15 @@ import {
 } from "../../../../src/multicast/wire/view_messages.ts";
 
 /** A process, its application, and the events that it has reported. */
-export class Peer implements LastingOutbox {
+export class Peer implements ViewSyncOutbox {
   readonly #world: World;
   readonly #runs = new Map<number, { reader: DatagramReader; frame: Frame }>();
-  readonly group: LastingGroup;
+  readonly group: ViewSyncGroup;
   /** Its application: what it has delivered, as `2:7` for message 7 of process 2. */
   log: string[] = [];
   /** The length of the log that the last state transfer brought. */
   restored = -1;
-  readonly told: (GroupNews & { readonly at: Millis })[] = [];
+  readonly events: (ViewSyncEvent & { readonly at: Millis })[] = [];
   isAlive = true;
   /** The end of its pause. */
   pausedUntil: Millis = -Infinity;
@@ -46,11 +46,11 @@ export class Peer implements LastingOutbox {
 
   constructor(world: World, readonly id: number, readonly port: number, order: Order) {
     this.#world = world;
-    const self = { id, life: 0, name: `p${id}`, host: "10.0.0.1", port };
-    const { patienceMs, survivorsGoOn } = world;
-    const mayGoOn = () => survivorsGoOn;
-    const options = { order, fragmentBytes: () => 100, patienceMs, mayGoOn };
-    this.group = new LastingGroup(self, options, this);
+    const self = { id, incarnation: 0, name: `p${id}`, host: "10.0.0.1", port };
+    const { failureTimeoutMs, survivorsGoOn } = world;
+    const mayContinue = () => survivorsGoOn;
+    const options = { order, fragmentBytes: () => 100, failureTimeoutMs, mayContinue };
+    this.group = new ViewSyncGroup(self, options, this);
   }
 
   get self(): Member {
@@ -96,7 +96,7 @@ export class Peer implements LastingOutbox {
     this.#runs.delete(run);
   }
 
-  tell(to: Member, message: ViewMessage): void {
+  sendViewMessage(to: Member, message: ViewMessage): void {
     this.#world.send(this, to.port, encodeViewMessage(message), message);
   }
 
@@ -121,8 +121,8 @@ export class Peer implements LastingOutbox {
     this.log = [...this.log, ...log.filter((name) => !had.has(name))];
   }
 
-  news(event: GroupNews): void {
-    this.told.push({ ...event, at: this.#world.now });
+  onEvent(event: ViewSyncEvent): void {
+    this.events.push({ ...event, at: this.#world.now });
   }
 }
 
@@ -142,7 +142,7 @@ export class World {
 
   constructor(
     readonly order: Order = "lamport",
-    readonly patienceMs: Millis = 1000,
+    readonly failureTimeoutMs: Millis = 1000,
     readonly survivorsGoOn = false,
   ) {}
 
@@ -151,7 +151,7 @@ export class World {
     const world = new World(order, 1000, survivorsGoOn);
     for (let id = 0; id < size; id++) world.add().left = messages;
     const members = world.peers.map(({ self }) => self);
-    for (const { group } of world.peers) group.found(77, members, 0);
+    for (const { group } of world.peers) group.create(77, members, 0);
     return world;
   }
 

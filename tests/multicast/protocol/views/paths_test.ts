@@ -14,9 +14,9 @@ for (const size of [3, 5, 9]) {
       world.pass(500);
       const other = world.peers[1]!;
       assert.ok(world.until(() => other.members.length === size - 1, 4000), "a view without it");
-      const views = other.told.length;
+      const views = other.events.length;
       world.pass(3000);
-      assert.equal(other.told.length, views, "nobody comes and goes");
+      assert.equal(other.events.length, views, "nobody comes and goes");
       world.passes = () => true;
       assert.ok(world.until(() => world.isSettled, 60_000));
     });
@@ -30,9 +30,9 @@ for (const [from, to] of [[0, 1], [1, 0], [2, 3]] as const) {
     world.at(200, () => world.passes = (a, b) => a.id !== from || b.id !== to);
     const others = world.peers.filter(({ id }) => id !== from && id !== to);
     assert.ok(world.until(() => others.every(({ members }) => members.length === 3), 5000));
-    const views = others[0]!.told.length;
+    const views = others[0]!.events.length;
     world.pass(5000);
-    assert.equal(others[0]!.told.length, views, "nobody comes and goes");
+    assert.equal(others[0]!.events.length, views, "nobody comes and goes");
     world.passes = () => true;
     assert.ok(world.until(() => world.isSettled, 60_000));
   });
@@ -72,7 +72,7 @@ for (const delayMs of [300, 900]) {
     for (const peer of world.peers) peer.intervalMs = 100;
     world.delayOf = () => delayMs;
     assert.ok(world.until(() => world.isSettled, 60_000));
-    assert.deepEqual(world.peers.map(({ told: events }) => events.length), [1, 1, 1]);
+    assert.deepEqual(world.peers.map(({ events }) => events.length), [1, 1, 1]);
     world.kill(1);
     assert.ok(world.until(() => world.peers[0]!.members.length === 2, 10_000 + 10 * delayMs));
     const peer = world.restart(1, 3);
@@ -88,7 +88,7 @@ Deno.test("far from each other, the others get what a killed member had sent to 
   world.at(4000, () => world.passes = (from, to) => from.id !== 2 || to.id === 3);
   world.at(5000, () => {
     world.kill(2);
-    for (const { group } of world.alive) group.end(world.peers[2]!.self);
+    for (const { group } of world.alive) group.markDead(world.peers[2]!.self);
   });
   world.pass(5000);
   assert.ok(world.until(() => world.isSettled, 30_000));

@@ -6,23 +6,23 @@
 import assert from "node:assert/strict";
 import type { ProcessId } from "../../../../src/core/protocol/process.ts";
 import { Random } from "../../../../src/core/protocol/random.ts";
-import { Succession } from "../../../../src/multicast/protocol/views/succession.ts";
+import { ViewChange } from "../../../../src/multicast/protocol/views/succession.ts";
 import type { View } from "../../../../src/multicast/protocol/views/view.ts";
-import type { ViewNews } from "../../../../src/multicast/protocol/views/view_messages.ts";
+import type { ViewMessageBody } from "../../../../src/multicast/protocol/views/view_messages.ts";
 
 interface Message {
   readonly from: ProcessId;
   readonly to: ProcessId;
-  readonly news: ViewNews;
+  readonly body: ViewMessageBody;
 }
 
 /** Lets the members of a view coordinate, and returns their decisions. */
 function agree(random: Random): number[] {
   const size = random.chance(0.7) ? 3 : 5;
   const members = Array.from({ length: size }, (_, id) => (
-    { id, life: 0, name: `p${id}`, host: "peer", port: 7000 + id }
+    { id, incarnation: 0, name: `p${id}`, host: "peer", port: 7000 + id }
   ));
-  const view: View = { group: 1, number: 1, members, newcomers: [] };
+  const view: View = { group: 1, number: 1, members, joiners: [] };
   const cut = members.map(() => 0);
   const messages: Message[] = [];
   let plans = 0;
@@ -32,23 +32,28 @@ function agree(random: Random): number[] {
   /** The members that each one can't reach at the moment: always a minority. */
   const unheard: ProcessId[][] = members.map(() => []);
   const viewChanges = members.map((_, self) => {
-    const context: ConstructorParameters<typeof Succession>[2] = {
+    const context: ConstructorParameters<typeof ViewChange>[2] = {
       freeze: () => ({ held: cut, time: 0, unheard: [], hasState: true }),
-      tell: (to, body) => {
-        messages.push({ from: self, to, news: body });
+      sendViewMessage: (to, body) => {
+        messages.push({ from: self, to, body });
         if (body.type === "propose") proposals.set(body.ballot, body.successor.time);
         if (body.type === "propose" || body.type === "accept") {
           acceptors.set(body.ballot, new Set([...acceptors.get(body.ballot) ?? [], self]));
         }
       },
       // Each proposal differs from all others.
-      plan: () => ({ members, newcomers: [], left: [], cut, time: ++plans }),
+      plan: () => ({ members, joiners: [], left: [], cut, time: ++plans }),
       obtain: () => random.chance(0.8),
-      mayGoOn: () => false,
+      mayContinue: () => false,
     };
-    const isUnheard = (p: ProcessId) => unheard[self]!.includes(p);
-    const absences = { hasEnded: () => false, isDead: () => false, isUnheard, signMs: 0 };
-    return new Succession(view, self, context, absences);
+    const isUnreachable = (p: ProcessId) => unheard[self]!.includes(p);
+    const absences = {
+      hasCrashed: () => false,
+      isDead: () => false,
+      isUnreachable,
+      heartbeatMs: 0,
+    };
+    return new ViewChange(view, self, context, absences);
   });
   const changeRate = random.between(0.05, 0.5);
   const lossRate = random.between(0, 0.3);
@@ -62,7 +67,7 @@ function agree(random: Random): number[] {
         p !== coordinator && random.chance(0.5)
       );
       unheard[coordinator] = others.slice(0, (size - 1) / 2);
-      if (random.chance(0.7)) viewChanges[coordinator]!.begin();
+      if (random.chance(0.7)) viewChanges[coordinator]!.start();
     }
     viewChanges[random.chance(0.8) ? coordinator : random.below(size)]!.tick(now);
     for (let i = random.below(size + 2); i > 0 && messages.length > 0; i--) {
@@ -71,7 +76,7 @@ function agree(random: Random): number[] {
         ? random.below(length)
         : messages.findLastIndex(({ from, to }) => from === coordinator || to === coordinator);
       if (at === -1) continue;
-      const { from, to, news: body } = messages[at]!;
+      const { from, to, body } = messages[at]!;
       if (!random.chance(repeatRate)) messages.splice(at, 1);
       if (!random.chance(lossRate)) viewChanges[to]!.receive(from, body);
     }

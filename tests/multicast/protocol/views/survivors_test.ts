@@ -15,7 +15,7 @@ Deno.test("whichever members die, the survivors continue with all that the dead 
       const at = random.between(0, 300);
       world.at(at, () => world.kill(peer.id));
       world.at(at + random.between(0, 2000), () => {
-        for (const { group } of world.alive) group.end(peer.self);
+        for (const { group } of world.alive) group.markDead(peer.self);
       });
     }
     world.pass(3000);
@@ -32,10 +32,10 @@ Deno.test("the survivors wait as long as one member may only be cut off", () => 
   assert.ok(world.until(() => world.peers.every(({ group }) => group.ready)));
   const [first, , ...others] = world.peers;
   world.kill(2, 3, 4);
-  for (const { self } of others.slice(1)) first!.group.end(self);
+  for (const { self } of others.slice(1)) first!.group.markDead(self);
   world.pass(5000);
-  assert.deepEqual(first!.told.at(-1)!.type, "halted");
-  first!.group.end(others[0]!.self);
+  assert.deepEqual(first!.events.at(-1)!.type, "halted");
+  first!.group.markDead(others[0]!.self);
   assert.ok(world.until(() => world.isSettled));
   assert.deepEqual(first!.members, [0, 1]);
 });

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { writePositions } from "../../../../src/multicast/protocol/positions.ts";
 import {
-  partsOfSegments,
-  partsOfState,
-  readSegment,
-  readState,
+  decodeSegmentPart,
+  decodeStateParts,
+  encodeSegmentParts,
+  encodeStateParts,
 } from "../../../../src/multicast/protocol/views/transfer_parts.ts";
 
 const SIZE = 3;
@@ -22,13 +22,16 @@ Deno.test("a segment of each kind is read as it was written", () => {
     kind,
     payload,
   }));
-  assert.deepEqual([...partsOfSegments(segments)].map((part) => readSegment(part, SIZE)), segments);
+  assert.deepEqual(
+    [...encodeSegmentParts(segments)].map((part) => decodeSegmentPart(part, SIZE)),
+    segments,
+  );
 });
 
 Deno.test("a segment that is truncated or invalid for its kind is rejected", () => {
-  const [whole] = partsOfSegments([{ sender: 1, seq: 1, kind: 0, payload: new Uint8Array(0) }]);
+  const [whole] = encodeSegmentParts([{ sender: 1, seq: 1, kind: 0, payload: new Uint8Array(0) }]);
   for (let length = 0; length < whole!.length; length++) {
-    assert.equal(readSegment(whole!.subarray(0, length), SIZE), null, `${length} bytes`);
+    assert.equal(decodeSegmentPart(whole!.subarray(0, length), SIZE), null, `${length} bytes`);
   }
   const wrong: [kind: number, payload: Uint8Array][] = [
     [2, new Uint8Array(3)],
@@ -38,23 +41,23 @@ Deno.test("a segment that is truncated or invalid for its kind is rejected", () 
     [4, new Uint8Array(0)],
   ];
   for (const [kind, payload] of wrong) {
-    const [part] = partsOfSegments([{ sender: 1, seq: 1, kind, payload }]);
-    assert.equal(readSegment(part!, SIZE), null, `kind ${kind}, ${payload.length} bytes`);
+    const [part] = encodeSegmentParts([{ sender: 1, seq: 1, kind, payload }]);
+    assert.equal(decodeSegmentPart(part!, SIZE), null, `kind ${kind}, ${payload.length} bytes`);
   }
 });
 
 Deno.test("a truncated state yields only the entries that are complete", () => {
   const state = { delivered: new Map([[7, 3], [8, 4]]), application: new Uint8Array(0) };
-  const [positions] = partsOfState(state);
-  assert.deepEqual(readState([positions!]), state);
-  assert.deepEqual(readState([positions!.subarray(0, 15)]).delivered, new Map([[7, 3]]));
-  assert.deepEqual(readState([]).delivered, new Map());
+  const [positions] = encodeStateParts(state);
+  assert.deepEqual(decodeStateParts([positions!]), state);
+  assert.deepEqual(decodeStateParts([positions!.subarray(0, 15)]).delivered, new Map([[7, 3]]));
+  assert.deepEqual(decodeStateParts([]).delivered, new Map());
 });
 
 Deno.test("a state says which messages its provider has delivered ahead of the group", () => {
   const ahead = new Map([[2, 5], [7, 1]]);
   const state = { delivered: new Map([[1, 3], [2, 4]]), ahead, application: new Uint8Array(0) };
-  const read = readState([...partsOfState(state)]);
+  const read = decodeStateParts([...encodeStateParts(state)]);
   assert.deepEqual(read.ahead, ahead);
   assert.deepEqual(read.delivered, new Map([[1, 3], [2, 4], [7, 0]]));
 });

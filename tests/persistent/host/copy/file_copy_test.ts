@@ -3,8 +3,8 @@ import { DatabaseSync } from "node:sqlite";
 import { writeStoreFile } from "../../../../src/persistent/host/copy/file_target.ts";
 import {
   lostUpTo,
-  restored,
   SourceError,
+  withRestore,
 } from "../../../../src/persistent/host/copy/store_copy.ts";
 import { SqliteMessageLog } from "../../../../src/persistent/host/sqlite_message_log.ts";
 import { EMPTY_HISTORY } from "../../../../src/persistent/protocol/store_history.ts";
@@ -172,6 +172,6 @@ Deno.test("a restore loses what a later state of the same store had, and nothing
   assert.equal(lostUpTo(state, null), 10);
   assert.equal(lostUpTo(state, { ...state, lastSeq: 25 }), 25);
   assert.equal(lostUpTo(state, { ...state, lastSeq: 4 }), 10);
-  assert.equal(lostUpTo(state, { ...restored(state, 10), lastSeq: 25 }), 25);
+  assert.equal(lostUpTo(state, { ...withRestore(state, 10), lastSeq: 25 }), 25);
   assert.equal(lostUpTo(state, { store: "other", history: EMPTY_HISTORY, lastSeq: 25 }), 10);
 });

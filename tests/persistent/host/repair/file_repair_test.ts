@@ -10,7 +10,7 @@ import { gunzipSync } from "node:zlib";
 import { Random } from "../../../../src/core/protocol/random.ts";
 import { checkFile } from "../../../../src/persistent/host/repair/file_check.ts";
 import { repairFile } from "../../../../src/persistent/host/repair/file_repair.ts";
-import { isWhole, type Lost } from "../../../../src/persistent/host/repair/findings.ts";
+import { isIntact, type LostData } from "../../../../src/persistent/host/repair/findings.ts";
 import { PAGE_BYTES } from "../../../../src/persistent/host/repair/sqlite_wal.ts";
 import { SqliteMessageLog } from "../../../../src/persistent/host/sqlite_message_log.ts";
 import { MAX_DELETIONS } from "../../../../src/persistent/protocol/store_history.ts";
@@ -48,17 +48,17 @@ function execute(path: string, sql: string): void {
 
 /** Checks and repairs the store, which once had `before`. Returns what was lost; null if it is whole, or
  * nothing can be saved. */
-async function judge(path: string, before: Contents): Promise<readonly Lost[] | null> {
+async function judge(path: string, before: Contents): Promise<readonly LostData[] | null> {
   const folder = path.slice(0, path.lastIndexOf("/"));
   const files = filesIn(folder);
   const { findings } = await checkFile(path, UNWATCHED);
   assert.deepEqual(filesIn(folder), files, "a check changes nothing");
   const { result, findings: saved, original } = await repairFile(path, UNWATCHED);
-  const kinds = (lost: readonly Lost[]) => lost.map((loss) => "ids" in loss ? loss.what : loss);
+  const kinds = (lost: readonly LostData[]) => lost.map((loss) => "ids" in loss ? loss.what : loss);
   assert.deepEqual([kinds(saved.lost), saved.messages], [kinds(findings.lost), findings.messages]);
   if (result !== "repaired") {
     assert.deepEqual(filesIn(folder), files);
-    assert.ok(isWhole(findings) || findings.state === null);
+    assert.ok(isIntact(findings) || findings.state === null);
     if (result === "whole") assert.deepEqual(contentsOf(path), before);
     return null;
   }
@@ -72,8 +72,8 @@ async function judge(path: string, before: Contents): Promise<readonly Lost[] | 
 }
 
 /** Nothing is invented, and whatever is missing is listed and recorded. */
-function assertAccountedFor(before: Contents, after: Contents, lost: readonly Lost[]): void {
-  const has = (what: Lost["what"]) => lost.some((loss) => loss.what === what);
+function assertAccountedFor(before: Contents, after: Contents, lost: readonly LostData[]): void {
+  const has = (what: LostData["what"]) => lost.some((loss) => loss.what === what);
   const saved = new Map(after.messages.map((message) => [message.seq, message]));
   const neededAfter = Math.min(...before.members.map(({ cursor }) => cursor));
   for (const message of before.messages) {
@@ -248,7 +248,7 @@ withStore("a store is whole after a crash, even if that tears the last commit", 
   const before = crash(path, ["", "-wal", "-shm"]);
   const wal = Deno.readFileSync(`${path}-wal`);
   Deno.writeFileSync(`${path}-wal`, wal.slice().fill(0, -5000, -4500));
-  assert.ok(isWhole((await checkFile(path, UNWATCHED)).findings));
+  assert.ok(isIntact((await checkFile(path, UNWATCHED)).findings));
   Deno.writeFileSync(`${path}-wal`, wal);
   assert.equal(await judge(path, before), null);
 });
@@ -289,7 +289,7 @@ for (const release of ["b6ae84b", "9f4620cf"]) {
       const { lost } = (await checkFile(path, UNWATCHED)).findings;
       assert.deepEqual(lost, [{ what: "end", after: 0, upTo: 0 }]);
       copy("-wal");
-      assert.ok(isWhole((await checkFile(path, UNWATCHED)).findings));
+      assert.ok(isIntact((await checkFile(path, UNWATCHED)).findings));
     },
   );
 }

@@ -1,20 +1,20 @@
 import assert from "node:assert/strict";
 import {
-  BEGINNING,
   emptyEntry,
   type Entry,
+  INITIAL_POSITION,
 } from "../../../../src/persistent/protocol/replication/entries.ts";
 import { EntryStream } from "../../../../src/persistent/protocol/replication/entry_stream.ts";
 import { REPLICATION_LIMITS } from "../../../../src/persistent/protocol/replication/limits.ts";
 
 /** How many such entries a stream asks for at once, when it has seen some and wants 400 items. */
 function runLengthFor(contents: Partial<Entry>): number {
-  const world = { limits: REPLICATION_LIMITS, now: () => 0, trouble: () => {} };
+  const world = { limits: REPLICATION_LIMITS, now: () => 0, reportFailure: () => {} };
   const stream = new EntryStream(world, 400);
-  const first = stream.run(1, 1);
+  const first = stream.readBatch(1, 1);
   first.next([]);
-  assert.ok(first.next([{ ...emptyEntry(BEGINNING, "term", 0), ...contents }]).done);
-  return stream.run(2, 100).next([]).value.length;
+  assert.ok(first.next([{ ...emptyEntry(INITIAL_POSITION, "term", 0), ...contents }]).done);
+  return stream.readBatch(2, 100).next([]).value.length;
 }
 
 Deno.test("a read is limited by its messages, or by its answers if those are more", () => {

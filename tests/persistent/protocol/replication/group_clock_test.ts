@@ -3,30 +3,30 @@ import { GroupClock } from "../../../../src/persistent/protocol/replication/grou
 
 Deno.test("clocks that may agree are assumed to agree", () => {
   const clock = new GroupClock();
-  clock.heard(1005, 1000, 1010);
+  clock.addSample(1005, 1000, 1010);
   assert.equal(clock.read(2000), 2000);
 });
 
 Deno.test("a leader's time is known within the round trip, whether it is ahead or behind", () => {
   for (const [time, expected] of [[9005, 9995], [5, 1005]] as const) {
     const clock = new GroupClock();
-    clock.heard(time, 1000, 1010);
+    clock.addSample(time, 1000, 1010);
     assert.equal(clock.read(2000), expected);
   }
 });
 
 Deno.test("a slow answer changes nothing, unless it contradicts what is known", () => {
   const clock = new GroupClock();
-  clock.heard(6000, 1000, 1000);
-  clock.heard(6300, 1200, 2000);
+  clock.addSample(6000, 1000, 1000);
+  clock.addSample(6300, 1200, 2000);
   assert.equal(clock.read(2000), 7000);
-  clock.heard(20_000, 2200, 3000);
+  clock.addSample(20_000, 2200, 3000);
   assert.equal(clock.read(3000), 20_000);
 });
 
 Deno.test("a term starts no earlier than the store's latest time, and continues from there", () => {
   const clock = new GroupClock();
-  clock.begin(5000, 1000);
+  clock.startTerm(5000, 1000);
   assert.equal(clock.read(1100), 5100);
 });
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import {
-  BEGINNING,
   emptyEntry,
   type Entry,
+  INITIAL_POSITION,
 } from "../../../../src/persistent/protocol/replication/entries.ts";
 import { Ledger } from "../../../../src/persistent/protocol/replication/ledger.ts";
 import { REPLICATION_LIMITS } from "../../../../src/persistent/protocol/replication/limits.ts";
@@ -11,11 +11,11 @@ const TERM = "one-1";
 
 /** A ledger of so many entries, a second apart, each with one answer. */
 function ledgerOf(entries: number, answersKept: number): Ledger {
-  const checkpoint = { ...BEGINNING, term: TERM, store: "one", leader: null, members: [] };
+  const checkpoint = { ...INITIAL_POSITION, term: TERM, store: "one", leader: null, members: [] };
   const ledger = new Ledger(checkpoint, { ...REPLICATION_LIMITS, answersKept }, 1);
   for (let i = 1; i <= entries; i++) {
     const answers = [{ request: `ada ${i}`, seq: i }];
-    ledger.apply({ ...emptyEntry(ledger.mark, TERM, 1000 * i), answered: i, answers });
+    ledger.apply({ ...emptyEntry(ledger.position, TERM, 1000 * i), answered: i, answers });
   }
   return ledger;
 }
@@ -39,7 +39,7 @@ Deno.test("a follower that has never written a checkpoint has one for the last m
 
 Deno.test("an entry that doesn't continue the stream isn't the next", () => {
   const ledger = ledgerOf(3, 16);
-  const next = emptyEntry(ledger.mark, TERM, 0);
+  const next = emptyEntry(ledger.position, TERM, 0);
   const leader = { name: "two", address: { host: "two", port: 1 }, tdMs: 0 };
   const isNext = (change: Partial<Entry>) => ledger.isNext({ ...next, ...change });
   assert.deepEqual([{}, { term: "two-1", leader }].map(isNext), [true, true]);

@@ -41,7 +41,7 @@ function restart(stage: Stage): Actor {
   for (const actor of [...stage.actors.values()]) actor.kill();
   const actor = stage.start(`new${Math.floor(stage.time.nowMs)}`);
   stage.pass(3000);
-  assert.notEqual(actor.term, null, actor.trouble ?? "it doesn't lead");
+  assert.notEqual(actor.term, null, actor.storeFailure ?? "it doesn't lead");
   return actor;
 }
 
@@ -244,7 +244,10 @@ Deno.test("a deleted stream is left for a restore before it is created again", (
   const { stream } = stage.states.latest;
   deleteStream(stage, stage.time.nowMs);
   stage.pass(9000);
-  assert.match(one.trouble!, /has been deleted: it is created again unless restored within 5 s/);
+  assert.match(
+    one.storeFailure!,
+    /has been deleted: it is created again unless restored within 5 s/,
+  );
   assert.equal(stage.states.latest.stream, null);
   stage.states.change({ stream: { ...stream!, isRestored: true } }, stage.time.nowMs);
   assert.equal(insist(stage, "d"), 4);
@@ -361,7 +364,7 @@ for (const isExact of [true, false]) {
     one.ask("register", "ada");
     stage.pass(1100);
     for (let i = 1; i <= 4; i++) assert.equal(insist(stage, `again ${i}`), last + i);
-    assert.equal(one.trouble, null);
+    assert.equal(one.storeFailure, null);
     assert.equal(restart(stage).ask("msend", "ada", `large ${last - 3}`), last - 2);
     assert.deepEqual([lossesOf(stage), historyOf(stage).deletions], [[], []]);
   });

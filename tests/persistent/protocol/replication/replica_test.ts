@@ -130,10 +130,10 @@ Deno.test("an idle leader reports when the servers answer again", () => {
   stage.pass(1100);
   one.outcomeOf = (call) => call.type === "get" ? NO_ANSWER : stage.perform(call);
   stage.pass(5000);
-  assert.equal(one.trouble, "no answer");
+  assert.equal(one.storeFailure, "no answer");
   one.outcomeOf = (call) => stage.perform(call);
   stage.pass(5100);
-  assert.equal(one.trouble, null);
+  assert.equal(one.storeFailure, null);
 });
 
 Deno.test("a paused follower reports no leader until its buffered connections are closed", () => {

@@ -89,7 +89,7 @@ const ADDRESS = { host: "127.0.0.1", port: 5000 };
 export class Actor {
   term: Term | null = null;
   leader: Leader | null = null;
-  trouble: string | null = null;
+  storeFailure: string | null = null;
   readonly replies: Reply[] = [];
   readonly warnings: string[] = [];
   /** The numbers of the messages that it has sent on delivery connections. */
@@ -130,7 +130,7 @@ export class Actor {
       call: (number, call) => this.#call(number, call),
       lead: (begin) => [this.term, this.leader] = [begin(outbox), null],
       follow: (leader) => [this.term, this.leader] = [null, leader],
-      trouble: (reason) => this.trouble = reason,
+      reportFailure: (reason) => this.storeFailure = reason,
       warn: (reason) => this.warnings.push(reason),
     }, this.now);
   }

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import type { BreachPlace } from "../../../../src/core/history/breach_place.ts";
+import type { ViolationLocation } from "../../../../src/core/history/breach_place.ts";
 import {
-  breachMarks,
-  breachRules,
-  shownBreaches,
+  locateViolations,
+  violationMarks,
+  violationRules,
 } from "../../../../src/report/model/lanes/breaches.ts";
 
 /** Process 1 got the second message twice. */
@@ -12,15 +12,15 @@ const MESSAGES = [
   { key: "b", sentAt: 20, arrivals: [[1, 21], [0, 22], [1, 29]] },
 ] as const;
 
-function shown(place: BreachPlace | null, isPromised = true) {
-  const property = { property: "once", meaning: "", isPromised, sentence: "it is so", place };
+function shown(place: ViolationLocation | null, isPromised = true) {
+  const property = { property: "once", description: "", isPromised, sentence: "it is so", place };
   const run = { seed: 1, runs: 1, failedRuns: 1, properties: [property], counts: [] };
-  return shownBreaches(run, MESSAGES);
+  return locateViolations(run, MESSAGES);
 }
 
 /** Returns the violation's message and where it is marked. */
-function placesOf(place: BreachPlace) {
-  return shown(place).map(({ message, at, places: points }) => ({ message, at, places: points }));
+function placesOf(place: ViolationLocation) {
+  return shown(place).map(({ message, at, points }) => ({ message, at, places: points }));
 }
 
 Deno.test("a violation is located at the message's arrival, or else where it was sent", () => {
@@ -58,9 +58,9 @@ Deno.test("an unpromised property isn't shown as an alarm", () => {
   const place = { message: "b", processes: [0], at: null };
   const promised = shown(place);
   const other = shown(place, false);
-  const colorOf = (some: typeof promised) => breachMarks(some, (process) => process)[0]!.color;
+  const colorOf = (some: typeof promised) => violationMarks(some, (process) => process)[0]!.color;
   assert.notEqual(colorOf(promised), colorOf(other));
-  assert.deepEqual(breachRules([...promised, ...other]), [
+  assert.deepEqual(violationRules([...promised, ...other]), [
     { at: 22, label: "✗ once", isAlarm: true },
     { at: 22, label: "✗ once", isAlarm: false },
   ]);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Flight, TracedFault } from "../../../../src/core/history/network_trace.ts";
-import { makeScene } from "../../../../src/report/model/scene.ts";
+import { createScene } from "../../../../src/report/model/scene.ts";
 import { orderSteps } from "../../../../src/report/model/steps/order_steps.ts";
 import type { OrderReport, ReportedVerdict } from "../../../../src/report/report_data.ts";
 import { columnsOf } from "../columns.ts";
@@ -50,7 +50,7 @@ const total: ReportedVerdict = {
   sightings: [{ process: 2, position: 0, message: "0:1" }],
 };
 
-const scene = makeScene(
+const scene = createScene(
   {
     processes: [0, 1, 2].map((p) => ({ name: `p${p}` })),
     verdicts: [total, { ...total, property: "liveness", sightings: [] }],
@@ -64,7 +64,7 @@ const scene = makeScene(
 Deno.test("the steps of a run include the fates of messages, and faults", () => {
   const isShown = new Uint8Array(scene.index.messages).fill(1);
   const steps = orderSteps({ scene, isShown, layout: { shown: [0, 1, 2] } });
-  assert.deepEqual(steps.map(({ at, words: text }) => `${at} ${text}`), [
+  assert.deepEqual(steps.map(({ at, text }) => `${at} ${text}`), [
     "0 p0 multicast 0:1, and delivered it to itself",
     "0 p0 sent 0:1 to p2: it was lost",
     "5 p1 received 0:1, and delivered it",

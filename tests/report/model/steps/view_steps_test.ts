@@ -6,9 +6,9 @@ Deno.test("a view's steps follow the old view's deliveries and precede the new v
   const scene = sceneOf(CHANGED);
   const isShown = new Uint8Array(scene.index.messages).fill(1);
   const steps = orderSteps({ scene, isShown, layout: { shown: [0, 1, 2, 3] } });
-  const from = steps.findIndex(({ words: text }) => text.startsWith("View 2"));
+  const from = steps.findIndex(({ text }) => text.startsWith("View 2"));
   assert.deepEqual(
-    steps.slice(from - 1).map(({ at, kind, words: text }) =>
+    steps.slice(from - 1).map(({ at, kind, text }) =>
       `${at} ${kind}: ${text.replace(/[;,] .*/, "")}`
     ),
     [

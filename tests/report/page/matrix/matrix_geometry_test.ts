@@ -1,20 +1,20 @@
 import assert from "node:assert/strict";
 import {
-  dashOf,
+  dashSlot,
   dashSteps,
+  type MatrixDimensions,
   MatrixGeometry,
-  type MatrixShape,
   tickStep,
 } from "../../../../src/report/page/matrix/matrix_geometry.ts";
 
-function geometry(shape: Partial<MatrixShape> = {}): MatrixGeometry {
+function geometry(shape: Partial<MatrixDimensions> = {}): MatrixGeometry {
   return new MatrixGeometry({
     processes: 6,
     columns: 300,
     gutter: 50,
     width: 1250,
     zoom: 1,
-    scrolled: 0,
+    scrollLeft: 0,
     ...shape,
   });
 }
@@ -23,15 +23,15 @@ Deno.test("a whole run fits the box, and zooming shows only some columns", () =>
   const whole = geometry();
   assert.equal(whole.columnWidth, 4);
   assert.equal(whole.fullWidth, 1250);
-  assert.deepEqual(whole.seen, { from: 0, to: 300 });
-  const zoomed = geometry({ zoom: 4, scrolled: 1608 });
+  assert.deepEqual(whole.visibleColumns, { from: 0, to: 300 });
+  const zoomed = geometry({ zoom: 4, scrollLeft: 1608 });
   assert.equal(zoomed.fullWidth, 50 + 300 * 16);
-  assert.deepEqual(zoomed.seen, { from: 100, to: 176 });
+  assert.deepEqual(zoomed.visibleColumns, { from: 100, to: 176 });
   assert.equal(zoomed.left(100), 42, "half of it lies under the names");
 });
 
 Deno.test("a point maps to the cell that contains it", () => {
-  const zoomed = geometry({ zoom: 4, scrolled: 1608 });
+  const zoomed = geometry({ zoom: 4, scrollLeft: 1608 });
   for (const cell of [{ process: 0, column: 101 }, { process: 5, column: 150 }]) {
     const x = zoomed.left(cell.column);
     const y = zoomed.top(cell.process);
@@ -53,10 +53,10 @@ Deno.test("short runs have wide columns, and thousands of rounds still fit", () 
 });
 
 Deno.test("a column is scrolled to the middle unless it is visible", () => {
-  const zoomed = geometry({ zoom: 4, scrolled: 1600 });
-  assert.equal(zoomed.scrolledTo(100), 1600);
-  assert.equal(zoomed.scrolledTo(0), 0);
-  assert.equal(zoomed.scrolledTo(250), 250 * 16 - (1200 - 16) / 2);
+  const zoomed = geometry({ zoom: 4, scrollLeft: 1600 });
+  assert.equal(zoomed.scrollLeftFor(100), 1600);
+  assert.equal(zoomed.scrollLeftFor(0), 0);
+  assert.equal(zoomed.scrollLeftFor(250), 250 * 16 - (1200 - 16) / 2);
 });
 
 Deno.test("numbers on the axis are 1, 2 or 5 times a power of ten apart", () => {
@@ -68,12 +68,15 @@ Deno.test("up to twelve senders have dashes at different heights, away from the 
   for (const senders of [1, 3, 6, 12]) {
     const { rowHeight } = geometry({ processes: senders });
     const steps = dashSteps(rowHeight);
-    const dashes = Array.from({ length: senders }, (_, sender) => dashOf(sender, senders, steps)!);
+    const dashes = Array.from(
+      { length: senders },
+      (_, sender) => dashSlot(sender, senders, steps)!,
+    );
     assert.equal(new Set(dashes).size, senders);
     assert.ok(dashes.every((dash) => dash > 0 && dash < steps - 1));
   }
   const { rowHeight } = geometry({ processes: 30 });
-  const dashes = [0, 1, 2, 3].map((sender) => dashOf(sender, 30, dashSteps(rowHeight)));
+  const dashes = [0, 1, 2, 3].map((sender) => dashSlot(sender, 30, dashSteps(rowHeight)));
   assert.equal(new Set(dashes).size, 4, "neighbours differ in larger groups");
-  assert.equal(dashOf(0, 200, dashSteps(geometry({ processes: 200 }).rowHeight)), null);
+  assert.equal(dashSlot(0, 200, dashSteps(geometry({ processes: 200 }).rowHeight)), null);
 });

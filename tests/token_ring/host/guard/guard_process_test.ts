@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { selfCommand } from "../../../../src/core/host/self_command.ts";
-import { guardWords } from "../../../../src/token_ring/host/guard/guard_channel.ts";
+import { guardArgs } from "../../../../src/token_ring/host/guard/guard_channel.ts";
 import { guardDeadline } from "../../../../src/token_ring/host/guard/guard_deadline.ts";
 import { ioTest } from "../../../permissions.ts";
 
@@ -11,7 +11,7 @@ ioTest("a guard whose mpcomm was killed before it connected removes the socket",
   const socket = `${folder}/guard`;
   // A plain file refuses connections, like the socket of a killed process.
   await Deno.writeTextFile(socket, "");
-  const { command, args } = selfCommand(guardWords(socket));
+  const { command, args } = selfCommand(guardArgs(socket));
   const { code } = await new Deno.Command(command, { args }).output();
   assert.equal(code, 1);
   await assert.rejects(Deno.stat(folder), Deno.errors.NotFound);

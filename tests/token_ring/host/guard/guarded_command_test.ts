@@ -256,9 +256,9 @@ test("a lock that is lost as soon as it is granted runs nothing, until it is gra
   const guarded = await GuardedCommand.prepare({ command: "sh", args });
   guarded.start({ fence: 1, remainingMs: 60_000 });
   guarded.lose();
-  const { begun } = guarded;
+  const { launched } = guarded;
   await guarded.ended;
-  assert.equal(await begun, false);
+  assert.equal(await launched, false);
   guarded.start({ fence: 2, remainingMs: 60_000 });
   assert.equal((await guarded.ended).code, 0);
   assert.equal(await Deno.readTextFile(`${folder}/ran`), "2\n");

@@ -3,10 +3,10 @@
 import { rumorKey } from "../../../history/gossip_history.ts";
 import type { GossipSwarmReport } from "../../gossip_swarm_report.ts";
 import {
-  breachMarks,
-  breachRules,
-  type ShownBreach,
-  shownBreaches,
+  type LocatedViolation,
+  locateViolations,
+  violationMarks,
+  violationRules,
 } from "../../../../report/model/lanes/breaches.ts";
 import {
   linkFaults,
@@ -25,11 +25,11 @@ export const LANES_MAX = 60;
  * @param selected The index of the selected rumor, or null.
  */
 export function swarmLanes(swarm: GossipSwarmReport, selected: number | null): LaneItems {
-  const { nodes, faults, durationMs, lives: incarnations, healedAt, settledAt } = swarm;
+  const { nodes, faults, durationMs, incarnations, healedAt, settledAt } = swarm;
   const links = linkFaults(faults, nodes, durationMs);
   const laneOf = (node: number) => node + links.lanes.length;
   const isVisible = (node: number | null) => node === null || node < LANES_MAX;
-  const breaches = swarmBreaches(swarm);
+  const violations = swarmViolations(swarm);
   const visibleFaults = faults.filter(({ process }) => isVisible(process));
   return {
     lanes: [...links.lanes, ...nodes.slice(0, LANES_MAX)],
@@ -50,24 +50,24 @@ export function swarmLanes(swarm: GossipSwarmReport, selected: number | null): L
         })
       ),
     ],
-    marks: [...rumorMarks(swarm, selected), ...breachMarks(breaches, (node) => node)]
+    marks: [...rumorMarks(swarm, selected), ...violationMarks(violations, (node) => node)]
       .filter(({ lane }) => isVisible(lane))
       .map((mark) => ({ ...mark, lane: laneOf(mark.lane) })),
     lines: [],
     rules: [
       ...phaseRules(healedAt, settledAt),
-      ...breachRules(breaches),
+      ...violationRules(violations),
     ],
   };
 }
 
 /** Returns the violations that can be located on the timeline. */
-export function swarmBreaches({ run, rumors }: GossipSwarmReport): ShownBreach[] {
-  return shownBreaches(
+export function swarmViolations({ run, rumors }: GossipSwarmReport): LocatedViolation[] {
+  return locateViolations(
     run,
     rumors.map((rumor) => ({
       key: rumorKey({ ...rumor, origin: rumor.node }),
-      sentAt: rumor.saidAt,
+      sentAt: rumor.startedAt,
       arrivals: rumor.hearings,
     })),
   );
@@ -79,10 +79,10 @@ export function swarmBreaches({ run, rumors }: GossipSwarmReport): ShownBreach[]
 function rumorMarks({ nodes, rumors }: GossipSwarmReport, selected: number | null): LaneMark[] {
   const rumor = selected === null ? undefined : rumors[selected];
   const started = rumors.filter((candidate) => rumor === undefined || candidate === rumor).map(
-    ({ node, seq, saidAt: startedAt }): LaneMark => ({
+    ({ node, seq, startedAt }): LaneMark => ({
       lane: node,
       at: startedAt,
-      place: 0.5,
+      y: 0.5,
       symbol: "tick",
       isFilled: true,
       color: "var(--fg)",
@@ -92,7 +92,7 @@ function rumorMarks({ nodes, rumors }: GossipSwarmReport, selected: number | nul
   const heard = (rumor?.hearings ?? []).map(([node, at]): LaneMark => ({
     lane: node,
     at,
-    place: 0.5,
+    y: 0.5,
     symbol: "circle",
     isFilled: true,
     color: "var(--fg)",

@@ -1,10 +1,10 @@
 /** Lists the steps of a gossip run for the stepper. Doesn't use the DOM. */
 
 import { formatSpan } from "../../../../report/model/formats.ts";
-import { worldSteps } from "../../../../report/model/steps/fault_steps.ts";
+import { simulationSteps } from "../../../../report/model/steps/fault_steps.ts";
 import type { Step } from "../../../../report/model/steps/step.ts";
-import type { Belief, GossipSwarmReport, RumorReach } from "../../gossip_swarm_report.ts";
-import { swarmBreaches } from "../lanes/swarm_lanes.ts";
+import type { GossipSwarmReport, PeerUpdate, RumorSpread } from "../../gossip_swarm_report.ts";
+import { swarmViolations } from "../lanes/swarm_lanes.ts";
 
 /**
  * Returns the steps in time order.
@@ -12,23 +12,23 @@ import { swarmBreaches } from "../lanes/swarm_lanes.ts";
  * @param selected The index of the selected rumor, or null for all rumors.
  */
 export function swarmSteps(swarm: GossipSwarmReport, selected: number | null): Step[] {
-  const { nodes, rumors, beliefs: peerUpdates } = swarm;
+  const { nodes, rumors, peerUpdates } = swarm;
   const shown = selected === null ? rumors : rumors.slice(selected, selected + 1);
   const protocolSteps = [
     ...shown.flatMap((rumor) => rumorSteps(rumor, nodes)),
     ...(selected === null ? peerUpdates.map((update) => peerUpdateStep(update, nodes)) : []),
   ];
-  return worldSteps(swarm, protocolSteps, swarmBreaches(swarm), nodes);
+  return simulationSteps(swarm, protocolSteps, swarmViolations(swarm), nodes);
 }
 
-function rumorSteps(rumor: RumorReach, nodes: readonly string[]): Step[] {
-  const { node: origin, seq, text, saidAt: startedAt, hearings, halfAt, allAt } = rumor;
+function rumorSteps(rumor: RumorSpread, nodes: readonly string[]): Step[] {
+  const { node: origin, seq, text, startedAt, hearings, halfAt, allAt } = rumor;
   const name = `${nodes[origin]}'s rumor ${seq}`;
   const started: Step = {
     at: startedAt,
     processes: [origin],
     kind: "normal",
-    words: `${nodes[origin]} started its rumor ${seq}${text === "" ? "" : `: ${text}`}`,
+    text: `${nodes[origin]} started its rumor ${seq}${text === "" ? "" : `: ${text}`}`,
   };
   const reached = (at: number) =>
     at === allAt
@@ -44,7 +44,7 @@ function rumorSteps(rumor: RumorReach, nodes: readonly string[]): Step[] {
       at,
       processes: [node, origin],
       kind: "routine",
-      words: `${nodes[node]} ${isSupplied ? "got" : "heard"} ${name}${
+      text: `${nodes[node]} ${isSupplied ? "got" : "heard"} ${name}${
         isSupplied ? " by anti-entropy" : ""
       } after ${formatSpan(at - startedAt)}${reached(at)}`,
     })),
@@ -52,11 +52,11 @@ function rumorSteps(rumor: RumorReach, nodes: readonly string[]): Step[] {
 }
 
 /** Marking a node as down ranks higher than marking it as up, whether or not it is correct. */
-function peerUpdateStep([at, node, other, isUp]: Belief, nodes: readonly string[]): Step {
+function peerUpdateStep([at, node, other, isUp]: PeerUpdate, nodes: readonly string[]): Step {
   return {
     at,
     processes: [node, other],
     kind: isUp ? "routine" : "normal",
-    words: `${nodes[node]} marked ${nodes[other]} as ${isUp ? "up" : "down"}`,
+    text: `${nodes[node]} marked ${nodes[other]} as ${isUp ? "up" : "down"}`,
   };
 }

@@ -1,19 +1,19 @@
 /** Charts of an epidemic's progress by cycle, with one curve for each k. */
 
 import * as Plot from "@observablehq/plot";
-import { logPlace } from "../../../../report/model/lanes/lane_items.ts";
+import { logPosition } from "../../../../report/model/lanes/lane_items.ts";
 import {
-  capital,
+  capitalize,
   formatCount,
-  formatShare,
+  formatPercent,
   processColor,
 } from "../../../../report/model/formats.ts";
 import { h } from "../../../../report/page/elements.ts";
 import { DASHES } from "../../../../report/page/labels.ts";
-import { dataTable, figure, PLOT_STYLE } from "../../../../report/page/figure.ts";
-import { leftBehind } from "../../../../report/page/simulated/run_verdict.ts";
-import { legendOf } from "../../../../report/page/simulated/legend.ts";
-import { lineSign } from "../../../../report/page/simulated/signs.ts";
+import { createChart, dataTable, PLOT_STYLE } from "../../../../report/page/figure.ts";
+import { omittedNote } from "../../../../report/page/simulated/run_verdict.ts";
+import { createLegend } from "../../../../report/page/simulated/legend.ts";
+import { lineIcon } from "../../../../report/page/simulated/signs.ts";
 import type { EpidemicRow, EpidemicTable } from "../../gossip_report.ts";
 
 /** The maximum number of curves in a chart: one per colour. */
@@ -24,8 +24,8 @@ const LABELS_MAX = 5;
 /** The quantity that one chart plots. */
 interface ChartSpec {
   readonly title: string;
-  readonly about: string;
-  readonly take: (row: EpidemicRow, cycle: number) => number;
+  readonly caption: string;
+  readonly valueAt: (row: EpidemicRow, cycle: number) => number;
   /** Returns the 5th and 95th percentiles over the trials; null if the chart has no band. */
   readonly band: ((row: EpidemicRow, cycle: number) => readonly [low: number, high: number]) | null;
   readonly isLog: boolean;
@@ -34,28 +34,28 @@ interface ChartSpec {
 const CHARTS: readonly ChartSpec[] = [
   {
     title: "Nodes that have heard it",
-    about: "mean of the trials; the shaded band contains 90 % of them",
-    take: ({ curve }, cycle) => curve.heard[cycle]!,
+    caption: "mean of the trials; the shaded band contains 90 % of them",
+    valueAt: ({ curve }, cycle) => curve.heard[cycle]!,
     band: ({ curve }, cycle) => [curve.low[cycle]!, curve.high[cycle]!],
     isLog: false,
   },
   {
     title: "Nodes that haven't heard it yet",
-    about: "logarithmic scale; each curve ends at the residue, unless that is 0",
-    take: ({ curve }, cycle) => 1 - curve.heard[cycle]!,
+    caption: "logarithmic scale; each curve ends at the residue, unless that is 0",
+    valueAt: ({ curve }, cycle) => 1 - curve.heard[cycle]!,
     band: null,
     isLog: true,
   },
   {
     title: "Nodes that are spreading it",
-    about: "mean of the trials",
-    take: ({ curve }, cycle) => curve.spreading[cycle]!,
+    caption: "mean of the trials",
+    valueAt: ({ curve }, cycle) => curve.spreading[cycle]!,
     band: null,
     isLog: false,
   },
 ];
 
-export function courseFigures(table: EpidemicTable): HTMLElement[] {
+export function epidemicCharts(table: EpidemicTable): HTMLElement[] {
   return CHARTS.map((spec) => epidemicChart(table, spec));
 }
 
@@ -72,7 +72,7 @@ const SHARE_MIN = 1e-7;
 
 function curvePoints(
   { rows }: EpidemicTable,
-  { take: valueAt, band, isLog }: ChartSpec,
+  { valueAt, band, isLog }: ChartSpec,
 ): CurvePoint[] {
   return rows.flatMap((row) =>
     row.curve.heard.flatMap((_, cycle) => {
@@ -160,10 +160,10 @@ function epidemicChart(fullTable: EpidemicTable, spec: ChartSpec): HTMLElement {
   const domain: [number, number] = [min, 1];
   const pixelScale = (width: number) => ({ cycle, share }: CurvePoint) => ({
     x: cycle * (width - MARGIN.left - MARGIN.right) / cycles,
-    y: logPlace(share, domain, HEIGHT - MARGIN.top - MARGIN.bottom),
+    y: logPosition(share, domain, HEIGHT - MARGIN.top - MARGIN.bottom),
   });
-  const caption = `${spec.about}${isLog ? offScaleNote(table.rows) : ""}`;
-  const chart = figure({
+  const caption = `${spec.caption}${isLog ? offScaleNote(table.rows) : ""}`;
+  const chart = createChart({
     title: spec.title,
     description: `${table.title}: a curve for each k from ${ks[0]} to ${ks.at(-1)}; ${caption}`,
     draw: (width) =>
@@ -177,8 +177,8 @@ function epidemicChart(fullTable: EpidemicTable, spec: ChartSpec): HTMLElement {
         marginBottom: MARGIN.bottom,
         x: { domain: [0, cycles], label: "cycle", ticks: 6 },
         y: isLog
-          ? { type: "log", domain, label: null, grid: true, ticks: 5, tickFormat: formatShare }
-          : { label: null, grid: true, ticks: 5, tickFormat: formatShare },
+          ? { type: "log", domain, label: null, grid: true, ticks: 5, tickFormat: formatPercent }
+          : { label: null, grid: true, ticks: 5, tickFormat: formatPercent },
         marks: [
           ...ks.flatMap((k, i) => curve(points.filter((point) => point.k === k), i, spec)),
           Plot.text(
@@ -205,7 +205,7 @@ function epidemicChart(fullTable: EpidemicTable, spec: ChartSpec): HTMLElement {
               y: "share",
               fill: "var(--panel)",
               stroke: "var(--line)",
-              title: ({ k, cycle, share }) => `k = ${k}, cycle ${cycle}: ${formatShare(share)}`,
+              title: ({ k, cycle, share }) => `k = ${k}, cycle ${cycle}: ${formatPercent(share)}`,
             }),
           ),
         ],
@@ -213,21 +213,25 @@ function epidemicChart(fullTable: EpidemicTable, spec: ChartSpec): HTMLElement {
     legend: h(
       "div",
       {},
-      legendOf(
+      createLegend(
         ks.map((k, i) => ({
-          sign: lineSign(processColor(i), DASHES[i % DASHES.length]!),
+          icon: lineIcon(processColor(i), DASHES[i % DASHES.length]!),
           text: `k = ${k}`,
         })),
       ),
-      leftBehind(fullTable.rows.length - ks.length, "curves"),
-      h("p", { class: "legend muted" }, `${capital(caption)}.${partialTrialsNote(fullTable.rows)}`),
+      omittedNote(fullTable.rows.length - ks.length, "curves"),
+      h(
+        "p",
+        { class: "legend muted" },
+        `${capitalize(caption)}.${partialTrialsNote(fullTable.rows)}`,
+      ),
     ),
     table: () =>
       dataTable(spec.title, ["cycle", ...ks.map((k) => `k = ${k}`)], [
         ...Array.from({ length: cycles + 1 }, (_, cycle) => [
           String(cycle),
           ...table.rows.map((row) =>
-            cycle < row.curve.heard.length ? formatShare(spec.take(row, cycle)) : "–"
+            cycle < row.curve.heard.length ? formatPercent(spec.valueAt(row, cycle)) : "–"
           ),
         ]),
       ]),

@@ -2,45 +2,45 @@
 
 import * as Plot from "@observablehq/plot";
 import { plural } from "../../../../core/protocol/plural.ts";
-import type { GossipSwarmReport, RumorReach } from "../../gossip_swarm_report.ts";
-import { LANES_MAX, swarmBreaches, swarmLanes } from "../../model/lanes/swarm_lanes.ts";
+import type { GossipSwarmReport, RumorSpread } from "../../gossip_swarm_report.ts";
+import { LANES_MAX, swarmLanes, swarmViolations } from "../../model/lanes/swarm_lanes.ts";
 import { swarmSteps } from "../../model/steps/swarm_steps.ts";
 import {
   formatAt,
-  formatMaybe,
-  formatShare,
+  formatOptionalAt,
+  formatPercent,
   formatSpan,
 } from "../../../../report/model/formats.ts";
 import type { Child } from "../../../../report/page/elements.ts";
 import { h } from "../../../../report/page/elements.ts";
-import { dataTable, type Figure, figure, PLOT_STYLE } from "../../../../report/page/figure.ts";
+import { type Chart, createChart, dataTable, PLOT_STYLE } from "../../../../report/page/figure.ts";
 import {
-  breachLegend,
-  breachLinks,
+  createLegend,
   FAULT_LEGEND,
-  legendOf,
+  violationLegend,
+  violationLinks,
 } from "../../../../report/page/simulated/legend.ts";
-import { type Choice, choice } from "../../../../report/page/simulated/choice.ts";
+import { createDropdown, type Dropdown } from "../../../../report/page/simulated/choice.ts";
 import {
   type Duration,
-  durationsFigure,
+  durationsChart,
 } from "../../../../report/page/simulated/durations_figure.ts";
-import { leftBehind, runVerdict } from "../../../../report/page/simulated/run_verdict.ts";
+import { omittedNote, runVerdict } from "../../../../report/page/simulated/run_verdict.ts";
 import { processLegend } from "../../../../report/page/simulated/process_shapes.ts";
-import { SIGNS } from "../../../../report/page/simulated/signs.ts";
-import { faultTable, timeline } from "../../../../report/page/simulated/timeline.ts";
+import { ICONS } from "../../../../report/page/simulated/signs.ts";
+import { createTimeline, faultTable } from "../../../../report/page/simulated/timeline.ts";
 
-export function swarmParts(swarm: GossipSwarmReport, summary: readonly string[]): Child[] {
-  const { rumors, rumorsLeft: rumorsOmitted, nodes } = swarm;
-  const selector = choice(
+export function swarmElements(swarm: GossipSwarmReport, summary: readonly string[]): Child[] {
+  const { rumors, rumorsOmitted, nodes } = swarm;
+  const selector = createDropdown(
     "Rumor",
     "all",
-    rumors.map((rumor) => `${rumorName(rumor, nodes)}, at ${formatAt(rumor.saidAt)}`),
+    rumors.map((rumor) => `${rumorName(rumor, nodes)}, at ${formatAt(rumor.startedAt)}`),
     () => {
       spread.redraw();
       lanes.redraw();
       const rumor = rumors[selector.value ?? -1];
-      if (rumor !== undefined) lanes.show(rumor.saidAt);
+      if (rumor !== undefined) lanes.show(rumor.startedAt);
       details.textContent = rumor === undefined ? "" : describeSpread(rumor, nodes);
     },
   );
@@ -49,9 +49,9 @@ export function swarmParts(swarm: GossipSwarmReport, summary: readonly string[])
   const speed = speedChart(swarm);
   const lanes = lanesChart(swarm, selector, [spread, speed]);
   return [
-    ...runVerdict(swarm.run, summary, breachLinks(swarmBreaches(swarm), selector, lanes)),
-    nodes.length > LANES_MAX ? leftBehind(nodes.length - LANES_MAX, "nodes") : null,
-    leftBehind(rumorsOmitted, "rumors"),
+    ...runVerdict(swarm.run, summary, violationLinks(swarmViolations(swarm), selector, lanes)),
+    nodes.length > LANES_MAX ? omittedNote(nodes.length - LANES_MAX, "nodes") : null,
+    omittedNote(rumorsOmitted, "rumors"),
     rumors.length === 0 ? null : h("p", {}, selector.element, " ", details),
     rumors.length === 0 ? null : spread.element,
     rumors.length === 0 ? null : speed.element,
@@ -59,12 +59,12 @@ export function swarmParts(swarm: GossipSwarmReport, summary: readonly string[])
   ];
 }
 
-function rumorName({ node, seq, text }: RumorReach, nodes: readonly string[]): string {
+function rumorName({ node, seq, text }: RumorSpread, nodes: readonly string[]): string {
   return `${nodes[node]}'s rumor ${seq}${text === "" ? "" : ` (${text.slice(0, 24)})`}`;
 }
 
 function describeSpread(
-  { hearings, saidAt: startedAt, halfAt, allAt }: RumorReach,
+  { hearings, startedAt, halfAt, allAt }: RumorSpread,
   nodes: readonly string[],
 ): string {
   const byOthers = new Set(hearings.map(([node]) => node)).size - 1;
@@ -83,7 +83,7 @@ interface SpreadPoint {
   readonly share: number;
 }
 
-function spreadChart(swarm: GossipSwarmReport, selector: Choice): Figure {
+function spreadChart(swarm: GossipSwarmReport, selector: Dropdown): Chart {
   const { rumors, nodes, durationMs, healedAt } = swarm;
   const points: SpreadPoint[] = rumors.flatMap(({ steps }, rumor) => {
     const curve = steps.map(([at, heard, up]) => ({ rumor, at, share: up === 0 ? 0 : heard / up }));
@@ -105,7 +105,7 @@ function spreadChart(swarm: GossipSwarmReport, selector: Choice): Figure {
       y: {
         domain: [0, 1],
         grid: true,
-        tickFormat: formatShare,
+        tickFormat: formatPercent,
         label: null,
         ticks: 5,
       },
@@ -148,7 +148,7 @@ function spreadChart(swarm: GossipSwarmReport, selector: Choice): Figure {
       ],
     });
   };
-  return figure({
+  return createChart({
     title: "How far each rumor spread: share of the live nodes",
     description:
       `${plural(rumors.length, "rumor")}, one curve each: the share of the live nodes that ` +
@@ -160,19 +160,19 @@ function spreadChart(swarm: GossipSwarmReport, selector: Choice): Figure {
         ["rumor", "started", "heard by", "half after", "all after"],
         rumors.map((rumor) => [
           rumorName(rumor, nodes),
-          formatAt(rumor.saidAt),
+          formatAt(rumor.startedAt),
           String(new Set(rumor.hearings.map(([node]) => node)).size),
           ...[rumor.halfAt, rumor.allAt].map((at) =>
-            at === null ? "–" : formatSpan(at - rumor.saidAt)
+            at === null ? "–" : formatSpan(at - rumor.startedAt)
           ),
         ]),
       ),
   });
 }
 
-function speedChart({ rumors, nodes, durationMs, healedAt }: GossipSwarmReport): Figure {
+function speedChart({ rumors, nodes, durationMs, healedAt }: GossipSwarmReport): Chart {
   const all = rumors.filter(({ allAt }) => allAt !== null).length;
-  return durationsFigure({
+  return durationsChart({
     title: "How fast each rumor spread",
     durationMs,
     markedAt: healedAt,
@@ -187,8 +187,8 @@ function speedChart({ rumors, nodes, durationMs, healedAt }: GossipSwarmReport):
 }
 
 /** Returns how long the rumor took to reach half and all of the nodes, where it did. */
-function spreadDurations(rumor: RumorReach, nodes: readonly string[]): Duration[] {
-  const { saidAt: startedAt, halfAt, allAt } = rumor;
+function spreadDurations(rumor: RumorSpread, nodes: readonly string[]): Duration[] {
+  const { startedAt, halfAt, allAt } = rumor;
   const toDuration = (until: number | null, share: "half" | "all"): Duration[] =>
     until === null ? [] : [{
       at: startedAt,
@@ -200,25 +200,25 @@ function spreadDurations(rumor: RumorReach, nodes: readonly string[]): Duration[
   return [...toDuration(halfAt, "half"), ...toDuration(allAt, "all")];
 }
 
-function lanesChart(swarm: GossipSwarmReport, selector: Choice, linkedCharts: readonly Figure[]) {
-  const { durationMs, nodes, faults, lives: incarnations } = swarm;
-  return timeline({
+function lanesChart(swarm: GossipSwarmReport, selector: Dropdown, linkedCharts: readonly Chart[]) {
+  const { durationMs, nodes, faults, incarnations } = swarm;
+  return createTimeline({
     title: "Uptime and faults",
     durationMs,
-    opensWith: null,
+    initialWindow: null,
     items: () => swarmLanes(swarm, selector.value),
     steps: () => swarmSteps(swarm, selector.value),
     names: nodes,
-    others: linkedCharts,
+    linkedCharts,
     description:
       `${plural(nodes.length, "node")}, one lane each: uptime, faults, and when the node ` +
       "started a rumor",
-    legend: legendOf([
-      { sign: SIGNS.life, text: "up" },
-      { sign: SIGNS.tick, text: "starts a rumor" },
-      { sign: SIGNS.dot, text: "hears the selected rumor" },
+    legend: createLegend([
+      { icon: ICONS.running, text: "up" },
+      { icon: ICONS.tick, text: "starts a rumor" },
+      { icon: ICONS.dot, text: "hears the selected rumor" },
       ...FAULT_LEGEND,
-      ...breachLegend(swarmBreaches(swarm)),
+      ...violationLegend(swarmViolations(swarm)),
     ]),
     table: () =>
       h(
@@ -228,7 +228,9 @@ function lanesChart(swarm: GossipSwarmReport, selector: Choice, linkedCharts: re
         dataTable(
           "Processes",
           ["node", "up from", "to"],
-          incarnations.map(({ node, from, to }) => [nodes[node]!, formatAt(from), formatMaybe(to)]),
+          incarnations.map((
+            { node, from, to },
+          ) => [nodes[node]!, formatAt(from), formatOptionalAt(to)]),
         ),
       ),
   });

@@ -3,12 +3,12 @@
  * participants. Doesn't use the DOM.
  */
 
-import type { MemberStay, MulticastMessage, PersistentReport } from "../../persistent_report.ts";
+import type { MemberPeriod, MulticastMessage, PersistentReport } from "../../persistent_report.ts";
 import {
-  breachMarks,
-  breachRules,
-  type ShownBreach,
-  shownBreaches,
+  type LocatedViolation,
+  locateViolations,
+  violationMarks,
+  violationRules,
 } from "../../../../report/model/lanes/breaches.ts";
 import {
   otherFaults,
@@ -37,10 +37,10 @@ export function persistentLanes(
   selected: number | null,
   onSelect: (message: number) => void,
 ): LaneItems {
-  const { members, faults, durationMs, stays: periods, messages, healedAt } = report;
-  const breaches = persistentBreaches(report);
+  const { members, faults, durationMs, periods, messages, healedAt } = report;
+  const violations = persistentViolations(report);
   const related = new Set(
-    breaches.filter(({ message }) => message === selected).map(({ property }) =>
+    violations.filter(({ message }) => message === selected).map(({ property }) =>
       report.otherSeqs[property]
     ),
   );
@@ -61,21 +61,21 @@ export function persistentLanes(
           rank: paintOrder(mark, selected === i),
         }))
       ).sort((a, b) => a.rank - b.rank),
-      ...breachMarks(breaches, (member) => member + 1),
+      ...violationMarks(violations, (member) => member + 1),
     ],
     lines: deliveryLines(messages[selected ?? -1]),
     rules: [
       ...phaseRules(healedAt),
       ...faults.filter(({ kind }) => kind === "restore" || kind === "deletion")
         .map(({ at, kind }) => ({ at, label: kind })),
-      ...breachRules(breaches),
+      ...violationRules(violations),
     ],
   };
 }
 
 /** Returns the violations that can be located on the timeline. */
-export function persistentBreaches({ run, messages }: PersistentReport): ShownBreach[] {
-  return shownBreaches(
+export function persistentViolations({ run, messages }: PersistentReport): LocatedViolation[] {
+  return locateViolations(
     run,
     messages.map(({ seq, key = String(seq), storedAt, deliveries }) => ({
       key,
@@ -97,7 +97,7 @@ function paintOrder({ symbol }: LaneMark, isSelected: boolean): number {
  * Returns the bars for one period. An offline period has up to two: the part whose messages the
  * member never gets, then the part whose messages it gets later.
  */
-function periodBars(period: MemberStay, { members }: PersistentReport): LaneBar[] {
+function periodBars(period: MemberPeriod, { members }: PersistentReport): LaneBar[] {
   const { member, state, from, to, missesUntil } = period;
   const lane = member + 1;
   const tip = `${members[member]} was ${state} for ${formatSpan(to - from)}\n` +
@@ -137,7 +137,7 @@ function periodBars(period: MemberStay, { members }: PersistentReport): LaneBar[
 /** Marks when the message was stored and when each member delivered it. */
 function messageMarks(
   { seq, sender, text, storedAt, deliveries }: MulticastMessage,
-  { members, momentMs: immediateMs }: PersistentReport,
+  { members, immediateMs }: PersistentReport,
   isHighlighted: boolean,
 ): LaneMark[] {
   const label = `message ${seq} of ${members[sender]}${
@@ -149,7 +149,7 @@ function messageMarks(
       lane: 0,
       at: storedAt,
       // The vertical position shows the sender, in the same order as the lanes below.
-      place: 0.16 + 0.68 * (sender + 0.5) / members.length,
+      y: 0.16 + 0.68 * (sender + 0.5) / members.length,
       symbol: "tick",
       isFilled: true,
       color: color(sender),
@@ -160,7 +160,7 @@ function messageMarks(
       return {
         lane: member + 1,
         at,
-        place: 0.5,
+        y: 0.5,
         symbol: isImmediate ? "circle" : "diamond",
         isFilled: isImmediate,
         color: isHighlighted ? "var(--fg)" : "var(--line)",

@@ -4,10 +4,10 @@
  */
 
 import { formatSpan } from "../../../../report/model/formats.ts";
-import { worldSteps } from "../../../../report/model/steps/fault_steps.ts";
+import { simulationSteps } from "../../../../report/model/steps/fault_steps.ts";
 import type { Step } from "../../../../report/model/steps/step.ts";
-import type { MemberStay, MulticastMessage, PersistentReport } from "../../persistent_report.ts";
-import { COORDINATOR, persistentBreaches } from "../lanes/persistent_lanes.ts";
+import type { MemberPeriod, MulticastMessage, PersistentReport } from "../../persistent_report.ts";
+import { COORDINATOR, persistentViolations } from "../lanes/persistent_lanes.ts";
 
 /** The maximum number of message characters to show. */
 const TEXT_MAX = 40;
@@ -27,7 +27,7 @@ const laneOf = (member: number | null) => member === null ? 0 : member + 1;
  * @param selected The index of the selected message, or null for all messages.
  */
 export function persistentSteps(report: PersistentReport, selected: number | null): Step[] {
-  const { members, messages, acknowledged, stays: periods, durationMs } = report;
+  const { members, messages, acknowledged, periods, durationMs } = report;
   const shown = selected === null ? messages : messages.slice(selected, selected + 1);
   const own = [
     ...[...Map.groupBy(periods, ({ member }) => member)].flatMap(([member, own]) =>
@@ -41,11 +41,11 @@ export function persistentSteps(report: PersistentReport, selected: number | nul
         at,
         processes: [laneOf(member), 0],
         kind: "routine",
-        words: `${members[member]} received the acknowledgement that its message ${seq} is stored`,
+        text: `${members[member]} received the acknowledgement that its message ${seq} is stored`,
       })),
   ];
   const names = [`the ${COORDINATOR}`, ...members];
-  return worldSteps(report, own, persistentBreaches(report), names, laneOf);
+  return simulationSteps(report, own, persistentViolations(report), names, laneOf);
 }
 
 /** Finds the acknowledged message. After a restore, several messages can have the same number. */
@@ -68,30 +68,28 @@ function messageSteps(
       at: storedAt,
       processes: [0, laneOf(sender)],
       kind: "normal",
-      words: `the ${COORDINATOR} stored ${name}${
-        text === "" ? "" : `: ${text.slice(0, TEXT_MAX)}`
-      }`,
+      text: `the ${COORDINATOR} stored ${name}${text === "" ? "" : `: ${text.slice(0, TEXT_MAX)}`}`,
     },
     ...deliveries.map(([member, at]): Step => ({
       at,
       processes: [laneOf(member), laneOf(sender)],
       kind: "normal",
-      words: `${members[member]} logged ${name}, ${formatSpan(at - storedAt)} later`,
+      text: `${members[member]} logged ${name}, ${formatSpan(at - storedAt)} later`,
     })),
   ];
 }
 
 /** Returns the steps for one member's state changes. */
 function membershipSteps(
-  periods: readonly MemberStay[],
+  periods: readonly MemberPeriod[],
   name: string,
   durationMs: number,
 ): Step[] {
-  const step = ({ member }: MemberStay, at: number, action: string): Step => ({
+  const step = ({ member }: MemberPeriod, at: number, action: string): Step => ({
     at,
     processes: [laneOf(member), 0],
     kind: "normal",
-    words: `${name} ${action}`,
+    text: `${name} ${action}`,
   });
   return periods.flatMap((period, i) => {
     const { from, to, endedBy = "request" } = period;
@@ -101,7 +99,7 @@ function membershipSteps(
   });
 }
 
-function describeStart({ state, begunBy }: MemberStay, isBack: boolean): string {
+function describeStart({ state, begunBy }: MemberPeriod, isBack: boolean): string {
   if (begunBy === "restore") return `is ${state} in the restored store`;
   if (begunBy === "readmission") return "was readmitted after the restore";
   return state === "offline" ? "went offline" : isBack ? "came back online" : "registered";

@@ -4,7 +4,7 @@
  */
 
 import { formatInteger } from "../../../../core/protocol/plural.ts";
-import type { LockUse, RingReport, TokenStay } from "../../ring_report.ts";
+import type { LockRequest, RingReport, TokenVisit } from "../../ring_report.ts";
 import {
   linkFaults,
   phaseRules,
@@ -25,7 +25,7 @@ const TOKEN = { top: 0.64, bottom: 0.96 } as const;
 
 /** Returns everything that the timeline draws. */
 export function ringLanes(ring: RingReport): LaneItems {
-  const { nodes, faults, durationMs, stays: visits, requests, healedAt, settledAt, focusAt } = ring;
+  const { nodes, faults, durationMs, visits, requests, healedAt, settledAt, focusAt } = ring;
   const links = linkFaults(faults, nodes, durationMs);
   const laneOf = (node: number) => node + links.lanes.length;
   return {
@@ -51,8 +51,8 @@ export function ringLanes(ring: RingReport): LaneItems {
  * Returns the bars for waiting for the lock and for holding it. Waits at one node can overlap, so
  * they are translucent.
  */
-function lockBars(use: LockUse, lane: number, { nodes, durationMs }: RingReport): LaneBar[] {
-  const { node, askedAt: requestedAt, grantedAt, endedAt, fence, isWrong: isViolation } = use;
+function lockBars(use: LockRequest, lane: number, { nodes, durationMs }: RingReport): LaneBar[] {
+  const { node, requestedAt, grantedAt, endedAt, fence, isViolation } = use;
   const color = processColor(node);
   const until = grantedAt ?? endedAt ?? durationMs;
   const wait = bar({
@@ -90,7 +90,7 @@ function lockBars(use: LockUse, lane: number, { nodes, durationMs }: RingReport)
 }
 
 function tokenBar(
-  visit: TokenStay,
+  visit: TokenVisit,
   lane: number,
   nodes: readonly string[],
   isLabelled: boolean,
@@ -105,7 +105,7 @@ function tokenBar(
     fill: "var(--fg)",
     opacity: 0.65,
     label: isLabelled ? `epoch ${epoch}` : "",
-    ink: "var(--bg)",
+    labelColor: "var(--bg)",
     tip: `${nodes[node]} had the token: epoch ${epoch}, hop ${sequence}\n` +
       `${formatAt(from)} to ${formatAt(to)}`,
   });
@@ -113,7 +113,7 @@ function tokenBar(
 
 /** Marks where each token was created, and where it was last seen. */
 function tokenMarks(
-  visits: readonly TokenStay[],
+  visits: readonly TokenVisit[],
   laneOf: (node: number) => number,
   nodes: readonly string[],
 ): LaneMark[] {
@@ -126,7 +126,7 @@ function tokenMarks(
     const created: LaneMark = {
       lane,
       at: from,
-      place: y,
+      y,
       symbol: "diamond",
       isFilled: true,
       color: "var(--fg)",
@@ -135,7 +135,7 @@ function tokenMarks(
     const last: LaneMark = {
       lane,
       at: to,
-      place: y,
+      y,
       symbol: "times",
       isFilled: false,
       color: "var(--fg)",

@@ -2,24 +2,27 @@
 
 import { formatInteger } from "../../../../core/protocol/plural.ts";
 import { formatSpan } from "../../../../report/model/formats.ts";
-import { type ShownBreach, shownBreaches } from "../../../../report/model/lanes/breaches.ts";
-import { worldSteps } from "../../../../report/model/steps/fault_steps.ts";
+import {
+  type LocatedViolation,
+  locateViolations,
+} from "../../../../report/model/lanes/breaches.ts";
+import { simulationSteps } from "../../../../report/model/steps/fault_steps.ts";
 import type { Step } from "../../../../report/model/steps/step.ts";
-import type { LockUse, RingReport, TokenStay } from "../../ring_report.ts";
+import type { LockRequest, RingReport, TokenVisit } from "../../ring_report.ts";
 
 /** Returns the steps in time order. */
 export function ringSteps(ring: RingReport): Step[] {
-  const { nodes, stays: visits, requests } = ring;
+  const { nodes, visits, requests } = ring;
   const protocolSteps = [
     ...tokenSteps(visits.items, visits.first > 0, nodes),
     ...requests.items.flatMap((use) => lockSteps(use, nodes)),
   ];
-  return worldSteps(ring, protocolSteps, ringBreaches(ring), nodes);
+  return simulationSteps(ring, protocolSteps, ringViolations(ring), nodes);
 }
 
 /** Returns the violations that can be located on the timeline. */
-export function ringBreaches({ run }: RingReport): ShownBreach[] {
-  return shownBreaches(run, []);
+export function ringViolations({ run }: RingReport): LocatedViolation[] {
+  return locateViolations(run, []);
 }
 
 /**
@@ -28,18 +31,18 @@ export function ringBreaches({ run }: RingReport): ShownBreach[] {
  * @param isPart Whether earlier visits were omitted.
  */
 function tokenSteps(
-  visits: readonly TokenStay[],
+  visits: readonly TokenVisit[],
   isPart: boolean,
   nodes: readonly string[],
 ): Step[] {
-  const last = new Map<number, TokenStay>();
+  const last = new Map<number, TokenVisit>();
   return visits.map((visit) => {
     const { node, from: at, epoch, sequence } = visit;
     const before = last.get(epoch);
     last.set(epoch, visit);
     if (before === undefined && !(isPart && visit === visits[0])) {
       const text = `${nodes[node]} had a new token, of epoch ${epoch}`;
-      return { at, processes: [node], kind: "normal", words: text };
+      return { at, processes: [node], kind: "normal", text };
     }
     // If the hops aren't consecutive, this is a duplicate token, or one that was elsewhere in
     // between.
@@ -48,18 +51,18 @@ function tokenSteps(
     const text = `${nodes[node]} got the token${from} (epoch ${epoch}, hop ${
       formatInteger(sequence)
     })`;
-    return { at, processes: [node, sender], kind: "routine", words: text };
+    return { at, processes: [node, sender], kind: "routine", text };
   });
 }
 
 /** Returns the steps of one lock request. */
 function lockSteps(
-  { node, askedAt: requestedAt, grantedAt, endedAt, fence }: LockUse,
+  { node, requestedAt, grantedAt, endedAt, fence }: LockRequest,
   nodes: readonly string[],
 ): Step[] {
   const name = nodes[node]!;
   const step = (at: number | null, text: string): Step[] =>
-    at === null ? [] : [{ at, processes: [node], kind: "normal", words: text }];
+    at === null ? [] : [{ at, processes: [node], kind: "normal", text }];
   if (grantedAt === null) {
     return [
       ...step(requestedAt, `${name} requested the lock`),

@@ -5,14 +5,14 @@ import { plural } from "../../../../core/protocol/plural.ts";
 import {
   formatAt,
   formatCount,
-  formatMaybe,
+  formatOptionalAt,
   formatSpan,
   processColor,
 } from "../../../../report/model/formats.ts";
-import { thinOut } from "../../../../report/model/lanes/lane_items.ts";
-import type { LockUse, RingReport } from "../../ring_report.ts";
+import { dropOverlapping } from "../../../../report/model/lanes/lane_items.ts";
+import type { LockRequest, RingReport } from "../../ring_report.ts";
 import { h } from "../../../../report/page/elements.ts";
-import { dataTable, type Figure, figure, PLOT_STYLE } from "../../../../report/page/figure.ts";
+import { type Chart, createChart, dataTable, PLOT_STYLE } from "../../../../report/page/figure.ts";
 import { processLegend, processSymbol } from "../../../../report/page/simulated/process_shapes.ts";
 
 const HEIGHT = 240;
@@ -27,7 +27,7 @@ const EPOCH_NAME_PX = 14;
 const EPOCH_STEP = 1_000_000_000;
 
 /** A granted request. */
-interface Grant extends LockUse {
+interface Grant extends LockRequest {
   readonly grantedAt: number;
   readonly fence: number;
   /**
@@ -37,9 +37,9 @@ interface Grant extends LockUse {
   readonly rank: number;
 }
 
-export function fencesFigure(ring: RingReport): Figure {
+export function fencesChart(ring: RingReport): Chart {
   const { fences, grants } = collectGrants(ring);
-  return figure({
+  return createChart({
     title: "Fencing numbers",
     description: `${plural(grants.length, "grant")} of the lock, each with a number that must be ` +
       "higher than all earlier ones",
@@ -68,7 +68,7 @@ export function fencesFigure(ring: RingReport): Figure {
       h(
         "p",
         { class: "legend muted" },
-        explanation(fences, grants.some(({ isWrong: isViolation }) => isViolation)),
+        explanation(fences, grants.some(({ isViolation }) => isViolation)),
       ),
     ),
     table: () => grantTable(grants, ring.nodes),
@@ -114,12 +114,11 @@ function grantMarks(
   width: number,
 ): Plot.Markish[] {
   const x = ({ grantedAt }: Grant) => grantedAt / 1000;
-  const color = ({ node, isWrong: isViolation }: Grant) =>
-    isViolation ? "var(--bad)" : processColor(node);
-  const visible = thinOut(grants, (grant) => ({
+  const color = ({ node, isViolation }: Grant) => isViolation ? "var(--bad)" : processColor(node);
+  const visible = dropOverlapping(grants, (grant) => ({
     x: grant.grantedAt * width / durationMs,
     y: grant.rank * HEIGHT / count,
-    look: `${grant.node} ${grant.isWrong}`,
+    styleKey: `${grant.node} ${grant.isViolation}`,
   }));
   return [
     Plot.line(grants, { x, y: "rank", stroke: "var(--line)", curve: "step-after" }),
@@ -129,9 +128,9 @@ function grantMarks(
       r: 3.5,
       tip: true,
       // A violating grant is hollow, and its thick outline makes it larger.
-      fill: (grant: Grant) => grant.isWrong ? "var(--bg)" : color(grant),
+      fill: (grant: Grant) => grant.isViolation ? "var(--bg)" : color(grant),
       stroke: color,
-      strokeWidth: ({ isWrong: isViolation }: Grant) => isViolation ? 2.5 : 1,
+      strokeWidth: ({ isViolation }: Grant) => isViolation ? 2.5 : 1,
       symbol: ({ node }: Grant) => processSymbol(node),
       title: ({ node, fence, grantedAt }) =>
         `${nodes[node]}: fencing number ${formatCount(fence)}\n${formatAt(grantedAt)}`,
@@ -140,7 +139,7 @@ function grantMarks(
 }
 
 /** Marks when the token of each epoch was first seen. */
-function epochMarks({ stays: { items }, durationMs }: RingReport, width: number): Plot.Markish[] {
+function epochMarks({ visits: { items }, durationMs }: RingReport, width: number): Plot.Markish[] {
   const first = new Map<number, number>();
   for (const { epoch, from } of items) if (!first.has(epoch)) first.set(epoch, from);
   const epochs = [...first].map(([epoch, from]) => ({ epoch, from })).slice(0, EPOCHS_MAX);
@@ -171,13 +170,13 @@ function grantTable(grants: readonly Grant[], nodes: readonly string[]): HTMLEle
   return dataTable(
     "Grants of the lock",
     ["fencing number", "node", "requested", "granted", "waited", "released"],
-    grants.map(({ fence, node, askedAt: requestedAt, grantedAt, endedAt }) => [
+    grants.map(({ fence, node, requestedAt, grantedAt, endedAt }) => [
       formatCount(fence),
       nodes[node]!,
       formatAt(requestedAt),
       formatAt(grantedAt),
       formatSpan(grantedAt - requestedAt),
-      formatMaybe(endedAt),
+      formatOptionalAt(endedAt),
     ]),
   );
 }

@@ -2,30 +2,30 @@
 
 import { plural } from "../../../../core/protocol/plural.ts";
 import { formatAt, formatSpan } from "../../../../report/model/formats.ts";
-import type { LockUse, RingReport } from "../../ring_report.ts";
+import type { LockRequest, RingReport } from "../../ring_report.ts";
 import { h } from "../../../../report/page/elements.ts";
-import { dataTable, type Figure } from "../../../../report/page/figure.ts";
+import { type Chart, dataTable } from "../../../../report/page/figure.ts";
 import {
   type Duration,
-  durationsFigure,
+  durationsChart,
 } from "../../../../report/page/simulated/durations_figure.ts";
-import { legendOf } from "../../../../report/page/simulated/legend.ts";
+import { createLegend } from "../../../../report/page/simulated/legend.ts";
 import { processLegend } from "../../../../report/page/simulated/process_shapes.ts";
-import { SIGNS } from "../../../../report/page/simulated/signs.ts";
+import { ICONS } from "../../../../report/page/simulated/signs.ts";
 
 /** A request and its waiting time, whatever the outcome. */
-interface Wait extends LockUse {
+interface Wait extends LockRequest {
   readonly waitedMs: number;
 }
 
-export function waitsFigure({ nodes, requests, durationMs }: RingReport): Figure {
+export function waitsChart({ nodes, requests, durationMs }: RingReport): Chart {
   const waits = requests.items.map((use) => ({
     ...use,
-    waitedMs: (use.grantedAt ?? use.endedAt ?? durationMs) - use.askedAt,
+    waitedMs: (use.grantedAt ?? use.endedAt ?? durationMs) - use.requestedAt,
   }));
   const granted = waits.filter(({ grantedAt }) => grantedAt !== null);
   const medianWait = formatSpan(median(granted.map(({ waitedMs }) => waitedMs)));
-  return durationsFigure({
+  return durationsChart({
     title: "Waiting time for the lock",
     durationMs,
     xLabel: "requested at, in seconds",
@@ -38,9 +38,9 @@ export function waitsFigure({ nodes, requests, durationMs }: RingReport): Figure
       "div",
       {},
       processLegend(nodes),
-      legendOf([
-        { sign: SIGNS.dot, text: "filled: got the lock" },
-        { sign: SIGNS.circle, text: "hollow: cancelled, or still waiting at the end" },
+      createLegend([
+        { icon: ICONS.dot, text: "filled: got the lock" },
+        { icon: ICONS.circle, text: "hollow: cancelled, or still waiting at the end" },
       ]),
     ),
     table: () =>
@@ -53,7 +53,7 @@ export function waitsFigure({ nodes, requests, durationMs }: RingReport): Figure
 }
 
 function toDuration(
-  { node, askedAt: requestedAt, grantedAt, waitedMs }: Wait,
+  { node, requestedAt, grantedAt, waitedMs }: Wait,
   nodes: readonly string[],
 ): Duration {
   const isGranted = grantedAt !== null;

@@ -9,23 +9,23 @@ const REPORT: PersistentReport = {
   durationMs: 1000,
   healedAt: 1000,
   faults: [],
-  faultsLeft: 0,
+  faultsOmitted: 0,
   members: ["A"],
   tdMs: 300,
-  momentMs: 50,
+  immediateMs: 50,
   messages: [],
-  messagesLeft: 0,
+  messagesOmitted: 0,
   acknowledged: [],
   otherSeqs: {},
-  stays: [],
-  atOnce: 0,
+  periods: [],
+  immediate: 0,
   later: 0,
 };
 
 Deno.test("an offline period is drawn in two parts: messages missed, and messages kept", () => {
   const stay = { member: 0, state: "offline", from: 100, to: 900 } as const;
   const partsOf = (missesUntil: number | null) =>
-    persistentLanes({ ...REPORT, stays: [{ ...stay, missesUntil }] }, null, () => {})
+    persistentLanes({ ...REPORT, periods: [{ ...stay, missesUntil }] }, null, () => {})
       .bars.map(({ kind, from, to }) => [kind, from, to]);
   assert.deepEqual(partsOf(600), [["missed", 100, 600], ["kept", 600, 900]]);
   assert.deepEqual(partsOf(null), [["kept", 100, 900]]);
@@ -55,7 +55,7 @@ Deno.test("late deliveries are painted above immediate ones, and the selection a
 Deno.test("both messages of a violation are highlighted", () => {
   const property = {
     property: "order",
-    meaning: "",
+    description: "",
     isPromised: true,
     sentence: "A got message 1 after message 3",
     place: { message: "1", processes: [0], at: null },
